@@ -2,7 +2,12 @@ import { availableParallelism } from 'node:os';
 import { dirname } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
-import { IS_SHORT_RUN, LEFT_OUT_NOTE, LONG_SOURCE_TESTS, SHORT_PASS } from './test/support/levels.ts';
+import {
+  IS_SHORT_RUN,
+  LEFT_OUT_NOTE,
+  LONG_SOURCE_TESTS,
+  SHORT_PASS,
+} from './test/support/levels.ts';
 import { RUNS_FULL_SEARCHES, searchCases } from './test/support/search-size.ts';
 
 /** Tests with bounds on rates or gaps, which hold for a cluster that has the machine to itself. */
@@ -15,7 +20,10 @@ const TIMED_TESTS = [
 const REAL_TIME_TESTS = ['test/{store/net,store/node,ops,cli}/**/*.test.{ts,tsx}'];
 const LEFT_OUT = IS_SHORT_RUN ? LONG_SOURCE_TESTS : [];
 const NO_LEAKS = './test/support/no-leaks.ts';
-/** Node loads the source itself. Vite's module runner turns each use of an import into a getter call, which costs a quarter more. */
+/**
+ * Node loads the source itself. Vite's module runner turns each use of an import into a getter
+ * call, which costs a quarter more.
+ */
 const NATIVE_MODULES = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
   execArgv: ['test/support/compile-cache.ts', 'build/tsx-loader.ts'].flatMap((file) => [
@@ -33,7 +41,8 @@ const SOURCE_TESTS = {
   isolate: false,
 };
 
-// `npm test` builds first and sets TEST_BUNDLES. Any other run may find an old build, so its processes start from the source.
+// `npm test` builds first and sets TEST_BUNDLES. Any other run may find an old build, so its
+// processes start from the source.
 if (process.env['TEST_BUNDLES'] !== '1') process.env['RAFTKV_FROM_SOURCE'] = '1';
 
 /** These take minutes in a full search, or else much longer than their size suggests. */
@@ -49,16 +58,19 @@ function rankInProject(file: string): number {
 }
 
 /**
- * Slow files run first, since one that starts last leaves the other workers idle, and a fresh clone has no record of durations.
- * The other unit tests run folder by folder, beginning with the simulations. Those are much slower if a full garbage collection
- * comes between them, as it does during unrelated tests.
+ * Slow files run first, since one that starts last leaves the other workers idle, and a fresh clone
+ * has no record of durations. The other unit tests run folder by folder, beginning with the
+ * simulations. Those are much slower if a full garbage collection comes between them, as it does
+ * during unrelated tests.
  */
 class FileOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files);
     const projects = [...new Set(sorted.map(({ project }) => project))];
-    const rank = ({ project, moduleId }: TestSpecification): number => 3 * projects.indexOf(project) + rankInProject(moduleId);
-    const folder = ({ project, moduleId }: TestSpecification): string => (project.name === 'unit' ? dirname(moduleId) : '');
+    const rank = ({ project, moduleId }: TestSpecification): number =>
+      3 * projects.indexOf(project) + rankInProject(moduleId);
+    const folder = ({ project, moduleId }: TestSpecification): string =>
+      project.name === 'unit' ? dirname(moduleId) : '';
     return sorted.toSorted((a, b) => rank(a) - rank(b) || folder(a).localeCompare(folder(b)));
   }
 }
@@ -71,15 +83,23 @@ export default defineConfig({
       ['./test/support/plain-line-reporter.ts', { note: IS_SHORT_RUN ? LEFT_OUT_NOTE : '' }],
     ],
     sequence: IS_SHUFFLED ? {} : { sequencer: FileOrder },
-    // Counting slows the code down, so a test with a bound on time may fail. That must not cost the report.
-    // The few .tsx files are left out, since the report cannot parse them without Vite's module runner.
-    coverage: { include: ['src/**/*.ts'], reporter: ['text-summary', 'html', 'json'], reportOnFailure: true },
+    // Counting slows the code down, so a test with a bound on time may fail. That must not cost the
+    // report. The few .tsx files are left out, since the report cannot parse them without Vite's
+    // module runner.
+    coverage: {
+      include: ['src/**/*.ts'],
+      reporter: ['text-summary', 'html', 'json'],
+      reportOnFailure: true,
+    },
     projects: [
       {
         test: {
           ...SOURCE_TESTS,
           name: 'unit',
-          include: ['test/{base,store,client,check,lab,console,docs,museum,model,walks}/**/*.test.{ts,tsx}', 'test/*.test.ts'],
+          include: [
+            'test/{base,store,client,check,lab,console,docs,museum,model,walks}/**/*.test.{ts,tsx}',
+            'test/*.test.ts',
+          ],
           exclude: [...REAL_TIME_TESTS, ...LEFT_OUT],
           // These hardly wait, so another worker would only compile the same code once more.
           maxWorkers: availableParallelism(),
@@ -100,12 +120,15 @@ export default defineConfig({
           ...NATIVE_MODULES,
           name: 'process',
           setupFiles: [NO_LEAKS, './test/support/process-setup.ts'],
-          include: IS_SHORT_RUN ? SHORT_PASS : ['test/process/**/*.test.ts', 'test/screens/**/*.test.ts'],
+          include: IS_SHORT_RUN
+            ? SHORT_PASS
+            : ['test/process/**/*.test.ts', 'test/screens/**/*.test.ts'],
           exclude: TIMED_TESTS,
           testTimeout: 90_000,
           hookTimeout: 60_000,
           isolate: false,
-          // These mostly wait for elections and processes, but a cluster beside many others would be too slow.
+          // These mostly wait for elections and processes, but a cluster beside many others would
+          // be too slow.
           maxWorkers: 3,
           sequence: { groupOrder: 2 },
         },

@@ -1,6 +1,6 @@
 /**
- * What one committed put of 256 bytes costs the state machine, and how much of it is the state hash.
- * Run with: npm run bench -- apply
+ * What one committed put of 256 bytes costs the state machine, and how much of it is the state
+ * hash. Run with: npm run bench -- apply
  */
 import { asLogIndex, asRevision } from '../src/base/brand.ts';
 import { encodeKvCommand } from '../src/store/kv/command-text.ts';
@@ -36,7 +36,9 @@ function time(what: string, prepare: () => (at: number) => void): string {
 const texts = Array.from({ length: PUTS }, (_, at) => {
   const request = { session: 1, sequence: at + 1, acknowledged: at };
   // Through JSON, as an entry comes from the wire or the disk: one flat string.
-  return JSON.parse(JSON.stringify(encodeKvCommand({ type: 'put', key: keyAt(at), value: valueAt(at), request }))) as string;
+  return JSON.parse(
+    JSON.stringify(encodeKvCommand({ type: 'put', key: keyAt(at), value: valueAt(at), request })),
+  ) as string;
 });
 const kvs = texts.map((text, at) => ({
   key: keyAt(at),

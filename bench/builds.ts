@@ -1,8 +1,9 @@
 /**
- * Compares the cost of a call in two builds: the processor time of three nodes, and calls per second. Both clusters run at once
- * and take short turns, so that other load on the machine hits both alike. Each set starts new processes. Compare a build with
- * itself to see the noise.
- * Run with: npm run bench -- builds OTHER_CLONE [--load put|put-2k|get] [--etcd-api] [--clients 64] [--connections 1]
+ * Compares the cost of a call in two builds: the processor time of three nodes, and calls per
+ * second. Both clusters run at once and take short turns, so that other load on the machine hits
+ * both alike. Each set starts new processes. Compare a build with itself to see the noise. Run
+ * with: npm run bench -- builds OTHER_CLONE [--load put|put-2k|get] [--etcd-api] [--clients 64]
+ * [--connections 1]
  *   [--calls 3000] [--turns 10] [--sets 20]
  */
 import { execFile } from 'node:child_process';
@@ -47,21 +48,34 @@ interface Cost {
 
 const cleanup = new Cleanup();
 
-async function startCluster(build: string): Promise<{ turn(): Promise<Cost>; stop(): Promise<unknown> }> {
+async function startCluster(
+  build: string,
+): Promise<{ turn(): Promise<Cost>; stop(): Promise<unknown> }> {
   const home = cleanup.home('raftkv-builds-');
-  const start = ['start', '3', '--detach', '--home', home, ...(values['etcd-api'] ? ['--etcd-api', '--etcd-no-login'] : [])];
+  const start = [
+    'start',
+    '3',
+    '--detach',
+    '--home',
+    home,
+    ...(values['etcd-api'] ? ['--etcd-api', '--etcd-no-login'] : []),
+  ];
   await promisify(execFile)(process.execPath, [resolve(build, 'bin/raftkv-tui.js'), ...start]);
   const client = await RaftKvClient.local({ home });
   const statuses = () => Promise.all(NODES.map((id) => client.status(id)));
   const etcdUrl = (await statuses()).find(({ role }) => role === 'leader')?.etcdApi?.url ?? '';
-  const open = async () => (values['etcd-api'] ? new EtcdClient(etcdUrl) : RaftKvClient.local({ home }));
+  const open = async () =>
+    values['etcd-api'] ? new EtcdClient(etcdUrl) : RaftKvClient.local({ home });
   const targets = await Promise.all(Array.from({ length: Number(values.connections) }, open));
   const close = (): void => {
     for (const each of [client, ...targets]) each.close();
   };
   cleanup.add(close);
   const processorMs = async (): Promise<number> =>
-    (await statuses()).reduce((sum, { processor }) => sum + (processor?.userMs ?? 0) + (processor?.systemMs ?? 0), 0);
+    (await statuses()).reduce(
+      (sum, { processor }) => sum + (processor?.userMs ?? 0) + (processor?.systemMs ?? 0),
+      0,
+    );
   const stop = (): Promise<unknown> => {
     close();
     return stopCluster({ home, name: 'default' });
@@ -73,19 +87,31 @@ async function startCluster(build: string): Promise<{ turn(): Promise<Cost>; sto
     let left = calls;
     const work = async (_: unknown, at: number): Promise<void> => {
       const target = targets[at % targets.length] ?? client;
-      while (left-- > 0) await (values.load === 'get' ? target.get('key') : target.put(`key/${left % 1_000}`, VALUE));
+      while (left-- > 0)
+        await (values.load === 'get'
+          ? target.get('key')
+          : target.put(`key/${left % 1_000}`, VALUE));
     };
     await Promise.all(Array.from({ length: clients }, work));
-    return { elapsedMs: performance.now() - startedAt, processorMs: (await processorMs()) - before };
+    return {
+      elapsedMs: performance.now() - startedAt,
+      processorMs: (await processorMs()) - before,
+    };
   };
   return { turn, stop };
 }
 
 /** Returns the total cost in the other build and in this one. */
 async function measureSet(ownStartsFirst: boolean): Promise<readonly [Cost, Cost]> {
-  const side = async (build: string) => ({ ...(await startCluster(build)), cost: { processorMs: 0, elapsedMs: 0 } });
+  const side = async (build: string) => ({
+    ...(await startCluster(build)),
+    cost: { processorMs: 0, elapsedMs: 0 },
+  });
   const builds = [positionals[0] ?? HERE, HERE] as const;
-  const sides = [await side(builds[ownStartsFirst ? 1 : 0]), await side(builds[ownStartsFirst ? 0 : 1])] as const;
+  const sides = [
+    await side(builds[ownStartsFirst ? 1 : 0]),
+    await side(builds[ownStartsFirst ? 0 : 1]),
+  ] as const;
   for (let at = -WARM_UP_TURNS; at < turns; at += 1) {
     for (const { cost, turn } of at % 2 === 0 ? sides : sides.toReversed()) {
       const { elapsedMs, processorMs } = await turn();
@@ -98,28 +124,36 @@ async function measureSet(ownStartsFirst: boolean): Promise<readonly [Cost, Cost
   return ownStartsFirst ? [sides[1].cost, sides[0].cost] : [sides[0].cost, sides[1].cost];
 }
 
-const percent = (ratio: number): string => `${ratio < 1 ? '' : '+'}${(100 * (ratio - 1)).toFixed(1)} %`;
+const percent = (ratio: number): string =>
+  `${ratio < 1 ? '' : '+'}${(100 * (ratio - 1)).toFixed(1)} %`;
 const ratios: { readonly processor: number; readonly rate: number }[] = [];
-printMarkdown(tableHead(['set', 'µs a call, other', 'µs a call, this', 'processor time', 'calls per second']));
+printMarkdown(
+  tableHead(['set', 'µs a call, other', 'µs a call, this', 'processor time', 'calls per second']),
+);
 try {
   for (let set = 1; set <= sets; set += 1) {
     const [other, own] = await measureSet(set % 2 === 0);
     const processor = own.processorMs / other.processorMs;
     const rate = other.elapsedMs / own.elapsedMs;
     ratios.push({ processor, rate });
-    const micros = [other, own].map(({ processorMs }) => ((1_000 * processorMs) / (calls * turns)).toFixed(1));
+    const micros = [other, own].map(({ processorMs }) =>
+      ((1_000 * processorMs) / (calls * turns)).toFixed(1),
+    );
     printMarkdown(tableRow([`${set}`, ...micros, percent(processor), percent(rate)]));
   }
 } finally {
   await cleanup.run();
 }
-const means = (['processor', 'rate'] as const).map((name) => formatMean(ratios.map((each) => each[name])));
+const means = (['processor', 'rate'] as const).map((name) =>
+  formatMean(ratios.map((each) => each[name])),
+);
 printMarkdown(tableRow(['mean ± standard error', '', '', ...means]));
 
 /** The geometric mean, in which twice and half as fast cancel out. */
 function formatMean(factors: readonly number[]): string {
   const samples = factors.map(Math.log);
   const mean = samples.reduce((sum, each) => sum + each, 0) / samples.length;
-  const variance = samples.reduce((sum, each) => sum + (each - mean) ** 2, 0) / Math.max(1, samples.length - 1);
+  const variance =
+    samples.reduce((sum, each) => sum + (each - mean) ** 2, 0) / Math.max(1, samples.length - 1);
   return `${percent(Math.exp(mean))} ± ${(100 * Math.sqrt(variance / samples.length)).toFixed(1)}`;
 }

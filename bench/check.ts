@@ -1,6 +1,7 @@
 /**
- * How long it takes to parse and check histories of a correct store with concurrent clients. Run with: npm run bench -- check
- * The clients of one key overlap all the time, which is what makes an order hard to find.
+ * How long it takes to parse and check histories of a correct store with concurrent clients. Run
+ * with: npm run bench -- check The clients of one key overlap all the time, which is what makes an
+ * order hard to find.
  */
 
 import { createSeededRandom, type RandomSource } from '../src/base/random.ts';
@@ -21,16 +22,64 @@ interface Load {
 }
 
 const LOADS: readonly Load[] = [
-  { name: 'the aim for many keys', operations: 20_000, keys: 10, clients: 16, unknown: 0.01, revisions: true },
-  { name: 'the same without revisions', operations: 20_000, keys: 10, clients: 16, unknown: 0.01, revisions: false },
-  { name: 'the aim for one key', operations: 5_000, keys: 1, clients: 16, unknown: 0.01, revisions: false },
-  { name: 'one key, much unknown', operations: 5_000, keys: 1, clients: 8, unknown: 0.05, revisions: false },
-  { name: 'one key, long', operations: 100_000, keys: 1, clients: 16, unknown: 0.001, revisions: true },
-  { name: 'a long run', operations: 500_000, keys: 500, clients: 64, unknown: 0.005, revisions: true },
+  {
+    name: 'the aim for many keys',
+    operations: 20_000,
+    keys: 10,
+    clients: 16,
+    unknown: 0.01,
+    revisions: true,
+  },
+  {
+    name: 'the same without revisions',
+    operations: 20_000,
+    keys: 10,
+    clients: 16,
+    unknown: 0.01,
+    revisions: false,
+  },
+  {
+    name: 'the aim for one key',
+    operations: 5_000,
+    keys: 1,
+    clients: 16,
+    unknown: 0.01,
+    revisions: false,
+  },
+  {
+    name: 'one key, much unknown',
+    operations: 5_000,
+    keys: 1,
+    clients: 8,
+    unknown: 0.05,
+    revisions: false,
+  },
+  {
+    name: 'one key, long',
+    operations: 100_000,
+    keys: 1,
+    clients: 16,
+    unknown: 0.001,
+    revisions: true,
+  },
+  {
+    name: 'a long run',
+    operations: 500_000,
+    keys: 500,
+    clients: 64,
+    unknown: 0.005,
+    revisions: true,
+  },
 ];
 
-/** Each client at once begins its next operation; each operation takes effect at one instant in between. */
-function honest({ operations, keys, clients, unknown, revisions }: Load, random: RandomSource): RecordedOperation[] {
+/**
+ * Each client at once begins its next operation; each operation takes effect at one instant in
+ * between.
+ */
+function honest(
+  { operations, keys, clients, unknown, revisions }: Load,
+  random: RandomSource,
+): RecordedOperation[] {
   const free = new Array<number>(clients).fill(0);
   const plans = Array.from({ length: operations }, (_, number) => {
     const client = number % clients;
@@ -62,9 +111,18 @@ function honest({ operations, keys, clients, unknown, revisions }: Load, random:
       revision: revisions && !lost ? stored : null,
     } as const;
     const outcome = lost ? 'unknown' : 'ok';
-    if (kind >= 0.5) return { ...base, outcome, op: 'get', key, result: lost ? null : { value: current } };
+    if (kind >= 0.5)
+      return { ...base, outcome, op: 'get', key, result: lost ? null : { value: current } };
     if (kind < 0.35) return { ...base, outcome, op: 'put', key, value };
-    return { ...base, outcome, op: 'cas', key, expect: current, value, result: lost ? null : { swapped: true, current: value } };
+    return {
+      ...base,
+      outcome,
+      op: 'cas',
+      key,
+      expect: current,
+      value,
+      result: lost ? null : { swapped: true, current: value },
+    };
   });
 }
 

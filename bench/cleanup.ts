@@ -1,4 +1,7 @@
-/** What a benchmark starts ends with it, however it ends: at its end, by an error or by a signal, and only once. */
+/**
+ * What a benchmark starts ends with it, however it ends: at its end, by an error or by a signal,
+ * and only once.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -20,7 +23,10 @@ export class Cleanup {
       });
   }
 
-  /** To be called before what `step` ends is started: it throws when the end has come. The last step is the first to be done. */
+  /**
+   * To be called before what `step` ends is started: it throws when the end has come. The last step
+   * is the first to be done.
+   */
   add(step: () => unknown): void {
     if (this.#ending !== null) throw new Error('it was told to end');
     this.#steps.push(step);
@@ -36,7 +42,9 @@ export class Cleanup {
     return home;
   }
 
-  /** Whoever calls it again waits for the same end. Never rejects: what a step could not do is told. */
+  /**
+   * Whoever calls it again waits for the same end. Never rejects: what a step could not do is told.
+   */
   run(): Promise<void> {
     this.#ending ??= this.#runAll();
     return this.#ending;

@@ -1,14 +1,22 @@
 /**
- * How long a one-shot command takes as a whole process, beside a Node that runs nothing, and beside etcdctl if it is installed.
- * Run with: npm run bench -- commands [--rounds 30]
- * The commands take turns in each round, on three nodes. The first round fills the cache of compiled code and does not count.
+ * How long a one-shot command takes as a whole process, beside a Node that runs nothing, and beside
+ * etcdctl if it is installed. Run with: npm run bench -- commands [--rounds 30] The commands take
+ * turns in each round, on three nodes. The first round fills the cache of compiled code and does
+ * not count.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
 import { startOurs } from './etcd/contenders.ts';
-import { formatFigure, formatRatios, median, printMarkdown, tableHead, tableRow } from './samples.ts';
+import {
+  formatFigure,
+  formatRatios,
+  median,
+  printMarkdown,
+  tableHead,
+  tableRow,
+} from './samples.ts';
 
 const PROGRAM = join(import.meta.dirname, '../bin/raftkv-tui.js');
 const { values } = argumentsOf(import.meta.filename, { rounds: { type: 'string', default: '30' } });
@@ -41,7 +49,9 @@ try {
   }
   printMarkdown(tableHead(['command', 'ms', 'times bare Node (95 % interval)']));
   for (const { name, ms } of rows)
-    printMarkdown(tableRow([`\`${name}\``, formatFigure(median(ms)), formatRatios(ms, rows[0]?.ms ?? [])]));
+    printMarkdown(
+      tableRow([`\`${name}\``, formatFigure(median(ms)), formatRatios(ms, rows[0]?.ms ?? [])]),
+    );
 } finally {
   await cleanup.run();
 }

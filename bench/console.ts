@@ -1,8 +1,8 @@
 /**
- * What the console costs and how quick it is, on a pseudo-terminal of 120x40 and five nodes of its own. Run with:
- * npm run bench -- console [--seconds N] [--warm N] [--trials N] [--only attach,idle,load,full] [--program FILE]
- * Needs `npm run build`.
- * `full`: keys while 64 clients write as fast as they can. `--warm`: seconds before a figure of processor time, while V8 compiles
+ * What the console costs and how quick it is, on a pseudo-terminal of 120x40 and five nodes of its
+ * own. Run with: npm run bench -- console [--seconds N] [--warm N] [--trials N] [--only
+ * attach,idle,load,full] [--program FILE] Needs `npm run build`. `full`: keys while 64 clients
+ * write as fast as they can. `--warm`: seconds before a figure of processor time, while V8 compiles
  * what turns out to be run often. `--program`: another build, to be measured in turn.
  */
 import { type ChildProcess, execFileSync, spawn as spawnProcess } from 'node:child_process';
@@ -36,7 +36,10 @@ const env = {
   TERM: 'xterm-256color',
 };
 
-/** Of the console's main thread: how long it ran, and how long it could have run and had no processor. */
+/**
+ * Of the console's main thread: how long it ran, and how long it could have run and had no
+ * processor.
+ */
 interface Scheduled {
   readonly ranMs: number;
   readonly waitedMs: number;
@@ -61,7 +64,13 @@ class Watched {
   #heard: () => void = () => {};
 
   constructor(columns: number, rows: number) {
-    this.#pty = spawn(process.execPath, [PROGRAM, 'attach'], { name: 'xterm-256color', cols: columns, rows, cwd: home, env });
+    this.#pty = spawn(process.execPath, [PROGRAM, 'attach'], {
+      name: 'xterm-256color',
+      cols: columns,
+      rows,
+      cwd: home,
+      env,
+    });
     this.#pty.onData((data) => {
       this.bytes += data.length;
       this.#tail = (this.#tail + data).slice(-65_536);
@@ -91,7 +100,11 @@ class Watched {
     await this.until(wanted);
     const tookMs = performance.now() - from;
     const after = scheduled(this.pid);
-    return { tookMs, ranMs: after.ranMs - before.ranMs, waitedMs: after.waitedMs - before.waitedMs };
+    return {
+      tookMs,
+      ranMs: after.ranMs - before.ranMs,
+      waitedMs: after.waitedMs - before.waitedMs,
+    };
   }
 
   async leave(): Promise<void> {
@@ -102,7 +115,8 @@ class Watched {
 
 function summary(times: readonly number[]): string {
   const sorted = [...times].sort((a, b) => a - b);
-  const at = (share: number): string => (sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] ?? 0).toFixed(0);
+  const at = (share: number): string =>
+    (sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] ?? 0).toFixed(0);
   return `median ${at(0.5)} ms, p99 ${at(0.99)}, worst ${at(1)} (${sorted.length} times)`;
 }
 
@@ -140,7 +154,9 @@ async function watching(name: string, columns: number, rows: number): Promise<vo
   const share = (100 * (processorSeconds(screen.pid) - processor)) / seconds;
   record(`${name}, ${columns}x${rows}: output`, perSecond, 'bytes/s');
   record(`${name}, ${columns}x${rows}: processor`, share, '% of a core');
-  console.log(`${name}, ${columns}x${rows}: ${Math.round(perSecond)} bytes/s, ${share.toFixed(1)} % of a core`);
+  console.log(
+    `${name}, ${columns}x${rows}: ${Math.round(perSecond)} bytes/s, ${share.toFixed(1)} % of a core`,
+  );
   await screen.leave();
 }
 

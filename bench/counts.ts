@@ -1,7 +1,7 @@
 /**
- * What one put and one get create in the client, the leader and a follower: promises, timers, work for threads, and system calls
- * that read or write. Other load on the machine changes these counts little. Three nodes. Linux.
- * Run with: npm run bench -- counts [--operations 2000] [--clients 1]
+ * What one put and one get create in the client, the leader and a follower: promises, timers, work
+ * for threads, and system calls that read or write. Other load on the machine changes these counts
+ * little. Three nodes. Linux. Run with: npm run bench -- counts [--operations 2000] [--clients 1]
  */
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -35,7 +35,8 @@ const cleanup = new Cleanup();
 const home = cleanup.home('raftkv-counts-');
 // For the nodes, which inherit them.
 process.env['PROBE_DIR'] = home;
-process.env['NODE_OPTIONS'] = `${process.env['NODE_OPTIONS'] ?? ''} --import ${import.meta.resolve('./counts/probe.ts')}`;
+process.env['NODE_OPTIONS'] =
+  `${process.env['NODE_OPTIONS'] ?? ''} --import ${import.meta.resolve('./counts/probe.ts')}`;
 
 async function countsOf(pid: number): Promise<Counts> {
   const lines = readFileSync(`/proc/${pid}/io`, 'utf8').matchAll(/(\w+): (\d+)/g);
@@ -69,14 +70,19 @@ try {
     await repeat(operation, 100);
     const { leader, followers } = await store.servers();
     const roles = { client: [process.pid], leader: [leader], 'a follower': followers };
-    const countAll = (): Promise<Counts[][]> => Promise.all(Object.values(roles).map((pids) => Promise.all(pids.map(countsOf))));
+    const countAll = (): Promise<Counts[][]> =>
+      Promise.all(Object.values(roles).map((pids) => Promise.all(pids.map(countsOf))));
     const before = await countAll();
     await repeat(operation, operations);
     const after = await countAll();
     for (const [i, [role, { length }]] of Object.entries(roles).entries()) {
       const sum = (all: readonly Counts[] = [], types: readonly string[]): number =>
-        all.flatMap((counts) => types.map((type) => counts[type] ?? 0)).reduce((total, count) => total + count, 0);
-      const cells = Object.values(COLUMNS).map((types) => (sum(after[i], types) - sum(before[i], types)) / operations / length);
+        all
+          .flatMap((counts) => types.map((type) => counts[type] ?? 0))
+          .reduce((total, count) => total + count, 0);
+      const cells = Object.values(COLUMNS).map(
+        (types) => (sum(after[i], types) - sum(before[i], types)) / operations / length,
+      );
       printMarkdown(tableRow([name, role, ...cells.map((each) => each.toFixed(1))]));
     }
   }

@@ -1,7 +1,7 @@
 /**
- * How often a test of 20 calls runs per second in `explore` and with `startCluster`, and how long the search takes for the
- * programs of test/lab/explore/programs.ts, in their naive and careful forms.
- * Run with: npm run bench -- explore [--only rate|naive|careful]
+ * How often a test of 20 calls runs per second in `explore` and with `startCluster`, and how long
+ * the search takes for the programs of test/lab/explore/programs.ts, in their naive and careful
+ * forms. Run with: npm run bench -- explore [--only rate|naive|careful]
  */
 import type { RaftKvClient } from '../src/cli/client-library.ts';
 import type * as Testing from '../src/cli/testing/testing-library.ts';
@@ -26,7 +26,9 @@ async function perSecond(runs: number, run: () => Promise<unknown>): Promise<num
 
 async function measureRates(): Promise<void> {
   // The built library, whose nodes start as fast as they do for its users.
-  const { explore, startCluster }: typeof Testing = await import(new URL('../dist/testing.js', import.meta.url).href);
+  const { explore, startCluster }: typeof Testing = await import(
+    new URL('../dist/testing.js', import.meta.url).href
+  );
   const test = (world: Testing.World): unknown => world.spawn('app', twentyCalls);
   const search = async (options: Testing.ExploreOptions): Promise<number> => {
     const startedAt = performance.now();
@@ -41,8 +43,13 @@ async function measureRates(): Promise<void> {
     await twentyCalls(await cluster.client());
   });
   console.log(`startCluster: ${real.toFixed(2)} runs/s`);
-  for (const [name, rate] of Object.entries({ 'a whole first search': whole, 'then one with delays only': delaysOnly }))
-    console.log(`explore, ${name}: ${rate.toFixed(1)} runs/s, ${Math.round(rate / real)} times as many`);
+  for (const [name, rate] of Object.entries({
+    'a whole first search': whole,
+    'then one with delays only': delaysOnly,
+  }))
+    console.log(
+      `explore, ${name}: ${rate.toFixed(1)} runs/s, ${Math.round(rate / real)} times as many`,
+    );
 }
 
 async function measureSearches(isCareful: boolean): Promise<void> {

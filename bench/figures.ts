@@ -40,14 +40,18 @@ const home = cleanup.home('raftkv-figures-');
 
 function summary(times: readonly number[]): string {
   const sorted = [...times].sort((a, b) => a - b);
-  const at = (share: number): string => (sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] ?? 0).toFixed(0);
+  const at = (share: number): string =>
+    (sorted[Math.min(sorted.length - 1, Math.floor(share * sorted.length))] ?? 0).toFixed(0);
   return `median ${at(0.5)} ms, least ${at(0)}, worst ${at(1)} (${sorted.length} trials)`;
 }
 
 async function client(name: string): Promise<ClusterClient> {
   const dir = join(home, name);
   const file = await readClusterConfig(dir);
-  return new ClusterClient({ endpoints: file?.nodes ?? [], token: await readAccessToken(dir, 'client') });
+  return new ClusterClient({
+    endpoints: file?.nodes ?? [],
+    token: await readAccessToken(dir, 'client'),
+  });
 }
 
 /** From the command line's first instruction to the first acknowledged put. */
@@ -56,9 +60,13 @@ async function startup(): Promise<void> {
   for (let trial = 0; trial < Math.min(trials, 10); trial += 1) {
     const name = `startup-${trial}`;
     const from = performance.now();
-    execFileSync(process.execPath, [PROGRAM, 'start', `${nodes}`, '--detach', '--home', home, '--cluster', name, '--quiet'], {
-      stdio: 'pipe',
-    });
+    execFileSync(
+      process.execPath,
+      [PROGRAM, 'start', `${nodes}`, '--detach', '--home', home, '--cluster', name, '--quiet'],
+      {
+        stdio: 'pipe',
+      },
+    );
     const kv = await client(name);
     await kv.put('first', 'put');
     times.push(performance.now() - from);
@@ -103,28 +111,60 @@ const residentMiB = (pid: number): number =>
 /** A new node compiles its code for about this long, even if it is idle. */
 const IDLE_WARM_UP_MS = 60_000;
 
-/** The processor time and memory of clusters without clients. Both stores run at once, with the same heartbeats and timeouts. */
+/**
+ * The processor time and memory of clusters without clients. Both stores run at once, with the same
+ * heartbeats and timeouts.
+ */
 async function idle(): Promise<void> {
   const { heartbeatMs, electionMs } = LIMITS;
-  const engines = etcdMissing() === null ? [STORE_ENGINE, LOCAL_ETCD_CLUSTER_ENGINE] : [STORE_ENGINE];
+  const engines =
+    etcdMissing() === null ? [STORE_ENGINE, LOCAL_ETCD_CLUSTER_ENGINE] : [STORE_ENGINE];
   const names = engines.map((_, at) => `idle-${at}`);
   const clusters: number[][] = [];
   for (const [at, engine] of engines.entries()) {
-    const { dir, file } = await startCluster({ home, name: `idle-${at}`, count: nodes, engine, heartbeatMs, electionMs });
-    clusters.push(await Promise.all(file.nodes.map(async ({ id }) => (await findNodeProcess(dir, id)).pid ?? 0)));
+    const { dir, file } = await startCluster({
+      home,
+      name: `idle-${at}`,
+      count: nodes,
+      engine,
+      heartbeatMs,
+      electionMs,
+    });
+    clusters.push(
+      await Promise.all(
+        file.nodes.map(async ({ id }) => (await findNodeProcess(dir, id)).pid ?? 0),
+      ),
+    );
   }
   await sleep(IDLE_WARM_UP_MS);
   const seconds = Number(values.seconds);
-  const usedSeconds = (pids: readonly number[]): number => pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
+  const usedSeconds = (pids: readonly number[]): number =>
+    pids.reduce((sum, pid) => sum + cpuSeconds(pid), 0);
   const shares: number[][] = clusters.map(() => []);
   for (let trial = 0; trial < Math.min(trials, 5); trial += 1) {
     const before = clusters.map(usedSeconds);
     await sleep(seconds * 1_000);
-    for (const [at, pids] of clusters.entries()) shares[at]?.push((100 * (usedSeconds(pids) - (before[at] ?? 0))) / seconds);
+    for (const [at, pids] of clusters.entries())
+      shares[at]?.push((100 * (usedSeconds(pids) - (before[at] ?? 0))) / seconds);
   }
-  printMarkdown(tableHead([`${nodes} idle nodes, median (range)`, ...['this store', 'etcd'].slice(0, engines.length)]));
-  printMarkdown(tableRow(['processor time of all nodes', ...shares.map((each) => formatSamples(each, '% of a core'))]));
-  printMarkdown(tableRow(['memory of each node', ...clusters.map((pids) => formatSamples(pids.map(residentMiB), 'MiB'))]));
+  printMarkdown(
+    tableHead([
+      `${nodes} idle nodes, median (range)`,
+      ...['this store', 'etcd'].slice(0, engines.length),
+    ]),
+  );
+  printMarkdown(
+    tableRow([
+      'processor time of all nodes',
+      ...shares.map((each) => formatSamples(each, '% of a core')),
+    ]),
+  );
+  printMarkdown(
+    tableRow([
+      'memory of each node',
+      ...clusters.map((pids) => formatSamples(pids.map(residentMiB), 'MiB')),
+    ]),
+  );
   for (const name of names) await stopCluster({ home, name });
 }
 

@@ -1,8 +1,9 @@
 /**
- * How long `start 5` takes to show a leader in the console, on a new cluster and a pseudo-terminal of 120x40. It is measured with the
- * compiled code of earlier runs, and with an empty cache, as in the first run after an installation. Needs Linux and `npm run build`.
- * Run with: npm run bench -- first-screen [OTHER_CLONE] [--rounds 10]
- * With another built clone, the two take turns, and each figure also gets its ratio to that of the other.
+ * How long `start 5` takes to show a leader in the console, on a new cluster and a pseudo-terminal
+ * of 120x40. It is measured with the compiled code of earlier runs, and with an empty cache, as in
+ * the first run after an installation. Needs Linux and `npm run build`. Run with: npm run bench --
+ * first-screen [OTHER_CLONE] [--rounds 10] With another built clone, the two take turns, and each
+ * figure also gets its ratio to that of the other.
  */
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -16,7 +17,10 @@ import { formatRatios, formatSamples, record } from './samples.ts';
 /** The nodes add to their cache in each of their first runs. */
 const WARM_UP_RUNS = 3;
 const TIMEOUT_MS = 60_000;
-/** The console's first line, once the cluster has a leader. The progress lines before it never count the nodes in this form. */
+/**
+ * The console's first line, once the cluster has a leader. The progress lines before it never count
+ * the nodes in this form.
+ */
 const LEADER_ON_SCREEN = /5\/5 up[^\n]* leads/;
 
 interface Start {
@@ -25,8 +29,13 @@ interface Start {
   readonly processorMs: number;
 }
 
-const { values, positionals } = argumentsOf(import.meta.filename, { rounds: { type: 'string', default: '10' } });
-const clones = [join(import.meta.dirname, '..'), ...positionals.slice(0, 1).map((path) => resolve(path))];
+const { values, positionals } = argumentsOf(import.meta.filename, {
+  rounds: { type: 'string', default: '10' },
+});
+const clones = [
+  join(import.meta.dirname, '..'),
+  ...positionals.slice(0, 1).map((path) => resolve(path)),
+];
 const cleanup = new Cleanup();
 const home = cleanup.home('raftkv-first-screen-');
 let clusterCount = 0;
@@ -42,7 +51,10 @@ function readProcessorMs(pid: number): number {
 function waitForOutput(terminal: IPty, pattern: RegExp): Promise<void> {
   return new Promise((resolve, reject) => {
     let output = '';
-    const timer = setTimeout(() => reject(new Error(`The console did not show ${pattern}:\n${output}`)), TIMEOUT_MS);
+    const timer = setTimeout(
+      () => reject(new Error(`The console did not show ${pattern}:\n${output}`)),
+      TIMEOUT_MS,
+    );
     const listener = terminal.onData((data) => {
       output += data;
       if (!pattern.test(output)) return;
@@ -66,20 +78,37 @@ async function quit(terminal: IPty): Promise<void> {
 async function measureStart(clone: string, cache: string): Promise<Start> {
   clusterCount += 1;
   const args = [join(clone, 'bin/raftkv-tui.js'), 'start', '5', '--cluster', `c${clusterCount}`];
-  const folders = { RAFTKV_HOME: home, XDG_STATE_HOME: home, XDG_CONFIG_HOME: home, XDG_CACHE_HOME: cache };
+  const folders = {
+    RAFTKV_HOME: home,
+    XDG_STATE_HOME: home,
+    XDG_CONFIG_HOME: home,
+    XDG_CACHE_HOME: cache,
+  };
   const env = { ...process.env, ...folders, LANG: 'C.UTF-8' };
 
   const began = performance.now();
-  const terminal = spawn(process.execPath, args, { name: 'xterm-256color', cols: 120, rows: 40, cwd: home, env });
+  const terminal = spawn(process.execPath, args, {
+    name: 'xterm-256color',
+    cols: 120,
+    rows: 40,
+    cwd: home,
+    env,
+  });
   await waitForOutput(terminal, LEADER_ON_SCREEN);
-  const start = { elapsedMs: performance.now() - began, processorMs: readProcessorMs(terminal.pid) };
+  const start = {
+    elapsedMs: performance.now() - began,
+    processorMs: readProcessorMs(terminal.pid),
+  };
 
   await quit(terminal);
   return start;
 }
 
 /** Resolves with the starts of each clone. */
-async function measureRounds(cacheOf: (clone: string) => string, rounds: number): Promise<readonly (readonly Start[])[]> {
+async function measureRounds(
+  cacheOf: (clone: string) => string,
+  rounds: number,
+): Promise<readonly (readonly Start[])[]> {
   const rows = clones.map((clone) => ({ clone, starts: [] as Start[] }));
   for (let round = 0; round < rounds; round += 1) {
     for (const { clone, starts } of round % 2 === 0 ? rows : rows.toReversed())
@@ -90,7 +119,9 @@ async function measureRounds(cacheOf: (clone: string) => string, rounds: number)
 
 function printFigure(what: string, [own = [], other]: readonly (readonly number[])[]): void {
   const comparison =
-    other === undefined ? '' : `; the other clone ${formatSamples(other, 'ms')}; ratio ${formatRatios(own, other)}`;
+    other === undefined
+      ? ''
+      : `; the other clone ${formatSamples(other, 'ms')}; ratio ${formatRatios(own, other)}`;
   console.log(`${what}: ${formatSamples(own, 'ms')}${comparison}`);
 }
 

@@ -3,7 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId, type NodeId } from '../src/base/brand.ts';
 import type { ClusterClient } from '../src/client/cluster-client.ts';
 import { withLocalFaults } from '../src/ops/cluster/faults/local-faults.ts';
-import { killNode, pauseNode, resumeNode, spawnNodeProcess } from '../src/ops/cluster/processes/processes.ts';
+import {
+  killNode,
+  pauseNode,
+  resumeNode,
+  spawnNodeProcess,
+} from '../src/ops/cluster/processes/processes.ts';
 import type { MemberStatus } from '../src/store/replica/status.ts';
 
 export type Loss = 'SIGKILL' | 'SIGSTOP' | 'cut';
@@ -14,7 +19,10 @@ const ASK_MS = 500;
 export async function lose(how: Loss, dir: string, leader: string): Promise<void> {
   if (how === 'SIGKILL') await killNode(dir, leader);
   else if (how === 'SIGSTOP') await pauseNode(dir, leader);
-  else await withLocalFaults(dir, 'figures', (faults) => faults.set({ type: 'isolate', nodes: [asNodeId(leader)], forMs: null }));
+  else
+    await withLocalFaults(dir, 'figures', (faults) =>
+      faults.set({ type: 'isolate', nodes: [asNodeId(leader)], forMs: null }),
+    );
 }
 
 export async function regain(how: Loss, dir: string, leader: string): Promise<void> {
@@ -34,12 +42,24 @@ export async function leaderOf(kv: ClusterClient, ids: readonly string[]): Promi
   }
 }
 
-/** Resolves when `node` has applied what its leader had committed, and the leader is connected to all. */
-export async function untilCaughtUp(kv: ClusterClient, ids: readonly string[], node: string): Promise<void> {
+/**
+ * Resolves when `node` has applied what its leader had committed, and the leader is connected to
+ * all.
+ */
+export async function untilCaughtUp(
+  kv: ClusterClient,
+  ids: readonly string[],
+  node: string,
+): Promise<void> {
   for (;;) {
     const leader = await kv.status(await leaderOf(kv, ids));
     const status = await askOnce(kv, node);
-    if (status !== null && status.appliedIndex >= leader.commitIndex && leader.links.every(({ connected }) => connected)) return;
+    if (
+      status !== null &&
+      status.appliedIndex >= leader.commitIndex &&
+      leader.links.every(({ connected }) => connected)
+    )
+      return;
     await sleep(POLL_MS);
   }
 }

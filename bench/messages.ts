@@ -1,9 +1,9 @@
 /**
- * The cost of the message trace, and of a step back in the debugger.
- * Run with: npm run bench -- messages [back|tracer|cost] [--nodes N] [--steps N] [--rounds N] [--seconds N]
- * [--clients N] [--before FOLDER]
- * `tracer` times the trace alone, as on a leader with 20,000 messages a second: its CPU time holds on a busy machine too.
- * `cost` alternates the cases on fresh clusters. `--before` is a built checkout without the trace, as the base of the comparison.
+ * The cost of the message trace, and of a step back in the debugger. Run with: npm run bench --
+ * messages [back|tracer|cost] [--nodes N] [--steps N] [--rounds N] [--seconds N] [--clients N]
+ * [--before FOLDER] `tracer` times the trace alone, as on a leader with 20,000 messages a second:
+ * its CPU time holds on a busy machine too. `cost` alternates the cases on fresh clusters.
+ * `--before` is a built checkout without the trace, as the base of the comparison.
  */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
@@ -29,7 +29,8 @@ const { positionals, values } = argumentsOf(import.meta.filename, {
 });
 const ROOT = join(import.meta.dirname, '..');
 const rounds = Number(values.rounds);
-const median = (numbers: readonly number[]): number => numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? 0;
+const median = (numbers: readonly number[]): number =>
+  numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? 0;
 
 interface Time {
   readonly ms: number;
@@ -46,7 +47,8 @@ async function timed(work: () => Promise<unknown>): Promise<Time> {
 
 async function back(): Promise<void> {
   const session = new DebugSession(await Timeline.open(`cluster ${values.nodes} led by n1`));
-  const go = (count: number): Promise<string> => session.request({ type: 'go', unit: 'step', count });
+  const go = (count: number): Promise<string> =>
+    session.request({ type: 'go', unit: 'step', count });
   const report = (name: string, times: readonly Time[]): void => {
     const ms = times.map((time) => time.ms);
     const cpuMs = times.map((time) => time.cpuMs);
@@ -74,8 +76,12 @@ async function tracer(): Promise<void> {
   const { run } = await Timeline.open(`cluster ${values.nodes}`);
   const status = run.env.driver.status().nodes[0]?.status;
   if (status == null) throw new Error('the virtual node does not run');
-  const entries = [{ index, term, time: asWallClockTime(0), kind: 'command', data: 'x'.repeat(100) }] as const;
-  const pairs = Array.from({ length: Number(values.nodes) - 1 }, (_, i) => asNodeId(`n${i + 2}`)).map((peer) => ({
+  const entries = [
+    { index, term, time: asWallClockTime(0), kind: 'command', data: 'x'.repeat(100) },
+  ] as const;
+  const pairs = Array.from({ length: Number(values.nodes) - 1 }, (_, i) =>
+    asNodeId(`n${i + 2}`),
+  ).map((peer) => ({
     request: {
       type: 'append-request',
       from: leader,
@@ -86,7 +92,15 @@ async function tracer(): Promise<void> {
       commit: index,
       readRound: 0,
     } as const,
-    reply: { type: 'append-reply', from: peer, to: leader, term, matched: index, hint: { index, term }, readRound: 0 } as const,
+    reply: {
+      type: 'append-reply',
+      from: peer,
+      to: leader,
+      term,
+      matched: index,
+      hint: { index, term },
+      readRound: 0,
+    } as const,
   }));
   for (const isOpen of [false, true]) {
     const clock = createTraceClock();
@@ -97,7 +111,11 @@ async function tracer(): Promise<void> {
       after: () => () => {},
     });
     const notify = (_: string, params: unknown): boolean => JSON.stringify(params) !== '';
-    publisher.subscribe({ bufferedBytes: 0, notify, whenClosed: () => {}, terminate: () => {} }, isOpen, 0);
+    publisher.subscribe(
+      { bufferedBytes: 0, notify, whenClosed: () => {}, terminate: () => {} },
+      isOpen,
+      0,
+    );
     const { cpuMs } = await timed(async () => {
       for (; sent < count; sent += 2 * pairs.length) {
         for (const { request, reply } of pairs) {
@@ -113,9 +131,18 @@ async function tracer(): Promise<void> {
   }
 }
 
-async function measure(home: string, root: string, detail: 'elections' | 'all' | null): Promise<readonly [number, number]> {
+async function measure(
+  home: string,
+  root: string,
+  detail: 'elections' | 'all' | null,
+): Promise<readonly [number, number]> {
   const run = (...words: string[]) =>
-    promisify(execFile)(process.execPath, [join(root, 'bin/raftkv-tui.js'), '--home', home, ...words]);
+    promisify(execFile)(process.execPath, [
+      join(root, 'bin/raftkv-tui.js'),
+      '--home',
+      home,
+      ...words,
+    ]);
   await run('start', values.nodes, '--detach');
   const dir = join(home, 'default');
   const nodes = (await readClusterConfig(dir))?.nodes ?? [];
@@ -124,9 +151,19 @@ async function measure(home: string, root: string, detail: 'elections' | 'all' |
     const listener = { onRecords: () => {}, onEnd: () => {} };
     for (const { id } of detail === null ? [] : nodes)
       await admin.trace(asNodeId(id), { isDetailed: detail === 'all', after: 0 }, listener);
-    const { stdout } = await run('bench', '--seconds', values.seconds, '--clients', values.clients, '--json');
+    const { stdout } = await run(
+      'bench',
+      '--seconds',
+      values.seconds,
+      '--clients',
+      values.clients,
+      '--json',
+    );
     const { usage, throughput } = BenchmarkResult.parse(JSON.parse(stdout));
-    return [usage.reduce((sum, row) => sum + (row.node === null ? 0 : (row.microsPerOperation ?? 0)), 0), throughput];
+    return [
+      usage.reduce((sum, row) => sum + (row.node === null ? 0 : (row.microsPerOperation ?? 0)), 0),
+      throughput,
+    ];
   } finally {
     admin.close();
     await run('stop');
@@ -143,14 +180,18 @@ async function cost(): Promise<void> {
     { name: 'view open', root: ROOT, detail: 'all' as const },
   ].map((each) => ({ ...each, runs: [] as (readonly [number, number])[] }));
   for (let round = 0; round < rounds; round += 1)
-    for (const each of round % 2 === 0 ? cases : cases.toReversed()) each.runs.push(await measure(home, each.root, each.detail));
+    for (const each of round % 2 === 0 ? cases : cases.toReversed())
+      each.runs.push(await measure(home, each.root, each.detail));
   for (const { name, runs } of cases) {
     const micros = runs.map(([cpu]) => cpu);
     const range = `${Math.min(...micros).toFixed(1)} to ${Math.max(...micros).toFixed(1)}`;
     const rate = median(runs.map(([, perSecond]) => perSecond)).toFixed(0);
-    console.log(`${name}: ${median(micros).toFixed(1)} µs of the nodes' CPU per put (${range}), ${rate} puts/s`);
+    console.log(
+      `${name}: ${median(micros).toFixed(1)} µs of the nodes' CPU per put (${range}), ${rate} puts/s`,
+    );
   }
   await cleanup.run();
 }
 
-for (const [name, part] of Object.entries({ back, tracer, cost })) if ((positionals[0] ?? name) === name) await part();
+for (const [name, part] of Object.entries({ back, tracer, cost }))
+  if ((positionals[0] ?? name) === name) await part();

@@ -3,17 +3,22 @@
  *
  *     npm run bench -- million [--keys N] [--steps import,snapshot,restart,catchup] [--rate N | --rate most | --share N] [--seconds N] [--json FILE]
  *
- * - import: as fast as `--in-flight` puts allow, with the rate and the times of each tenth; goes on where the last one ended.
+ * - import: as fast as `--in-flight` puts allow, with the rate and the times of each tenth; goes on
+ *   where the last one ended.
  * - snapshot: overwrites at `--rate` until every node has taken one.
  * - restart: from the command to the first acknowledged put.
  * - catchup: a follower comes back with an empty disk, at `--rate`.
- * - late: a follower was away until the others' logs have no more what it needs, and comes back at `--rate`.
+ * - late: a follower was away until the others' logs have no more what it needs, and comes back at
+ *   `--rate`.
  *
- * With `--share 0.7` the rate is that part of what the cluster does in ten seconds in which `--in-flight` puts are always under way; with
- * `--rate most` they always are. `--snapshot-share` sets the share of that step alone. `--probes DIR` keeps what the nodes' event loops were late for.
+ * With `--share 0.7` the rate is that part of what the cluster does in ten seconds in which
+ * `--in-flight` puts are always under way; with `--rate most` they always are. `--snapshot-share`
+ * sets the share of that step alone. `--probes DIR` keeps what the nodes' event loops were late
+ * for.
  *
- * `--home DIR` keeps the cluster there, so that a later run goes on with it (`--steps rm` takes it away); without, it lives in a
- * folder for temporary files and goes at the end. Every step ends after `--seconds` at the latest.
+ * `--home DIR` keeps the cluster there, so that a later run goes on with it (`--steps rm` takes it
+ * away); without, it lives in a folder for temporary files and goes at the end. Every step ends
+ * after `--seconds` at the latest.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,8 +30,26 @@ import { removeCluster, startCluster, stopCluster } from '../src/ops/cluster/lau
 import { argumentsOf } from './arguments.ts';
 import { Cleanup } from './cleanup.ts';
 import { type Asked, late, wiped } from './million/behind.ts';
-import { keyAt, Latencies, PacedLoad, putAll, round, summary, VALUE_BYTES, valueAt } from './million/load.ts';
-import { type Cluster, forgetStart, isTaking, snapshotFiles, statuses, type Usage, usage, Watch } from './million/watch.ts';
+import {
+  keyAt,
+  Latencies,
+  PacedLoad,
+  putAll,
+  round,
+  summary,
+  VALUE_BYTES,
+  valueAt,
+} from './million/load.ts';
+import {
+  type Cluster,
+  forgetStart,
+  isTaking,
+  snapshotFiles,
+  statuses,
+  type Usage,
+  usage,
+  Watch,
+} from './million/watch.ts';
 import { record } from './samples.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
@@ -67,7 +90,8 @@ process.env['NODE_OPTIONS'] =
   `${process.env['NODE_OPTIONS'] ?? ''} --require ${join(import.meta.dirname, 'million', 'probe.cjs')}`.trimStart();
 const results: Record<string, unknown> = {};
 
-const say = (step: string, what: Record<string, unknown>): void => console.log(`${step.padEnd(9)} ${JSON.stringify(what)}`);
+const say = (step: string, what: Record<string, unknown>): void =>
+  console.log(`${step.padEnd(9)} ${JSON.stringify(what)}`);
 
 async function open(): Promise<Cluster & { readonly tookMs: number }> {
   const { dir, file, tookMs } = await startCluster({ home, name: NAME, count: 3 });
@@ -105,7 +129,13 @@ async function importKeys(cluster: Cluster): Promise<Record<string, unknown>> {
       if (done - marked < part && done < keys) return;
       const now = performance.now();
       const { p50Ms, p99Ms, maxMs } = latencies.take();
-      parts.push({ done, perSecond: Math.round(((done - marked) / (now - markAt)) * 1_000), p50Ms, p99Ms, maxMs });
+      parts.push({
+        done,
+        perSecond: Math.round(((done - marked) / (now - markAt)) * 1_000),
+        p50Ms,
+        p99Ms,
+        maxMs,
+      });
       say('import', parts.at(-1) ?? {});
       markAt = now;
       marked = done;
@@ -115,7 +145,9 @@ async function importKeys(cluster: Cluster): Promise<Record<string, unknown>> {
   );
   const seconds = (performance.now() - startedAt) / 1_000;
   const after = await usage(cluster);
-  const cpuMicros = after.map(({ cpuSeconds }, i) => round(((cpuSeconds - (before[i]?.cpuSeconds ?? 0)) / (done - begun)) * 1e6));
+  const cpuMicros = after.map(({ cpuSeconds }, i) =>
+    round(((cpuSeconds - (before[i]?.cpuSeconds ?? 0)) / (done - begun)) * 1e6),
+  );
   recordGrowth(await Promise.all(marks));
   record(
     'import: each part',
@@ -137,8 +169,13 @@ async function importKeys(cluster: Cluster): Promise<Record<string, unknown>> {
   };
 }
 
-/** What a further key costs a node, early and late in the import. The first tenth is left out: the code is not compiled yet. */
-function recordGrowth(marks: readonly { readonly done: number; readonly used: readonly Usage[] }[]): void {
+/**
+ * What a further key costs a node, early and late in the import. The first tenth is left out: the
+ * code is not compiled yet.
+ */
+function recordGrowth(
+  marks: readonly { readonly done: number; readonly used: readonly Usage[] }[],
+): void {
   const half = marks.length >> 1;
   for (const [from, to] of [
     [marks[1], marks[half]],
@@ -146,25 +183,34 @@ function recordGrowth(marks: readonly { readonly done: number; readonly used: re
   ]) {
     if (from === undefined || to === undefined) continue;
     const perKey = (name: 'cpuSeconds' | 'rssMiB', scale: number): readonly number[] =>
-      to.used.map((node, i) => ((node[name] - (from.used[i]?.[name] ?? 0)) * scale) / (to.done - from.done));
+      to.used.map(
+        (node, i) => ((node[name] - (from.used[i]?.[name] ?? 0)) * scale) / (to.done - from.done),
+      );
     const what = `import, from ${from.done.toLocaleString('en')} to ${to.done.toLocaleString('en')} keys`;
     record(`${what}: a node's processor time for a put`, perKey('cpuSeconds', 1e6), 'µs');
     record(`${what}: a node's memory for a key`, perKey('rssMiB', 1_048_576), 'bytes');
   }
 }
 
-/** Overwrites at the given rate until every node has taken a snapshot; tells the load's times with and without. */
+/**
+ * Overwrites at the given rate until every node has taken a snapshot; tells the load's times with
+ * and without.
+ */
 async function snapshotUnderLoad(cluster: Cluster): Promise<Record<string, unknown>> {
   const perSecond = await wantedRate(cluster, values['snapshot-share']);
   const signal = timeIsUp();
   const known = new Set(snapshotFiles(cluster).map(({ node, name }) => node + name));
-  const isNew = ({ node, name }: { readonly node: string; readonly name: string }): boolean => !known.has(node + name);
+  const isNew = ({ node, name }: { readonly node: string; readonly name: string }): boolean =>
+    !known.has(node + name);
   const watch = new Watch(cluster);
   const load = new PacedLoad(cluster.kv, { keys, rate: perSecond, inFlight });
   const [quiet, busy] = [[], []] as ReturnType<Latencies['take']>[][];
   const before = await usage(cluster);
   const startedAt = performance.now();
-  while (!signal.aborted && snapshotFiles(cluster).filter(isNew).length < cluster.file.nodes.length) {
+  while (
+    !signal.aborted &&
+    snapshotFiles(cluster).filter(isNew).length < cluster.file.nodes.length
+  ) {
     const taking = isTaking(cluster);
     await sleep(1_000);
     const seen = load.latencies.take();
@@ -173,7 +219,9 @@ async function snapshotUnderLoad(cluster: Cluster): Promise<Record<string, unkno
   await load.stop();
   const after = await usage(cluster);
   const seconds = (performance.now() - startedAt) / 1_000;
-  const cpu = after.map(({ cpuSeconds }, i) => round((cpuSeconds - (before[i]?.cpuSeconds ?? 0)) / seconds));
+  const cpu = after.map(({ cpuSeconds }, i) =>
+    round((cpuSeconds - (before[i]?.cpuSeconds ?? 0)) / seconds),
+  );
   const what = `snapshot at ${perSecond.toLocaleString('en')} puts/s`;
   record(
     `${what}: duration`,
@@ -199,7 +247,12 @@ async function snapshotUnderLoad(cluster: Cluster): Promise<Record<string, unkno
   };
 }
 
-const asked = async (cluster: Cluster): Promise<Asked> => ({ keys, rate: await wantedRate(cluster), inFlight, timeIsUp });
+const asked = async (cluster: Cluster): Promise<Asked> => ({
+  keys,
+  rate: await wantedRate(cluster),
+  inFlight,
+  timeIsUp,
+});
 
 async function wantedRate(cluster: Cluster, share = values.share): Promise<number> {
   return share === undefined ? rate : Math.round(Number(share) * (await capacity(cluster)));
@@ -214,7 +267,9 @@ async function capacity(cluster: Cluster): Promise<number> {
 }
 
 /** From the command to the first acknowledged put. */
-async function restart(cluster: Cluster): Promise<{ readonly reopened: Cluster; readonly told: Record<string, unknown> }> {
+async function restart(
+  cluster: Cluster,
+): Promise<{ readonly reopened: Cluster; readonly told: Record<string, unknown> }> {
   cluster.kv.close();
   const stopping = performance.now();
   await stopCluster({ home, name: NAME });
@@ -269,5 +324,6 @@ try {
   cluster?.kv.close();
   await cleanup.run();
   if (steps.includes('rm')) await removeCluster({ home, name: NAME }).catch(() => '');
-  if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify({ keys, rate, ...results }, null, 2)}\n`);
+  if (values.json !== undefined)
+    writeFileSync(values.json, `${JSON.stringify({ keys, rate, ...results }, null, 2)}\n`);
 }

@@ -32,7 +32,9 @@ try {
   for (const [i, [name, { clients }]] of READS.entries()) {
     const cell = (figure: 'perSecond' | 'leader' | 'follower'): string =>
       formatSamples(measured[i]?.map((each) => each[figure]) ?? []);
-    printMarkdown(tableRow([name, `${clients}`, cell('perSecond'), cell('leader'), cell('follower')]));
+    printMarkdown(
+      tableRow([name, `${clients}`, cell('perSecond'), cell('leader'), cell('follower')]),
+    );
   }
 } finally {
   await cleanup.run();

@@ -1,10 +1,10 @@
 /**
- * Measures the tables of bench/results.md and writes each into the page as soon as it is complete. Needs Linux, etcd, a build
- * and an idle machine.
- * Run with: npm run bench -- report [--only SECTION,...] [--rounds 5] [--seconds 3] [--keys 1000000] [--page FILE] [--plan]
- * `--plan` lists the sections with their estimated durations, and measures nothing.
- * If a benchmark fails or hangs, its section keeps its earlier figures and the report continues. Figures that break a
- * benchmark's own bound are written. In both cases the exit code is 1.
+ * Measures the tables of bench/results.md and writes each into the page as soon as it is complete.
+ * Needs Linux, etcd, a build and an idle machine. Run with: npm run bench -- report [--only
+ * SECTION,...] [--rounds 5] [--seconds 3] [--keys 1000000] [--page FILE] [--plan] `--plan` lists
+ * the sections with their estimated durations, and measures nothing. If a benchmark fails or hangs,
+ * its section keeps its earlier figures and the report continues. Figures that break a benchmark's
+ * own bound are written. In both cases the exit code is 1.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -29,7 +29,11 @@ const { values } = argumentsOf(import.meta.filename, {
   page: { type: 'string', default: join(ROOT, 'bench/results.md') },
   plan: { type: 'boolean', default: false },
 });
-const settings = { rounds: Number(values.rounds), seconds: Number(values.seconds), keys: Number(values.keys) };
+const settings = {
+  rounds: Number(values.rounds),
+  seconds: Number(values.seconds),
+  keys: Number(values.keys),
+};
 const sections = sectionsFor(settings);
 const names = values.only?.split(',') ?? Object.keys(sections);
 const cleanup = new Cleanup();
@@ -54,9 +58,12 @@ function describe({ command, times = 1 }: Run): string {
 /** Null if the benchmark failed, or was stopped because it took far longer than its estimate. */
 async function runOnce({ command, seconds }: Run): Promise<readonly Result[] | null> {
   let closed: Promise<unknown[]> | null = null;
-  // Ctrl-C reaches the benchmark too, and a second signal would end it before it has stopped its clusters.
+  // Ctrl-C reaches the benchmark too, and a second signal would end it before it has stopped its
+  // clusters.
   cleanup.add(() => closed);
-  const child = fork(join(ROOT, 'bench/run.ts'), command.split(' '), { timeout: Math.ceil(60 + 3 * seconds) * 1_000 });
+  const child = fork(join(ROOT, 'bench/run.ts'), command.split(' '), {
+    timeout: Math.ceil(60 + 3 * seconds) * 1_000,
+  });
   const results: Result[] = [];
   child.on('message', (result: Result) => results.push(result));
   closed = once(child, 'close');
@@ -79,11 +86,15 @@ async function measure(runs: readonly Run[]): Promise<string | null> {
   const samples = results.filter((result) => 'what' in result);
   const date = new Date().toISOString().slice(0, 10);
   const caption = `Version ${version}, measured on ${date} with ${runs.map(describe).join('; ')}.\n\n${describeMachine()}`;
-  return [caption, lines.join('\n').trim(), samples.length > 0 ? samplesTable(samples) : ''].filter(Boolean).join('\n\n');
+  return [caption, lines.join('\n').trim(), samples.length > 0 ? samplesTable(samples) : '']
+    .filter(Boolean)
+    .join('\n\n');
 }
 
-for (const [name, value] of Object.entries(settings)) if (!(value > 0)) refuse(`--${name} must be a number above 0.`);
-for (const name of names) console.log(`${name.padEnd(12)}${minutesOf(runsOf(name)).padStart(5)} min`);
+for (const [name, value] of Object.entries(settings))
+  if (!(value > 0)) refuse(`--${name} must be a number above 0.`);
+for (const name of names)
+  console.log(`${name.padEnd(12)}${minutesOf(runsOf(name)).padStart(5)} min`);
 console.log(`${'all'.padEnd(12)}${minutesOf(names.flatMap(runsOf)).padStart(5)} min, estimated`);
 // Fails before the first measurement if the page cannot take a section.
 try {
@@ -92,7 +103,8 @@ try {
   refuse(`--page needs a copy of bench/results.md. ${errorMessageOf(error)}`);
 }
 const [load = 0] = loadavg();
-if (load > availableParallelism() / 2) console.error(`The machine is not idle: its load is ${load.toFixed(1)}.`);
+if (load > availableParallelism() / 2)
+  console.error(`The machine is not idle: its load is ${load.toFixed(1)}.`);
 
 for (const name of values.plan ? [] : names) {
   console.log(`\n## ${name}\n`);
@@ -100,8 +112,14 @@ for (const name of values.plan ? [] : names) {
   const text = await measure(runsOf(name));
   if (text === null) failed.push(name);
   else writeFileSync(values.page, replaceSection(readFileSync(values.page, 'utf8'), name, text));
-  console.log(`\n${name}: ${text === null ? 'FAILED' : 'written'} after ${((performance.now() - from) / 1_000).toFixed(0)} s`);
+  console.log(
+    `\n${name}: ${text === null ? 'FAILED' : 'written'} after ${((performance.now() - from) / 1_000).toFixed(0)} s`,
+  );
 }
-for (const command of outOfBounds) console.error(`A figure is outside of its bound in: npm run bench -- ${command}`);
-if (failed.length > 0) console.error(`Some sections keep their earlier figures. Measure them with --only ${failed.join(',')}`);
+for (const command of outOfBounds)
+  console.error(`A figure is outside of its bound in: npm run bench -- ${command}`);
+if (failed.length > 0)
+  console.error(
+    `Some sections keep their earlier figures. Measure them with --only ${failed.join(',')}`,
+  );
 if (!values.plan) console.log('To update the READMEs from bench/results.md, run: npm run docs');

@@ -1,6 +1,6 @@
 /**
- * A snapshot of a large store under writes: how long it takes, how long the event loop stands still for it, and the way back.
- * Run with: npm run bench -- snapshot [KEYS]
+ * A snapshot of a large store under writes: how long it takes, how long the event loop stands still
+ * for it, and the way back. Run with: npm run bench -- snapshot [KEYS]
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,13 +28,15 @@ const ms = (nanoseconds: number): string => `${(nanoseconds / 1e6).toFixed(0)} m
 
 function open(): Promise<OpenedRaftLogStore> {
   return new Promise((resolve, reject) => {
-    openRaftLogStore({ disk: nodeFsDisk, dir, clusterId: '0'.repeat(32), nodeId: N1 }, (error, opened) =>
-      error === null ? resolve(opened) : reject(error),
+    openRaftLogStore(
+      { disk: nodeFsDisk, dir, clusterId: '0'.repeat(32), nodeId: N1 },
+      (error, opened) => (error === null ? resolve(opened) : reject(error)),
     );
   });
 }
 
-const close = ({ store }: OpenedRaftLogStore): Promise<void> => new Promise((resolve) => store.close(() => resolve()));
+const close = ({ store }: OpenedRaftLogStore): Promise<void> =>
+  new Promise((resolve) => store.close(() => resolve()));
 
 function watched(): ReturnType<typeof monitorEventLoopDelay> {
   const loop = monitorEventLoopDelay({ resolution: 1 });
@@ -82,13 +84,17 @@ async function take(opened: OpenedRaftLogStore): Promise<StoredSnapshot> {
   const loop = watched();
   const begun = performance.now();
   const taken = await new Promise<StoredSnapshot | null>((resolve, reject) => {
-    opened.snapshots.write(head, timed, (error, snapshot) => (error === null ? resolve(snapshot) : reject(error)));
+    opened.snapshots.write(head, timed, (error, snapshot) =>
+      error === null ? resolve(snapshot) : reject(error),
+    );
   });
   const took = performance.now() - begun;
   loop.disable();
   clearInterval(load);
   if (taken === null) throw new Error('the snapshot was cancelled');
-  console.log(`snapshot      ${took.toFixed(0)} ms, ${megabytes(taken.sizeBytes)}, ${writes - before} writes meanwhile`);
+  console.log(
+    `snapshot      ${took.toFixed(0)} ms, ${megabytes(taken.sizeBytes)}, ${writes - before} writes meanwhile`,
+  );
   console.log(`slice         longest ${longest.toFixed(1)} ms`);
   console.log(`event loop    longest ${ms(loop.max)}, p99 ${ms(loop.percentile(99))}`);
   record(`a snapshot of ${KEYS.toLocaleString('en')} keys under writes, by the clock`, took, 'ms');
@@ -100,8 +106,12 @@ try {
   for (let key = 0; key < KEYS; key += 1) put((key * 7_919) % KEYS);
   const opened = await open();
   const hardState = { term: asTerm(1), votedFor: null, repairFrom: null };
-  await new Promise<void>((resolve) => opened.store.append({ hardState, entries: [], commit: asLogIndex(0) }, () => resolve()));
-  console.log(`${KEYS} keys of ${VALUE.length} bytes, resident ${megabytes(process.memoryUsage.rss())}`);
+  await new Promise<void>((resolve) =>
+    opened.store.append({ hardState, entries: [], commit: asLogIndex(0) }, () => resolve()),
+  );
+  console.log(
+    `${KEYS} keys of ${VALUE.length} bytes, resident ${megabytes(process.memoryUsage.rss())}`,
+  );
   await take(opened);
   console.log(`resident      ${megabytes(process.memoryUsage.rss())}`);
   await close(opened);
@@ -111,7 +121,9 @@ try {
   const took = performance.now() - begun;
   loop.disable();
   const keys = again.recovered.snapshot?.machine.size ?? 0;
-  console.log(`start         ${took.toFixed(0)} ms for ${keys} keys, event loop longest ${ms(loop.max)}`);
+  console.log(
+    `start         ${took.toFixed(0)} ms for ${keys} keys, event loop longest ${ms(loop.max)}`,
+  );
   await close(again);
 } finally {
   rmSync(dir, { recursive: true });

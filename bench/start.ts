@@ -1,13 +1,18 @@
 /**
- * What a node's start costs: a directory with a snapshot and a log, read until everything is applied, in a process of its own.
- * Run with: npm run bench -- start [--keys N] [--after N] [--history N] [--rounds N] [--dir DIR]
- * `--dir` keeps the directory there for later runs; `--after` entries are to be applied, as many lie before the snapshot.
+ * What a node's start costs: a directory with a snapshot and a log, read until everything is
+ * applied, in a process of its own. Run with: npm run bench -- start [--keys N] [--after N]
+ * [--history N] [--rounds N] [--dir DIR] `--dir` keeps the directory there for later runs;
+ * `--after` entries are to be applied, as many lie before the snapshot.
  */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { monitorEventLoopDelay, type NodeGCPerformanceDetail, PerformanceObserver } from 'node:perf_hooks';
+import {
+  monitorEventLoopDelay,
+  type NodeGCPerformanceDetail,
+  PerformanceObserver,
+} from 'node:perf_hooks';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../src/base/brand.ts';
 import { LIMITS } from '../src/base/limits.ts';
 import { encodeKvCommand } from '../src/store/kv/command-text.ts';
@@ -36,20 +41,30 @@ const HISTORY_LIMITS = historyLimitsFor(Number(values.history));
 const TERM = asTerm(1);
 const BATCH = 200;
 
-function open(dir: string, onProgress: (progress: StorageOpenProgress) => void = () => {}): Promise<OpenedRaftLogStore> {
+function open(
+  dir: string,
+  onProgress: (progress: StorageOpenProgress) => void = () => {},
+): Promise<OpenedRaftLogStore> {
   return new Promise((resolve, reject) => {
-    openRaftLogStore({ disk: nodeFsDisk, dir, clusterId: '0'.repeat(32), nodeId: asNodeId('n1'), onProgress }, (error, opened) =>
-      error === null ? resolve(opened) : reject(error),
+    openRaftLogStore(
+      { disk: nodeFsDisk, dir, clusterId: '0'.repeat(32), nodeId: asNodeId('n1'), onProgress },
+      (error, opened) => (error === null ? resolve(opened) : reject(error)),
     );
   });
 }
 
-const close = ({ store }: OpenedRaftLogStore): Promise<void> => new Promise((resolve) => store.close(() => resolve()));
+const close = ({ store }: OpenedRaftLogStore): Promise<void> =>
+  new Promise((resolve) => store.close(() => resolve()));
 
 function entryAt(at: number): LogEntry {
   // The session that the snapshot has: see `prepare`.
   const session = { session: after, sequence: at, acknowledged: at - 1 };
-  const put = { type: 'put', key: keyAt(at * 31, keys), value: valueAt(at), request: session } as const;
+  const put = {
+    type: 'put',
+    key: keyAt(at * 31, keys),
+    value: valueAt(at),
+    request: session,
+  } as const;
   const data = at === 1 ? 'o' : encodeKvCommand(put);
   return { index: asLogIndex(at), term: TERM, time: asWallClockTime(at), kind: 'command', data };
 }
@@ -59,7 +74,9 @@ async function prepare(dir: string): Promise<void> {
   const machine = new KvMachine();
   machine.limitHistory(HISTORY_LIMITS);
   const hardState = { term: TERM, votedFor: null, repairFrom: null };
-  await new Promise<void>((resolve) => opened.store.append({ hardState, entries: [], commit: asLogIndex(0) }, () => resolve()));
+  await new Promise<void>((resolve) =>
+    opened.store.append({ hardState, entries: [], commit: asLogIndex(0) }, () => resolve()),
+  );
   const append = (from: number, to: number): Promise<void> =>
     new Promise((resolve, reject) => {
       const entries = Array.from({ length: to - from }, (_, i) => entryAt(from + i));
@@ -68,7 +85,8 @@ async function prepare(dir: string): Promise<void> {
       );
     });
   const write = async (first: number, last: number): Promise<void> => {
-    for (let from = first; from <= last; from += BATCH) await append(from, Math.min(last + 1, from + BATCH));
+    for (let from = first; from <= last; from += BATCH)
+      await append(from, Math.min(last + 1, from + BATCH));
   };
   const whole = Array.from(
     { length: keys },
@@ -79,9 +97,15 @@ async function prepare(dir: string): Promise<void> {
   machine.apply(asLogIndex(after), 'o');
   using cut = createSnapshotChunkSource(machine, LIMITS.snapshotChunkBytes);
   const configuration = { voters: [asNodeId('n1')], outgoing: [], learners: [] };
-  const head = { last: { index: asLogIndex(after), term: TERM }, time: asWallClockTime(1), configuration };
+  const head = {
+    last: { index: asLogIndex(after), term: TERM },
+    time: asWallClockTime(1),
+    configuration,
+  };
   await new Promise<void>((resolve, reject) => {
-    opened.snapshots.write(head, cut, (error, _taken) => (error === null ? resolve() : reject(error)));
+    opened.snapshots.write(head, cut, (error, _taken) =>
+      error === null ? resolve() : reject(error),
+    );
   });
   await write(after + 1, 2 * after);
   await close(opened);
@@ -104,7 +128,8 @@ async function measure(dir: string): Promise<void> {
   let atHistory = atBegin;
   const opened = await open(dir, (progress) => {
     if (progress.reading === 'log') atLog = process.cpuUsage();
-    if (progress.reading === 'snapshot' && progress.file.endsWith('.snap')) atHistory = process.cpuUsage();
+    if (progress.reading === 'snapshot' && progress.file.endsWith('.snap'))
+      atHistory = process.cpuUsage();
   });
   const atApply = process.cpuUsage();
   const machine = opened.recovered.snapshot?.machine ?? new KvMachine();
@@ -120,7 +145,8 @@ async function measure(dir: string): Promise<void> {
   const atEnd = process.cpuUsage();
   const ms = performance.now() - begun;
   await new Promise((resolve) => setTimeout(resolve, 10));
-  const sum = (of: typeof pauses): number => Math.round(of.reduce((total, pause) => total + pause.ms, 0));
+  const sum = (of: typeof pauses): number =>
+    Math.round(of.reduce((total, pause) => total + pause.ms, 0));
   const major = pauses.filter((pause) => pause.major);
   const seconds = (from: NodeJS.CpuUsage, to: NodeJS.CpuUsage): number =>
     Math.round((to.user + to.system - from.user - from.system) / 1e4) / 100;
@@ -155,8 +181,13 @@ if (values.measure) {
       const args = [import.meta.filename, '--measure', '--dir', dir, '--history', values.history];
       const line = execFileSync(process.execPath, args, { encoding: 'utf8' });
       process.stdout.write(line);
-      const { snapshotSeconds, historySeconds, logSeconds, applySeconds, applied } = JSON.parse(line);
-      record(`start: reading a snapshot of ${keys.toLocaleString('en')} keys`, snapshotSeconds, 's');
+      const { snapshotSeconds, historySeconds, logSeconds, applySeconds, applied } =
+        JSON.parse(line);
+      record(
+        `start: reading a snapshot of ${keys.toLocaleString('en')} keys`,
+        snapshotSeconds,
+        's',
+      );
       record('start: reading its history', historySeconds, 's');
       record('start: reading the log', logSeconds, 's');
       record(`start: applying ${applied.toLocaleString('en')} entries`, applySeconds, 's');

@@ -43,8 +43,12 @@ async function measure(kv: ClusterClient, method: 'put' | 'get'): Promise<number
 try {
   run('start', values.nodes, '--detach');
   const endpoints = (await findCluster({ home })).file.nodes;
-  const connect = (...args: string[]): ClusterClient => new ClusterClient({ endpoints, token: run('token', 'add', ...args) });
-  const clients = { full: connect('full'), limited: connect('limited', '--write', 'orders/', '--read', 'config/') };
+  const connect = (...args: string[]): ClusterClient =>
+    new ClusterClient({ endpoints, token: run('token', 'add', ...args) });
+  const clients = {
+    full: connect('full'),
+    limited: connect('limited', '--write', 'orders/', '--read', 'config/'),
+  };
   printMarkdown(tableHead(['calls per second', 'full token', 'limited token', 'limited / full']));
   for (const method of ['put', 'get'] as const) {
     const rates: Record<keyof typeof clients, number[]> = { full: [], limited: [] };
@@ -53,7 +57,12 @@ try {
     for (let round = 0; round < Number(values.rounds); round += 1)
       for (const name of order.reverse()) rates[name].push(await measure(clients[name], method));
     printMarkdown(
-      tableRow([method, formatSamples(rates.full), formatSamples(rates.limited), formatRatios(rates.limited, rates.full)]),
+      tableRow([
+        method,
+        formatSamples(rates.full),
+        formatSamples(rates.limited),
+        formatRatios(rates.limited, rates.full),
+      ]),
     );
   }
   for (const kv of Object.values(clients)) kv.close();

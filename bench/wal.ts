@@ -1,6 +1,7 @@
 /**
- * Records a second that the log makes durable, with 1, 64 and 1,024 appends in flight, on this machine's disk.
- * Run with: npm run bench -- wal [seconds per case] [directory, default: a new one under the working directory]
+ * Records a second that the log makes durable, with 1, 64 and 1,024 appends in flight, on this
+ * machine's disk. Run with: npm run bench -- wal [seconds per case] [directory, default: a new one
+ * under the working directory]
  */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,7 +18,13 @@ const DATA = 'x'.repeat(300);
 const ROUNDS = 5;
 
 function open(dir: string, aheadBytes: number): Promise<OpenedRaftLogStore> {
-  const options = { disk: nodeFsDisk, dir, clusterId: '0'.repeat(32), nodeId: asNodeId('n1'), limits: { aheadBytes } };
+  const options = {
+    disk: nodeFsDisk,
+    dir,
+    clusterId: '0'.repeat(32),
+    nodeId: asNodeId('n1'),
+    limits: { aheadBytes },
+  };
   return new Promise((resolve, reject) =>
     openRaftLogStore(options, (error, value) => (error === null ? resolve(value) : reject(error))),
   );
@@ -38,7 +45,9 @@ interface Result {
   readonly loopP99Ms: number;
 }
 
-/** Appends one entry per batch and keeps `inflight` of them waiting, as a replica under load does. */
+/**
+ * Appends one entry per batch and keeps `inflight` of them waiting, as a replica under load does.
+ */
 async function measure(inflight: number, aheadBytes: number): Promise<Result> {
   const dir = await mkdtemp(join(PARENT, '.bench-wal-'));
   const { store } = await open(dir, aheadBytes);
@@ -51,19 +60,26 @@ async function measure(inflight: number, aheadBytes: number): Promise<Result> {
   loop.enable();
   await new Promise<void>((resolve, reject) => {
     store.append(
-      { hardState: { term: asTerm(1), votedFor: null, repairFrom: null }, entries: [], commit: asLogIndex(0) },
+      {
+        hardState: { term: asTerm(1), votedFor: null, repairFrom: null },
+        entries: [],
+        commit: asLogIndex(0),
+      },
       () => {},
     );
     const send = (): void => {
       index += 1;
       waiting += 1;
-      store.append({ hardState: null, entries: [entryAt(index)], commit: asLogIndex(0) }, (error) => {
-        if (error !== null) return reject(error);
-        answered += 1;
-        waiting -= 1;
-        if (performance.now() < until) send();
-        else if (waiting === 0) resolve();
-      });
+      store.append(
+        { hardState: null, entries: [entryAt(index)], commit: asLogIndex(0) },
+        (error) => {
+          if (error !== null) return reject(error);
+          answered += 1;
+          waiting -= 1;
+          if (performance.now() < until) send();
+          else if (waiting === 0) resolve();
+        },
+      );
     };
     for (let i = 0; i < inflight; i += 1) send();
   });
@@ -75,9 +91,12 @@ async function measure(inflight: number, aheadBytes: number): Promise<Result> {
   return { perSecond: answered / elapsedS, p50Ms, p99Ms, loopP99Ms: loop.percentile(99) / 1e6 };
 }
 
-const median = (values: readonly number[]): number => [...values].sort((a, b) => a - b)[values.length >> 1] ?? 0;
+const median = (values: readonly number[]): number =>
+  [...values].sort((a, b) => a - b)[values.length >> 1] ?? 0;
 
-console.log(`300-byte records, ${SECONDS} s each, median of ${ROUNDS} rounds, Node ${process.version}`);
+console.log(
+  `300-byte records, ${SECONDS} s each, median of ${ROUNDS} rounds, Node ${process.version}`,
+);
 console.log('in flight  zeros ahead  records/s  sync p50 ms  sync p99 ms  loop p99 ms');
 for (const inflight of [1, 64, 1_024]) {
   // Alternating, so that a busier moment of the machine meets both.

@@ -1,8 +1,9 @@
 /**
- * How quick is the wire? `npm run bench -- wire [--calls 20000]`: a server process with the real network edge
- * in front of no store at all, the client in this process, gets and puts over one connection for each client and over fewer.
- * Then the cost of the frame check and of the peer codec alone. Processor time tells more than rates: it is counted once the
- * code is warm, over a number of calls and not a time.
+ * How quick is the wire? `npm run bench -- wire [--calls 20000]`: a server process with the real
+ * network edge in front of no store at all, the client in this process, gets and puts over one
+ * connection for each client and over fewer. Then the cost of the frame check and of the peer codec
+ * alone. Processor time tells more than rates: it is counted once the code is warm, over a number
+ * of calls and not a time.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
@@ -11,7 +12,11 @@ import { realClock } from '../src/base/clock.ts';
 import { ClusterClient } from '../src/client/cluster-client.ts';
 import type { KeyValue, KvCommand } from '../src/store/kv/commands.ts';
 import { createPublicRpcHandlers } from '../src/store/net/api/client-api.ts';
-import type { AppliedCommandReply, NodeAdminService, NodeKvService } from '../src/store/net/api/service.ts';
+import type {
+  AppliedCommandReply,
+  NodeAdminService,
+  NodeKvService,
+} from '../src/store/net/api/service.ts';
 import { RpcSocket } from '../src/store/net/rpc/rpc-socket.ts';
 import { startWebSocketServer } from '../src/store/net/server.ts';
 import { systemClock } from '../src/store/node/process/real-clock.ts';
@@ -23,7 +28,9 @@ import { decodeRaftMessage, encodeRaftMessage } from '../src/store/wire/raft-cod
 import { argumentsOf } from './arguments.ts';
 import { record } from './samples.ts';
 
-const { values, positionals } = argumentsOf(import.meta.filename, { calls: { type: 'string', default: '20000' } });
+const { values, positionals } = argumentsOf(import.meta.filename, {
+  calls: { type: 'string', default: '20000' },
+});
 const CALLS = Number(values.calls);
 /** Clients, and connections between them. */
 const LOADS = [
@@ -40,13 +47,24 @@ const put = { key: 'key-000000000001', value: VALUE, session: 12, sequence: 3, a
 async function serve(): Promise<void> {
   const self = asNodeId('n1');
   const at = { index: asLogIndex(1), term: asTerm(1) };
-  const kv: KeyValue = { key: put.key, value: VALUE, createRevision: asRevision(1), modRevision: asRevision(1), version: 1 };
-  const replies = { put: { type: 'put', revision: asRevision(1) }, session: { type: 'session', session: 1 } } as const;
+  const kv: KeyValue = {
+    key: put.key,
+    value: VALUE,
+    createRevision: asRevision(1),
+    modRevision: asRevision(1),
+    version: 1,
+  };
+  const replies = {
+    put: { type: 'put', revision: asRevision(1) },
+    session: { type: 'session', session: 1 },
+  } as const;
   const service = {
     // As a replica does it: all that arrived in this turn is answered in a later one.
     propose: ({ type }: KvCommand): Promise<AppliedCommandReply> =>
       new Promise((resolve) =>
-        systemClock.soon(() => resolve({ reply: type === 'open-session' ? replies.session : replies.put, at })),
+        systemClock.soon(() =>
+          resolve({ reply: type === 'open-session' ? replies.session : replies.put, at }),
+        ),
       ),
     read: (): Promise<void> => new Promise((resolve) => systemClock.soon(resolve)),
     store: () => ({ get: () => kv, revision: 1 }),
@@ -71,7 +89,8 @@ async function serve(): Promise<void> {
     port: 0,
     tls: null,
     log: () => {},
-    onConnection: (socket) => void new RpcSocket(socket, { role: 'client', handlers, log: () => {}, clock: realClock }),
+    onConnection: (socket) =>
+      void new RpcSocket(socket, { role: 'client', handlers, log: () => {}, clock: realClock }),
   });
   process.send?.(server.port);
   process.on('message', () => process.send?.(cpuMicros()));
@@ -102,7 +121,10 @@ async function measure(
   connections: number,
 ): Promise<void> {
   const endpoints = [`ws://127.0.0.1:${port}/`];
-  const kvs = Array.from({ length: connections }, () => new ClusterClient({ endpoints, token: TOKEN }));
+  const kvs = Array.from(
+    { length: connections },
+    () => new ClusterClient({ endpoints, token: TOKEN }),
+  );
   const run = async (calls: number): Promise<void> => {
     let begun = 0;
     const worker = async (_: unknown, i: number): Promise<void> => {
@@ -122,7 +144,10 @@ async function measure(
   const startedAt = performance.now();
   await run(CALLS);
   const seconds = (performance.now() - startedAt) / 1_000;
-  const micros = [(cpuMicros() - client) / CALLS, ((await serverMicros(child)) - server) / CALLS].map((each) => each.toFixed(1));
+  const micros = [
+    (cpuMicros() - client) / CALLS,
+    ((await serverMicros(child)) - server) / CALLS,
+  ].map((each) => each.toFixed(1));
   for (const kv of kvs) kv.close();
   if (method === 'put' && connections === 1) {
     const what = `a put without a store, ${clients} in flight on one connection`;
@@ -131,7 +156,9 @@ async function measure(
   }
   const load = `${String(clients).padStart(3)} clients over ${String(connections).padStart(3)} connections`;
   const rate = Math.round(CALLS / seconds).toLocaleString('en');
-  console.log(`kv.${method}, ${load}: ${rate}/s, processor time a call ${micros[0]} us client, ${micros[1]} us server`);
+  console.log(
+    `kv.${method}, ${load}: ${rate}/s, processor time a call ${micros[0]} us client, ${micros[1]} us server`,
+  );
 }
 
 function time(label: string, run: () => unknown): void {
@@ -147,7 +174,9 @@ function time(label: string, run: () => unknown): void {
 
 function measureFrames(): void {
   const frame = JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'kv.put', params: put });
-  time(`guard, put frame of ${frame.length} bytes`, () => parseRpcFrame(frame, CLIENT_FRAME_LIMITS));
+  time(`guard, put frame of ${frame.length} bytes`, () =>
+    parseRpcFrame(frame, CLIENT_FRAME_LIMITS),
+  );
   time('JSON.parse alone, same frame', () => JSON.parse(frame));
   time('schema check of its params', () => parseRpcParams('kv.put', put));
   const entries = Array.from(
@@ -189,7 +218,8 @@ if (positionals[0] === 'serve') {
   const child = fork(fileURLToPath(import.meta.url), ['serve']);
   const port = await answerOf(child);
   for (const method of ['get', 'put'] as const)
-    for (const [clients, connections] of LOADS) await measure(child, port, method, clients, connections);
+    for (const [clients, connections] of LOADS)
+      await measure(child, port, method, clients, connections);
   child.disconnect();
   measureFrames();
 }

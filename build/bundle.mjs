@@ -1,6 +1,7 @@
 /**
- * Bundles the compiled modules with the packages that they import, so that an installation is one package and a start reads few files.
- * Only these files are packed: see `files` in package.json. build.mjs runs this after the compiler.
+ * Bundles the compiled modules with the packages that they import, so that an installation is one
+ * package and a start reads few files. Only these files are packed: see `files` in package.json.
+ * build.mjs runs this after the compiler.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
@@ -15,12 +16,16 @@ await import('./modules.mjs');
 writeFileSync(inDist('NOTICES.txt'), noticesText());
 writeFileSync(inDist('build-id'), hashPackedCode());
 
-/** A running program compares this hash to notice that it was replaced: see src/base/package-files.ts. */
+/**
+ * A running program compares this hash to notice that it was replaced: see
+ * src/base/package-files.ts.
+ */
 function hashPackedCode() {
   const { files } = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
   const paths = files.filter((path) => path.startsWith('dist/') && path !== 'dist/build-id');
   const hash = createHash('sha256');
-  for (const file of paths.flatMap((path) => listFiles(inDist(path.slice('dist/'.length))))) hash.update(readFileSync(file));
+  for (const file of paths.flatMap((path) => listFiles(inDist(path.slice('dist/'.length)))))
+    hash.update(readFileSync(file));
   return hash.digest('hex');
 }
 

@@ -1,4 +1,7 @@
-/** Writes src/store/etcd-proto/generated/ from the .proto files of the package etcd3 and of proto/: `npm run generate:etcd-proto`. */
+/**
+ * Writes src/store/etcd-proto/generated/ from the .proto files of the package etcd3 and of proto/:
+ * `npm run generate:etcd-proto`.
+ */
 import { writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
@@ -33,8 +36,12 @@ export function generateFiles(): Readonly<Record<string, string>> {
   root.resolveAll();
   const all = root.nestedArray.flatMap((space) => (space as protobuf.Namespace).nestedArray);
   const types = all.filter((item) => item instanceof protobuf.Type);
-  const enums = [...all, ...types.flatMap((type) => type.nestedArray)].filter((item) => item instanceof protobuf.Enum);
-  const methods = all.filter((item) => item instanceof protobuf.Service).flatMap((service) => service.methodsArray);
+  const enums = [...all, ...types.flatMap((type) => type.nestedArray)].filter(
+    (item) => item instanceof protobuf.Enum,
+  );
+  const methods = all
+    .filter((item) => item instanceof protobuf.Service)
+    .flatMap((service) => service.methodsArray);
   const file = (...lines: readonly string[]): string => `${[HEAD, ...lines].join('\n')}\n`;
   return {
     'descriptor.ts': file(
@@ -47,7 +54,9 @@ export function generateFiles(): Readonly<Record<string, string>> {
     'messages.ts': file(
       '/** A number if it is a safe integer, else a bigint. So equal values are `===`. */',
       'export type Int64 = number | bigint;\n',
-      ...types.map((type) => `export interface ${type.name} {${type.fieldsArray.map(declare).join('')} }`),
+      ...types.map(
+        (type) => `export interface ${type.name} {${type.fieldsArray.map(declare).join('')} }`,
+      ),
       '\nexport interface Messages {',
       ...types.map(({ name }) => `  readonly ${name}: ${name};`),
       '}',
@@ -58,7 +67,9 @@ export function generateFiles(): Readonly<Record<string, string>> {
 
 /** etcd3 respells the names of enum values: `NotEqual` is etcd's `NOT_EQUAL`. */
 function valuesOf({ values }: protobuf.Enum): Record<string, number> {
-  return Object.fromEntries(Object.entries(values).map(([name, id]) => [name.replace(/\B[A-Z]/g, '_$&').toUpperCase(), id]));
+  return Object.fromEntries(
+    Object.entries(values).map(([name, id]) => [name.replace(/\B[A-Z]/g, '_$&').toUpperCase(), id]),
+  );
 }
 
 function describe({ fieldsArray, oneofsArray }: protobuf.Type): object {
@@ -67,12 +78,18 @@ function describe({ fieldsArray, oneofsArray }: protobuf.Type): object {
     { id, type: resolvedType?.name ?? type, ...(repeated && { rule: 'repeated' }) },
   ]);
   const oneofs = oneofsArray.map(({ name, oneof }) => [name, { oneof }]);
-  return { fields: Object.fromEntries(fields), ...(oneofs.length > 0 && { oneofs: Object.fromEntries(oneofs) }) };
+  return {
+    fields: Object.fromEntries(fields),
+    ...(oneofs.length > 0 && { oneofs: Object.fromEntries(oneofs) }),
+  };
 }
 
 function declare({ name, type, resolvedType, repeated, partOf }: protobuf.Field): string {
   const names = resolvedType instanceof protobuf.Enum ? Object.keys(valuesOf(resolvedType)) : null;
-  const one = names === null ? (resolvedType?.name ?? SCALARS[type]) : `(${names.map((it) => `'${it}' | `).join('')}number)`;
+  const one =
+    names === null
+      ? (resolvedType?.name ?? SCALARS[type])
+      : `(${names.map((it) => `'${it}' | `).join('')}number)`;
   if (one === undefined) throw new Error(`the field ${name} has the unsupported type ${type}`);
   if (repeated) return ` readonly ${name}: readonly ${one}[];`;
   return ` readonly ${name}${partOf !== null || resolvedType instanceof protobuf.Type ? '?' : ''}: ${one};`;
@@ -93,5 +110,6 @@ function describeMethod(method: protobuf.Method): string {
 }
 
 if (process.argv[1] === import.meta.filename) {
-  for (const [name, text] of Object.entries(generateFiles())) writeFileSync(new URL(name, GENERATED_FOLDER), text);
+  for (const [name, text] of Object.entries(generateFiles()))
+    writeFileSync(new URL(name, GENERATED_FOLDER), text);
 }

@@ -1,6 +1,7 @@
 /**
- * Bundles the libraries that other programs import. Their code is CommonJS, and the ES module entries only export it again, so
- * a program that both imports and requires them has one copy of each class.
+ * Bundles the libraries that other programs import. Their code is CommonJS, and the ES module
+ * entries only export it again, so a program that both imports and requires them has one copy of
+ * each class.
  */
 import { writeFileSync } from 'node:fs';
 import { createRequire, isBuiltin } from 'node:module';
@@ -9,22 +10,32 @@ import { dts } from 'rolldown-plugin-dts';
 import { inDist } from './dist.mjs';
 import { notingPackages } from './notices.mjs';
 
-const ENTRIES = { client: inDist('cli/client-library.js'), testing: inDist('cli/testing/testing-library.js') };
+const ENTRIES = {
+  client: inDist('cli/client-library.js'),
+  testing: inDist('cli/testing/testing-library.js'),
+};
 const REAL_TIME = inDist('cli/real-time.js');
 const BUILTIN = '\0node-';
 
-/** Loads Node's modules without `require`, which does not exist once a user's bundler has made an ES module of this code. */
+/**
+ * Loads Node's modules without `require`, which does not exist once a user's bundler has made an ES
+ * module of this code.
+ */
 const builtinsWithoutRequire = {
   name: 'builtins-without-require',
   resolveId: (id) => (isBuiltin(id) ? BUILTIN + id.replace(/^node:/, '') : null),
   load: (id) =>
-    id.startsWith(BUILTIN) ? `module.exports = process.getBuiltinModule('node:${id.slice(BUILTIN.length)}');` : null,
+    id.startsWith(BUILTIN)
+      ? `module.exports = process.getBuiltinModule('node:${id.slice(BUILTIN.length)}');`
+      : null,
 };
 
 const realSleep = {
   name: 'real-sleep',
-  resolveId: (id, importer) => (id === 'node:timers/promises' && importer !== REAL_TIME ? '\0sleep' : null),
-  load: (id) => (id === '\0sleep' ? `export { sleep as setTimeout } from ${JSON.stringify(REAL_TIME)};` : null),
+  resolveId: (id, importer) =>
+    id === 'node:timers/promises' && importer !== REAL_TIME ? '\0sleep' : null,
+  load: (id) =>
+    id === '\0sleep' ? `export { sleep as setTimeout } from ${JSON.stringify(REAL_TIME)};` : null,
 };
 
 const GLOBALS = [
@@ -44,13 +55,17 @@ const eagerModules = new Map();
 function isEagerIn(entry, id, context) {
   if (!eagerModules.has(entry)) {
     const found = new Set([entry]);
-    for (const each of found) for (const imported of context.getModuleInfo(each)?.importedIds ?? []) found.add(imported);
+    for (const each of found)
+      for (const imported of context.getModuleInfo(each)?.importedIds ?? []) found.add(imported);
     eagerModules.set(entry, found);
   }
   return eagerModules.get(entry).has(id);
 }
 
-/** Each entry's code stays in one file. Otherwise every part that is loaded later, such as `explore`, would split it further. */
+/**
+ * Each entry's code stays in one file. Otherwise every part that is loaded later, such as
+ * `explore`, would split it further.
+ */
 const eagerChunks = Object.entries(ENTRIES).map(([name, entry], at) => ({
   debugName: name,
   name: (id, context) => (isEagerIn(entry, id, context) ? `${name}-code` : null),
@@ -61,7 +76,8 @@ await build({
   input: ENTRIES,
   platform: 'node',
   transform: {
-    // The documented switches of ws for its optional native addons, which a user's bundler would look for.
+    // The documented switches of ws for its optional native addons, which a user's bundler would
+    // look for.
     define: { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' },
     inject: {
       ...Object.fromEntries(GLOBALS.map((name) => [name, [REAL_TIME, name]])),
@@ -82,8 +98,9 @@ await build({
 });
 
 /**
- * Other programs name a node, a term or an index by a plain string or number: brands are for the code of this project.
- * `& {}` takes every string, and leaves no empty string in the type of `leader && client.get(key, { node: leader })`.
+ * Other programs name a node, a term or an index by a plain string or number: brands are for the
+ * code of this project. `& {}` takes every string, and leaves no empty string in the type of
+ * `leader && client.get(key, { node: leader })`.
  */
 const withoutBrands = {
   name: 'without-brands',
@@ -124,10 +141,9 @@ const CLIENT_IMPORT = /[./\w]*\/client-library\.[jt]s/;
 const types = {
   client: await bundleDeclarations(inDist('cli/client-library.d.ts')),
   // They import the types of the client, whose classes must be declared once.
-  testing: (await bundleDeclarations(inDist('cli/testing/testing-library.d.ts'), [CLIENT_IMPORT])).replace(
-    CLIENT_IMPORT,
-    './client.cjs',
-  ),
+  testing: (
+    await bundleDeclarations(inDist('cli/testing/testing-library.d.ts'), [CLIENT_IMPORT])
+  ).replace(CLIENT_IMPORT, './client.cjs'),
 };
 
 for (const [name, text] of Object.entries(types)) {

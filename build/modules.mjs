@@ -1,4 +1,7 @@
-/** Bundles the ES modules of the package. None of them is split, so none loads a part later that an upgrade may have replaced. */
+/**
+ * Bundles the ES modules of the package. None of them is split, so none loads a part later that an
+ * upgrade may have replaced.
+ */
 import { build } from 'rolldown';
 import { inDist } from './dist.mjs';
 import { notingPackages } from './notices.mjs';
@@ -14,8 +17,8 @@ const ENTRIES = [
 ];
 
 /**
- * Ink and its layout engine have a top-level await, so they cannot be scripts. This module exports Ink and its copy of React under
- * the names by which the console's scripts require them.
+ * Ink and its layout engine have a top-level await, so they cannot be scripts. This module exports
+ * Ink and its copy of React under the names by which the console's scripts require them.
  */
 const INK_ID = '\0ink';
 const INK_SOURCE = `
@@ -30,12 +33,17 @@ const inkEntry = {
   load: (id) => (id === INK_ID ? INK_SOURCE : null),
 };
 
-/** Only a run from the source imports the commands, the node and the proxy as modules. The built program has them as scripts. */
+/**
+ * Only a run from the source imports the commands, the node and the proxy as modules. The built
+ * program has them as scripts.
+ */
 const EMPTY_ID = '\0empty';
 const withoutScripts = {
   name: 'without-scripts',
   resolveId(id, importer) {
-    const isScript = importer === inDist('cli/loaders.js') || /\/(?:run-process|node\/main|proxy-process)\.js$/.test(id);
+    const isScript =
+      importer === inDist('cli/loaders.js') ||
+      /\/(?:run-process|node\/main|proxy-process)\.js$/.test(id);
     return isScript ? EMPTY_ID : null;
   },
   load: (id) => (id === EMPTY_ID ? 'export {};' : null),
@@ -47,7 +55,8 @@ for (const file of ENTRIES) {
     // This module finds the package by its own location, so it cannot move into a deeper folder.
     external: /\/base\/package-files\.js$/,
     treeshake: { moduleSideEffects: 'no-external' },
-    // This thread is a second copy of the store. It needs no line numbers, since a failed seed can be repeated without it.
+    // This thread is a second copy of the store. It needs no line numbers, since a failed seed can
+    // be repeated without it.
     minify: file === SEED_THREAD ? { compress: false, mangle: false } : undefined,
   });
 }

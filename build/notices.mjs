@@ -1,4 +1,7 @@
-/** The copyright notices of all packages whose code is in a bundle: their licenses ask for them in every copy. */
+/**
+ * The copyright notices of all packages whose code is in a bundle: their licenses ask for them in
+ * every copy.
+ */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -6,7 +9,9 @@ import { fileURLToPath } from 'node:url';
 /** Folders of the packages that the bundles hold. */
 const folders = new Set();
 
-/** src/store/etcd-proto/generated is made from the .proto files in this package, which are etcd's. */
+/**
+ * src/store/etcd-proto/generated is made from the .proto files in this package, which are etcd's.
+ */
 const ETCD3 = fileURLToPath(new URL('../node_modules/etcd3', import.meta.url));
 const ETCD_NOTICE = `${'='.repeat(80)}\netcd's API definitions (Apache-2.0)\n\nCopyright The etcd Authors. Licensed under the Apache License, Version 2.0: http://www.apache.org/licenses/LICENSE-2.0\n`;
 
@@ -15,7 +20,9 @@ export const notingPackages = {
   name: 'noting-packages',
   generateBundle(_, bundle) {
     for (const { moduleIds = [] } of Object.values(bundle)) {
-      for (const id of moduleIds) if (/[/\\]node_modules[/\\]/.test(id)) folders.add(packageFolder(id.replace(/^\0|\?.*$/g, '')));
+      for (const id of moduleIds)
+        if (/[/\\]node_modules[/\\]/.test(id))
+          folders.add(packageFolder(id.replace(/^\0|\?.*$/g, '')));
     }
   },
 };
@@ -38,7 +45,9 @@ export function noticesText() {
 }
 
 function noticeOf(folder) {
-  const { name, version, license, author } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8'));
+  const { name, version, license, author } = JSON.parse(
+    readFileSync(join(folder, 'package.json'), 'utf8'),
+  );
   const files = readdirSync(folder).filter((file) => /^(licen[cs]e|copying|notice)/i.test(file));
   if (files.length === 0 && license === undefined)
     throw new Error(`${name} has neither a license file nor the name of a license`);

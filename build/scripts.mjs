@@ -1,6 +1,7 @@
 /**
- * Bundles the one-shot commands, the whole program, the node and the proxy for etcd as scripts, which src/cli/script-bundle.ts runs.
- * The first script of each bundle has what every run needs. The whole program could run `get` too, but it starts a quarter slower.
+ * Bundles the one-shot commands, the whole program, the node and the proxy for etcd as scripts,
+ * which src/cli/script-bundle.ts runs. The first script of each bundle has what every run needs.
+ * The whole program could run `get` too, but it starts a quarter slower.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { build } from 'rolldown';
@@ -29,8 +30,10 @@ const MODULES = {
 };
 
 await writeScripts('one-shot', '\0one-shot', {
-  // The commands with a process of their own stay outside. Loading one passes the command line to the whole program.
-  [inDist('cli/loaders.js')]: 'export const LOADERS = new Proxy({}, { get: () => runWholeProgram });',
+  // The commands with a process of their own stay outside. Loading one passes the command line to
+  // the whole program.
+  [inDist('cli/loaders.js')]:
+    'export const LOADERS = new Proxy({}, { get: () => runWholeProgram });',
 });
 await writeScripts('program', '\0program');
 await writeScripts('node', inDist('store/node/main.js'));
@@ -43,12 +46,21 @@ async function writeScripts(folder, main, replacedModules = {}) {
     platform: 'node',
     preserveEntrySignatures: 'allow-extension',
     // The documented switches of ws for its optional native addons.
-    transform: { define: { 'process.env.WS_NO_BUFFER_UTIL': 'true', 'process.env.WS_NO_UTF_8_VALIDATE': 'true' } },
+    transform: {
+      define: {
+        'process.env.WS_NO_BUFFER_UTIL': 'true',
+        'process.env.WS_NO_UTF_8_VALIDATE': 'true',
+      },
+    },
     // These come from dist/ink.js: see modules.mjs.
     external: ['ink', 'react', 'react/jsx-runtime'],
     checks: { ineffectiveDynamicImport: false },
     plugins: [
-      { name: 'scripts', resolveId: (id) => (id in modules ? id : null), load: (id) => modules[id] ?? null },
+      {
+        name: 'scripts',
+        resolveId: (id) => (id in modules ? id : null),
+        load: (id) => modules[id] ?? null,
+      },
       notingPackages,
     ],
     output: {
@@ -65,7 +77,10 @@ async function writeScripts(folder, main, replacedModules = {}) {
   mkdirSync(inDist(folder));
   for (const { code, fileName } of output) {
     // As ASCII, a script takes one byte for each character in memory, and needs no decoding.
-    const ascii = code.replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+    const ascii = code.replace(
+      /[\u0080-\uffff]/g,
+      (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+    );
     writeFileSync(
       inDist(`${folder}/${fileName}`),
       `(function (exports, require, __filename, importInk, runWholeProgram) {\n${ascii}\n})\n`,

@@ -1,11 +1,16 @@
 /**
- * Writes the types of a node's status from their schemas: `npm run generate:status-types`. The client publishes these types, and
- * programs compile against it without zod, so they cannot be inferred.
+ * Writes the types of a node's status from their schemas: `npm run generate:status-types`. The
+ * client publishes these types, and programs compile against it without zod, so they cannot be
+ * inferred.
  */
 import { writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import * as fields from '../src/base/field-schemas.ts';
-import { configurationSchema, raftEventSchema, STATUS_TYPES } from '../src/store/wire/status-schema.ts';
+import {
+  configurationSchema,
+  raftEventSchema,
+  STATUS_TYPES,
+} from '../src/store/wire/status-schema.ts';
 
 export const GENERATED_FILE = new URL('../src/store/replica/generated/status.ts', import.meta.url);
 
@@ -38,7 +43,10 @@ export function generateStatusTypes(): string {
   const declarations = Object.entries(STATUS_TYPES).map(([name, create]) => {
     const schema = create();
     // The arrays of a log row are published as mutable.
-    const type = spellOut(schema, { indent: '', arrayPrefix: name === 'LogRow' ? '' : 'readonly ' });
+    const type = spellOut(schema, {
+      indent: '',
+      arrayPrefix: name === 'LogRow' ? '' : 'readonly ',
+    });
     return `${commentOf(schema, '')}export ${schema instanceof z.ZodObject ? `interface ${name} ${type}` : `type ${name} = ${type};`}\n`;
   });
   return [HEAD, ...declarations].join('\n');
@@ -48,8 +56,10 @@ function commentOf(schema: z.ZodType, indent: string): string {
   return schema.description === undefined ? '' : `${indent}/** ${schema.description} */\n`;
 }
 
-const typeOf = (schema: Schema, style: Style): string => NAMES.get(schema) ?? spellOut(schema, style);
-const unionOf = (values: Iterable<unknown>): string => Array.from(values, (value) => JSON.stringify(value)).join(' | ');
+const typeOf = (schema: Schema, style: Style): string =>
+  NAMES.get(schema) ?? spellOut(schema, style);
+const unionOf = (values: Iterable<unknown>): string =>
+  Array.from(values, (value) => JSON.stringify(value)).join(' | ');
 
 function spellOut(schema: Schema, style: Style): string {
   if (schema instanceof z.ZodString) return 'string';
@@ -59,8 +69,10 @@ function spellOut(schema: Schema, style: Style): string {
   if (schema instanceof z.ZodLiteral) return unionOf(schema.values);
   if (schema instanceof z.ZodOptional) return `${typeOf(schema.unwrap(), style)} | undefined`;
   if (schema instanceof z.ZodNullable) return `${typeOf(schema.unwrap(), style)} | null`;
-  if (schema instanceof z.ZodUnion) return schema.options.map((option) => typeOf(option, style)).join(' | ');
-  if (schema instanceof z.ZodRecord) return `Readonly<Record<string, ${typeOf(schema.valueType, style)}>>`;
+  if (schema instanceof z.ZodUnion)
+    return schema.options.map((option) => typeOf(option, style)).join(' | ');
+  if (schema instanceof z.ZodRecord)
+    return `Readonly<Record<string, ${typeOf(schema.valueType, style)}>>`;
   if (schema instanceof z.ZodObject) return spellOutObject(schema, style);
   if (!(schema instanceof z.ZodArray))
     throw new Error(`build/status-types.ts cannot write the type of a ${schema.constructor.name}.`);

@@ -4,10 +4,13 @@ import { runNpm } from './run-npm.mjs';
 
 const exitOnFailure = (status) => status === 0 || process.exit(status ?? 1);
 const runScript = (...args) => exitOnFailure(runNpm(['run', ...args], { stdio: 'inherit' }));
-const run = (program, args, env) => exitOnFailure(spawnSync(program, args, { stdio: 'inherit', env }).status);
+const run = (program, args, env) =>
+  exitOnFailure(spawnSync(program, args, { stdio: 'inherit', env }).status);
 
 if (process.platform === 'win32') {
-  console.log('On Windows, npm test runs one tour of a local cluster. The other tests need WSL: wsl --install');
+  console.log(
+    'On Windows, npm test runs one tour of a local cluster. The other tests need WSL: wsl --install',
+  );
   runScript('build', '--', '--noCheck');
   run(process.execPath, ['test/tour/tour.ts'], process.env);
 } else {

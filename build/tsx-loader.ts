@@ -8,6 +8,10 @@ registerHooks({
   load(url, context, nextLoad) {
     if (!url.endsWith('.tsx')) return nextLoad(url, context);
     const path = fileURLToPath(url);
-    return { format: 'module', source: transformSync(path, readFileSync(path, 'utf8')).code, shortCircuit: true };
+    return {
+      format: 'module',
+      source: transformSync(path, readFileSync(path, 'utf8')).code,
+      shortCircuit: true,
+    };
   },
 });

@@ -9,7 +9,10 @@ async function pay(kv, worker, isFenced) {
   try {
     if ((await kv.range({ prefix: 'paid/' })).count > 0) return;
     // With the fence, the store refuses the write of a worker that has lost its lock.
-    await kv.transaction({ compare: isFenced ? [lock.fence] : [], success: [{ put: `paid/${worker}`, value: '10' }] });
+    await kv.transaction({
+      compare: isFenced ? [lock.fence] : [],
+      success: [{ put: `paid/${worker}`, value: '10' }],
+    });
   } finally {
     await lock.release();
   }
@@ -17,9 +20,14 @@ async function pay(kv, worker, isFenced) {
 
 const paysOnce = (isFenced) =>
   explore(async (world) => {
-    await Promise.all(['ann', 'bob'].map((name) => world.spawn(name, (kv) => pay(kv, name, isFenced))));
+    await Promise.all(
+      ['ann', 'bob'].map((name) => world.spawn(name, (kv) => pay(kv, name, isFenced))),
+    );
     await world.heal();
-    assert.ok((await world.client().range({ prefix: 'paid/' })).count <= 1, 'The order was paid twice.');
+    assert.ok(
+      (await world.client().range({ prefix: 'paid/' })).count <= 1,
+      'The order was paid twice.',
+    );
   });
 
 test('a lock alone is not enough', () => assert.rejects(paysOnce(false), /is paused/));

@@ -1,5 +1,5 @@
-// Of all programs that run this, one counts the seconds. Stop or pause it, and another one takes over.
-// npx raftkv-tui start 3 --detach && node leader-job.mjs
+// Of all programs that run this, one counts the seconds. Stop or pause it, and another one takes
+// over. npx raftkv-tui start 3 --detach && node leader-job.mjs
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftKvClient } from 'raftkv-tui/client';
 
@@ -18,5 +18,7 @@ async function countSeconds({ signal, fence }) {
   }
 }
 
-await client.election('timekeeper').lead(`process ${process.pid}`, countSeconds, { ttlMs: 5_000, signal: stop.signal });
+await client
+  .election('timekeeper')
+  .lead(`process ${process.pid}`, countSeconds, { ttlMs: 5_000, signal: stop.signal });
 await client.end();

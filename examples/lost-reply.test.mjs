@@ -30,5 +30,7 @@ async function countOneVisit(t, hasCounted) {
   return (await kv.get('visits')).kv.value;
 }
 
-test('a naive retry counts one visit twice', async (t) => assert.equal(await countOneVisit(t, naive), '2'));
-test('a careful retry counts it once', async (t) => assert.equal(await countOneVisit(t, careful), '1'));
+test('a naive retry counts one visit twice', async (t) =>
+  assert.equal(await countOneVisit(t, naive), '2'));
+test('a careful retry counts it once', async (t) =>
+  assert.equal(await countOneVisit(t, careful), '1'));

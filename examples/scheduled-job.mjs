@@ -1,5 +1,5 @@
-// Of all programs that run this, one runs a job every few seconds. Stop or pause it, and another one continues the schedule.
-// npx raftkv-tui start 3 --detach && node scheduled-job.mjs 5
+// Of all programs that run this, one runs a job every few seconds. Stop or pause it, and another
+// one continues the schedule. npx raftkv-tui start 3 --detach && node scheduled-job.mjs 5
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftKvClient } from 'raftkv-tui/client';
 
@@ -28,5 +28,7 @@ async function schedule({ signal, fence }) {
   }
 }
 
-await client.election('scheduler').lead(`process ${process.pid}`, schedule, { ttlMs: 5_000, signal: stop.signal });
+await client
+  .election('scheduler')
+  .lead(`process ${process.pid}`, schedule, { ttlMs: 5_000, signal: stop.signal });
 await client.end();

@@ -12,7 +12,8 @@ await client.put(prefix + name, 'ready', { lease });
 const stop = new AbortController();
 process.once('SIGINT', () => stop.abort()).once('SIGTERM', () => stop.abort());
 
-const print = (instances) => console.log([...instances].map(({ key }) => key.slice(prefix.length)).join(' '));
+const print = (instances) =>
+  console.log([...instances].map(({ key }) => key.slice(prefix.length)).join(' '));
 const mirror = await client.mirror(prefix, { onChange: (_changes, instances) => print(instances) });
 print(mirror);
 

@@ -16,7 +16,12 @@ const PROBE = `
   })));`;
 
 it.runIf(process.platform === 'linux')('the simulation of macOS hides what a Mac lacks', () => {
-  const args = [join(import.meta.dirname, 'support/run-as-macos.ts'), process.execPath, '-e', PROBE];
+  const args = [
+    join(import.meta.dirname, 'support/run-as-macos.ts'),
+    process.execPath,
+    '-e',
+    PROBE,
+  ];
   expect(JSON.parse(execFileSync(process.execPath, args, { encoding: 'utf8' }))).toEqual({
     platform: 'darwin',
     status: 'ENOENT',

@@ -1,6 +1,17 @@
-/** The scripts that npm runs, in a copy that has no dependencies and whose build only says that it ran. */
+/**
+ * The scripts that npm runs, in a copy that has no dependencies and whose build only says that it
+ * ran.
+ */
 import { spawnSync } from 'node:child_process';
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -11,79 +22,133 @@ const ROOT = join(import.meta.dirname, '..');
 let clone = '';
 beforeAll(() => {
   clone = realpathSync(mkdtempSync(join(tmpdir(), 'raftkv-scripts-')));
-  for (const path of ['build', 'bin', 'package.json']) cpSync(join(ROOT, path), join(clone, path), { recursive: true });
+  for (const path of ['build', 'bin', 'package.json'])
+    cpSync(join(ROOT, path), join(clone, path), { recursive: true });
   mkdirSync(join(clone, 'node_modules/typescript'), { recursive: true });
   writeFileSync(join(clone, 'npm-cli.js'), 'console.log("npm", ...process.argv.slice(2));');
 });
 afterAll(() => rmSync(clone, { recursive: true }));
 
-/** Runs the first command of a script. As on Windows, the PATH has no program that is named `npm`. */
-function runScript(name: string, variables: NodeJS.ProcessEnv = {}, nodeFlags: readonly string[] = []) {
-  const [, file = ''] = JSON.parse(readFileSync(join(clone, 'package.json'), 'utf8')).scripts[name].split(' ');
-  return spawnSync(process.execPath, [...nodeFlags, file], { cwd: clone, env: { PATH: clone, ...variables }, encoding: 'utf8' });
+/**
+ * Runs the first command of a script. As on Windows, the PATH has no program that is named `npm`.
+ */
+function runScript(
+  name: string,
+  variables: NodeJS.ProcessEnv = {},
+  nodeFlags: readonly string[] = [],
+) {
+  const [, file = ''] = JSON.parse(readFileSync(join(clone, 'package.json'), 'utf8')).scripts[
+    name
+  ].split(' ');
+  return spawnSync(process.execPath, [...nodeFlags, file], {
+    cwd: clone,
+    env: { PATH: clone, ...variables },
+    encoding: 'utf8',
+  });
 }
 
 describe('on Windows', () => {
   it('npm ci builds through the npm that has started it', () => {
-    const variables = { npm_command: 'ci', npm_execpath: join(clone, 'npm-cli.js'), npm_config_local_prefix: clone };
-    expect(runScript('prepare', variables)).toMatchObject({ status: 0, stdout: 'npm run build -- --noCheck\n' });
+    const variables = {
+      npm_command: 'ci',
+      npm_execpath: join(clone, 'npm-cli.js'),
+      npm_config_local_prefix: clone,
+    };
+    expect(runScript('prepare', variables)).toMatchObject({
+      status: 0,
+      stdout: 'npm run build -- --noCheck\n',
+    });
   });
 
   it.each([
     ['links', ''],
-    ['copies', "fs.linkSync = () => fs.statSync('unsupported'); process.getBuiltinModule('module').syncBuiltinESMExports();"],
-  ])('npm ci %s node.exe to where npx finds it before the batch file, in place of an older one', (version, breakLinks) => {
-    for (const folder of ['node/bin', '.bin']) mkdirSync(join(clone, 'node_modules', folder), { recursive: true });
-    rmSync(join(clone, 'node_modules/node/bin/node.exe'), { force: true });
-    writeFileSync(join(clone, 'node_modules/node/bin/node.exe'), version);
-    const variables = { npm_command: 'ci', npm_execpath: join(clone, 'npm-cli.js'), npm_config_local_prefix: clone };
-    const preload = `data:text/javascript,import fs from 'node:fs'; ${breakLinks}`;
-    expect(runScript('prepare', variables, ['--import', preload])).toMatchObject({ status: 0 });
-    expect(readFileSync(join(clone, 'node_modules/.bin/node.exe'), 'utf8')).toBe(version);
-  });
+    [
+      'copies',
+      "fs.linkSync = () => fs.statSync('unsupported'); process.getBuiltinModule('module').syncBuiltinESMExports();",
+    ],
+  ])(
+    'npm ci %s node.exe to where npx finds it before the batch file, in place of an older one',
+    (version, breakLinks) => {
+      for (const folder of ['node/bin', '.bin'])
+        mkdirSync(join(clone, 'node_modules', folder), { recursive: true });
+      rmSync(join(clone, 'node_modules/node/bin/node.exe'), { force: true });
+      writeFileSync(join(clone, 'node_modules/node/bin/node.exe'), version);
+      const variables = {
+        npm_command: 'ci',
+        npm_execpath: join(clone, 'npm-cli.js'),
+        npm_config_local_prefix: clone,
+      };
+      const preload = `data:text/javascript,import fs from 'node:fs'; ${breakLinks}`;
+      expect(runScript('prepare', variables, ['--import', preload])).toMatchObject({ status: 0 });
+      expect(readFileSync(join(clone, 'node_modules/.bin/node.exe'), 'utf8')).toBe(version);
+    },
+  );
 
   it('an installation that cannot start npm says so', () => {
-    expect(runScript('prepare')).toMatchObject({ status: 1, stderr: expect.stringContaining('cannot start npm') });
+    expect(runScript('prepare')).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining('cannot start npm'),
+    });
   });
 
   it('npm test builds, runs the tour, and says that the rest needs WSL', () => {
     mkdirSync(join(clone, 'test/tour'), { recursive: true });
     writeFileSync(join(clone, 'test/tour/tour.ts'), 'console.log("tour"); process.exit(3);');
-    const run = runScript('test', { npm_execpath: join(clone, 'npm-cli.js') }, ['--import', AS_WINDOWS]);
-    expect(run).toMatchObject({ status: 3, stdout: expect.stringMatching(/need WSL.*\nnpm run build -- --noCheck\ntour\n$/) });
+    const run = runScript('test', { npm_execpath: join(clone, 'npm-cli.js') }, [
+      '--import',
+      AS_WINDOWS,
+    ]);
+    expect(run).toMatchObject({
+      status: 3,
+      stdout: expect.stringMatching(/need WSL.*\nnpm run build -- --noCheck\ntour\n$/),
+    });
   });
 
   it('the program refuses a Node that does not mark pasted text', () => {
     const isRefused = (version: string): boolean => {
       const preload = `${AS_WINDOWS}; Object.defineProperty(process.versions, 'node', { value: '${version}' })`;
-      return spawnSync(process.execPath, ['--import', preload, 'bin/raftkv-tui.js'], { cwd: clone, env: {} }).stderr.includes(
-        'needs Node',
-      );
+      return spawnSync(process.execPath, ['--import', preload, 'bin/raftkv-tui.js'], {
+        cwd: clone,
+        env: {},
+      }).stderr.includes('needs Node');
     };
-    expect(['22.16.0', '22.17.0', '23.11.0', '24.1.0', '24.2.0', '25.0.0'].filter(isRefused)).toEqual([
-      '22.16.0',
-      '23.11.0',
-      '24.1.0',
-    ]);
+    expect(
+      ['22.16.0', '22.17.0', '23.11.0', '24.1.0', '24.2.0', '25.0.0'].filter(isRefused),
+    ).toEqual(['22.16.0', '23.11.0', '24.1.0']);
   });
 });
 
 it('npm test lints, builds, and passes its arguments and the exit code on', () => {
-  writeFileSync(join(clone, 'vitest'), '#!/bin/sh\necho "vitest $* $TEST_BUNDLES"; exit 3', { mode: 0o755 });
+  writeFileSync(join(clone, 'vitest'), '#!/bin/sh\necho "vitest $* $TEST_BUNDLES"; exit 3', {
+    mode: 0o755,
+  });
   const env = { PATH: clone, npm_execpath: join(clone, 'npm-cli.js') };
-  expect(spawnSync(process.execPath, ['build/test.mjs', 'test/base'], { cwd: clone, env, encoding: 'utf8' })).toMatchObject({
+  expect(
+    spawnSync(process.execPath, ['build/test.mjs', 'test/base'], {
+      cwd: clone,
+      env,
+      encoding: 'utf8',
+    }),
+  ).toMatchObject({
     status: 3,
     stdout: 'npm run lint\nnpm run build -- --noCheck\nvitest run test/base 1\n',
   });
 });
 
 it('npm publish refuses the clone, and names the tarball to publish', () => {
-  expect(runScript('prepublishOnly')).toMatchObject({ status: 1, stderr: expect.stringContaining('npm run package') });
+  expect(runScript('prepublishOnly')).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining('npm run package'),
+  });
 });
 
 describe('npm run executable', () => {
   const build = (...args: readonly string[]) =>
-    spawnSync(process.execPath, ['build/executable.mjs', ...args], { cwd: clone, env: { PATH: clone }, encoding: 'utf8' });
+    spawnSync(process.execPath, ['build/executable.mjs', ...args], {
+      cwd: clone,
+      env: { PATH: clone },
+      encoding: 'utf8',
+    });
 
   it.each([
     [[], 'Usage: '],
@@ -95,11 +160,17 @@ describe('npm run executable', () => {
   });
 
   it('refuses a Node binary that is not the pinned one, and keeps the old file', () => {
-    const folder = join(clone, `node_modules/.cache/executable/node-${process.version}-linux-x64/bin`);
+    const folder = join(
+      clone,
+      `node_modules/.cache/executable/node-${process.version}-linux-x64/bin`,
+    );
     mkdirSync(folder, { recursive: true });
     writeFileSync(join(folder, 'node'), 'another binary');
     writeFileSync(join(clone, 'file'), 'old');
-    expect(build('file', 'linux-x64')).toMatchObject({ status: 1, stderr: expect.stringContaining('node.sha256') });
+    expect(build('file', 'linux-x64')).toMatchObject({
+      status: 1,
+      stderr: expect.stringContaining('node.sha256'),
+    });
     expect(readFileSync(join(clone, 'file'), 'utf8')).toBe('old');
   });
 });

@@ -17,7 +17,9 @@ function write(path: string, text = ''): number {
   return statSync(join(root, path)).mtimeMs;
 }
 
-/** The clock of the file system is coarse, and a file with the time of the stamp counts as changed. */
+/**
+ * The clock of the file system is coarse, and a file with the time of the stamp counts as changed.
+ */
 async function waitForNextFileTime(): Promise<void> {
   const before = write('clock');
   await vi.waitUntil(() => write('clock') > before, { interval: 1 });

@@ -19,7 +19,9 @@ it('fails a file that leaves a timer, socket or process behind, and no other', (
     afterAll(() => clearInterval(timer));
     it('cleans up', () => {});`;
   expect(runVitest({ leaky, clean })).toEqual([
-    expect.stringMatching(/^FAILED leaky.test.js: left behind: fake timers; timer at .*leaky.*; server.*; socket.*; process/),
+    expect.stringMatching(
+      /^FAILED leaky.test.js: left behind: fake timers; timer at .*leaky.*; server.*; socket.*; process/,
+    ),
     '2 passed, 1 failed',
   ]);
 });

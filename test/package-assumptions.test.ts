@@ -1,4 +1,7 @@
-/** What decision 26 assumes of Ink and `ws` beyond their documentation. An update that breaks either assumption fails here. */
+/**
+ * What decision 26 assumes of Ink and `ws` beyond their documentation. An update that breaks either
+ * assumption fails here.
+ */
 import { on, once } from 'node:events';
 import type { AddressInfo } from 'node:net';
 import { renderToString } from 'ink';
@@ -24,7 +27,11 @@ it('Ink writes whole rows in place of their blanks, and cuts off only those belo
 });
 
 it('ws queues nothing of its own, so a burst does not overtake the frames before it, even on a full socket', async () => {
-  const server = new WebSocketServer({ host: '127.0.0.1', port: 0, ...webSocketLimitOptions(1_024) });
+  const server = new WebSocketServer({
+    host: '127.0.0.1',
+    port: 0,
+    ...webSocketLimitOptions(1_024),
+  });
   await once(server, 'listening');
   const client = new WebSocket(`ws://127.0.0.1:${(server.address() as AddressInfo).port}`);
   onTestFinished(async () => {
@@ -36,11 +43,19 @@ it('ws queues nothing of its own, so a burst does not overtake the frames before
   rememberConnectionFeatures(socket, request.socket, {}, { isServer: true });
   const writer = new FrameWriter(socket, realClock);
   const burst = Array.from({ length: 100 }, (_, place) => `${place}`.repeat(place + 1));
-  const turns = [['small'], burst, ['large'.repeat(4_000_000)], ['after the large one'], burst, ['last']];
+  const turns = [
+    ['small'],
+    burst,
+    ['large'.repeat(4_000_000)],
+    ['after the large one'],
+    burst,
+    ['last'],
+  ];
   for (const texts of turns) {
     for (const text of texts) writer.write(text);
     writer.flush();
   }
   expect(socket.bufferedAmount).toBeGreaterThan(0);
-  for (const text of turns.flat()) expect(String((await messages.next()).value?.[0]).slice(-300)).toBe(text.slice(-300));
+  for (const text of turns.flat())
+    expect(String((await messages.next()).value?.[0]).slice(-300)).toBe(text.slice(-300));
 });

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest';
 import { runVitest } from './support/run-vitest.ts';
 
-// The bug: a suite whose `beforeAll` failed was counted as no failure, and continuous integration goes by the count.
+// The bug: a suite whose `beforeAll` failed was counted as no failure, and continuous integration
+// goes by the count.
 it('counts and names failed tests and failed hooks', () => {
   const source = `
     it('passes', () => {});

@@ -1,4 +1,7 @@
-/** Runs the last step of the release workflow against a stand-in for `gh`, which keeps one release in a folder. */
+/**
+ * Runs the last step of the release workflow against a stand-in for `gh`, which keeps one release
+ * in a folder.
+ */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -6,7 +9,9 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { parse } from 'yaml';
 
-const WORKFLOW = parse(readFileSync(join(import.meta.dirname, '../.github/workflows/release.yml'), 'utf8'));
+const WORKFLOW = parse(
+  readFileSync(join(import.meta.dirname, '../.github/workflows/release.yml'), 'utf8'),
+);
 const STEP: string = WORKFLOW.jobs.publish.steps.at(-1).run;
 
 const FAKE_GH = `
@@ -39,10 +44,16 @@ function writeFiles(folder: string, files: Files): void {
 }
 
 function readFiles(folder: string): Files {
-  return Object.fromEntries(readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]));
+  return Object.fromEntries(
+    readdirSync(folder).map((name) => [name, readFileSync(join(folder, name), 'utf8')]),
+  );
 }
 
-function runStep(state: 'absent' | 'draft' | 'published', assets: Files, { isImmutable = true } = {}) {
+function runStep(
+  state: 'absent' | 'draft' | 'published',
+  assets: Files,
+  { isImmutable = true } = {},
+) {
   const root = mkdtempSync(join(tmpdir(), 'raftkv-release-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   writeFileSync(join(root, 'state'), state);
@@ -51,10 +62,19 @@ function runStep(state: 'absent' | 'draft' | 'published', assets: Files, { isImm
 
   const { status, stdout } = spawnSync('bash', ['-ec', `${FAKE_GH}\n${STEP}`], {
     cwd: join(root, 'built'),
-    env: { PATH: process.env['PATH'], GITHUB_REF_NAME: 'v1.0.0', IS_IMMUTABLE: String(isImmutable) },
+    env: {
+      PATH: process.env['PATH'],
+      GITHUB_REF_NAME: 'v1.0.0',
+      IS_IMMUTABLE: String(isImmutable),
+    },
     encoding: 'utf8',
   });
-  return { status, stdout, state: readFileSync(join(root, 'state'), 'utf8').trim(), assets: readFiles(join(root, 'assets')) };
+  return {
+    status,
+    stdout,
+    state: readFileSync(join(root, 'state'), 'utf8').trim(),
+    assets: readFiles(join(root, 'assets')),
+  };
 }
 
 it('attaches the files before it publishes a new release', () => {
@@ -66,15 +86,24 @@ it('replaces the files of a draft, and publishes it', () => {
 });
 
 it.each([true, false])('changes nothing in a second run (immutable: %s)', (isImmutable) => {
-  expect(runStep('published', EARLIER, { isImmutable })).toMatchObject({ status: 0, assets: EARLIER });
+  expect(runStep('published', EARLIER, { isImmutable })).toMatchObject({
+    status: 0,
+    assets: EARLIER,
+  });
 });
 
 it('attaches the files to a mutable release that was published without any', () => {
-  expect(runStep('published', {}, { isImmutable: false })).toMatchObject({ status: 0, assets: BUILT });
+  expect(runStep('published', {}, { isImmutable: false })).toMatchObject({
+    status: 0,
+    assets: BUILT,
+  });
 });
 
-it.each([true, false])('names the files that a published release lacks (immutable: %s)', (isImmutable) => {
-  const { status, stdout, assets } = runStep('published', PARTIAL, { isImmutable });
-  expect({ status, assets }).toEqual({ status: 1, assets: PARTIAL });
-  expect(stdout).toContain('v1.0.0 is published without raftkv-tui-1.0.0.tgz,');
-});
+it.each([true, false])(
+  'names the files that a published release lacks (immutable: %s)',
+  (isImmutable) => {
+    const { status, stdout, assets } = runStep('published', PARTIAL, { isImmutable });
+    expect({ status, assets }).toEqual({ status: 1, assets: PARTIAL });
+    expect(stdout).toContain('v1.0.0 is published without raftkv-tui-1.0.0.tgz,');
+  },
+);

@@ -1,4 +1,7 @@
-/** Each level of tests has one rig. "Write a test" in docs/internals/testing.md says which one to use. */
+/**
+ * Each level of tests has one rig. "Write a test" in docs/internals/testing.md says which one to
+ * use.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -8,7 +11,8 @@ const SOURCES = readdirSync(import.meta.dirname, { recursive: true, encoding: 'u
   .toSorted()
   .map((file) => ({ file, text: readFileSync(join(import.meta.dirname, file), 'utf8') }));
 
-const filesWith = (pattern: RegExp): string[] => SOURCES.filter(({ text }) => pattern.test(text)).map(({ file }) => file);
+const filesWith = (pattern: RegExp): string[] =>
+  SOURCES.filter(({ text }) => pattern.test(text)).map(({ file }) => file);
 
 it('creates simulated clusters only with simCluster', () => {
   expect(filesWith(/\b(new|extends) SimCluster\b/)).toEqual(['support/sim-cluster.ts']);

@@ -1,4 +1,7 @@
-/** Counts the asynchronous resources of a process. As `--import` of a node, it writes them into PROBE_DIR at each SIGUSR2. */
+/**
+ * Counts the asynchronous resources of a process. As `--import` of a node, it writes them into
+ * PROBE_DIR at each SIGUSR2.
+ */
 import { createHook } from 'node:async_hooks';
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,8 @@
 /**
- * One of three processes that do the least that a replicated store must do. A put goes from the leader to both followers over
- * ws, and is acknowledged when two of the three have synced it. A get is one round trip to one follower. Nothing is parsed,
- * checked or applied. Arguments: FILE, `loop` or `thread` (which of them writes), and for the leader the ports of the followers.
+ * One of three processes that do the least that a replicated store must do. A put goes from the
+ * leader to both followers over ws, and is acknowledged when two of the three have synced it. A get
+ * is one round trip to one follower. Nothing is parsed, checked or applied. Arguments: FILE, `loop`
+ * or `thread` (which of them writes), and for the leader the ports of the followers.
  */
 import { once } from 'node:events';
 import { constants, openSync, write, writeSync } from 'node:fs';
@@ -77,7 +78,9 @@ function lead(socket: WebSocket): void {
 }
 
 for (const [i, follower] of followers.entries())
-  follower.on('message', (bytes: Buffer) => (bytes.length === GET.length ? client?.send(VALUE) : count(i + 1)));
+  follower.on('message', (bytes: Buffer) =>
+    bytes.length === GET.length ? client?.send(VALUE) : count(i + 1),
+  );
 const server: WebSocketServer = new WebSocketServer({ host: '127.0.0.1', port: 0 }, () =>
   process.send?.((server.address() as AddressInfo).port),
 );

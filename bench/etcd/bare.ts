@@ -5,10 +5,23 @@ import { join } from 'node:path';
 import { WebSocket } from 'ws';
 import type { Measurable } from './measure.ts';
 
-/** The processes end with this one. `writer`: whether the event loop itself waits for the disk, or a thread as in this store. */
-export async function startBare(home: string, writer: 'loop' | 'thread'): Promise<Measurable & { stop(): void }> {
-  const start = async (name: string, ports: readonly string[]): Promise<{ child: ChildProcess; port: string }> => {
-    const child = fork(join(import.meta.dirname, 'bare-node.ts'), [join(home, `bare-${writer}-${name}`), writer, ...ports]);
+/**
+ * The processes end with this one. `writer`: whether the event loop itself waits for the disk, or a
+ * thread as in this store.
+ */
+export async function startBare(
+  home: string,
+  writer: 'loop' | 'thread',
+): Promise<Measurable & { stop(): void }> {
+  const start = async (
+    name: string,
+    ports: readonly string[],
+  ): Promise<{ child: ChildProcess; port: string }> => {
+    const child = fork(join(import.meta.dirname, 'bare-node.ts'), [
+      join(home, `bare-${writer}-${name}`),
+      writer,
+      ...ports,
+    ]);
     return { child, port: String((await once(child, 'message'))[0]) };
   };
   const followers = await Promise.all([start('2', []), start('3', [])]);
@@ -34,7 +47,11 @@ export async function startBare(home: string, writer: 'loop' | 'thread'): Promis
         close: () => socket.close(),
       };
     },
-    servers: () => Promise.resolve({ leader: leader.child.pid ?? 0, followers: followers.map(({ child }) => child.pid ?? 0) }),
+    servers: () =>
+      Promise.resolve({
+        leader: leader.child.pid ?? 0,
+        followers: followers.map(({ child }) => child.pid ?? 0),
+      }),
     stop: () => {
       for (const { child } of [leader, ...followers]) child.kill();
     },

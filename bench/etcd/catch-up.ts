@@ -1,10 +1,12 @@
 /**
- * Measures how long a follower that was cut off needs to catch up over long links, in this store and in etcd.
- * Run with: npm run bench -- catch-up [OTHER_CLONE] [--from snapshot|log] [--megabytes 24] [--round-trip-ms 80] [--mbits 100]
+ * Measures how long a follower that was cut off needs to catch up over long links, in this store
+ * and in etcd. Run with: npm run bench -- catch-up [OTHER_CLONE] [--from snapshot|log] [--megabytes
+ * 24] [--round-trip-ms 80] [--mbits 100]
  *   [--writers 0] [--value-bytes 256]
- * A built OTHER_CLONE takes the place of etcd. With --mbits, all peer traffic shares one link; use it with OTHER_CLONE, since
- * etcd's traffic crosses the link twice because of its proxy. Writers put values at the leader during the catch-up.
- * Needs a build, Linux, etcd, `unshare`, `ip`, `tc`, `socat` and /dev/net/tun. It runs in a network namespace of its own.
+ * A built OTHER_CLONE takes the place of etcd. With --mbits, all peer traffic shares one link; use
+ * it with OTHER_CLONE, since etcd's traffic crosses the link twice because of its proxy. Writers
+ * put values at the leader during the catch-up. Needs a build, Linux, etcd, `unshare`, `ip`, `tc`,
+ * `socat` and /dev/net/tun. It runs in a network namespace of its own.
  */
 import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -28,7 +30,10 @@ const { values, positionals } = argumentsOf(import.meta.filename, {
   'value-bytes': { type: 'string', default: '256' },
 });
 const HERE = resolve(import.meta.dirname, '../..');
-/** etcd keeps 5,000 entries before its snapshot, and a follower of this store is far behind from 4,096. */
+/**
+ * etcd keeps 5,000 entries before its snapshot, and a follower of this store is far behind from
+ * 4,096.
+ */
 const KEYS = values.from === 'log' ? 24_000 : 8_000;
 const SNAPSHOT_ENTRIES = values.from === 'log' ? 100_000 : KEYS;
 const LOADERS = 32;
@@ -38,9 +43,11 @@ const cleanup = new Cleanup();
 async function fill(client: EtcdClient): Promise<void> {
   const valueBytes = (Number(values.megabytes) * 1e6) / KEYS;
   const load = async (first: number): Promise<void> => {
-    for (let at = first; at < KEYS; at += LOADERS) await client.put(`key-${at}`, randomBytes(valueBytes >> 1).toString('hex'));
+    for (let at = first; at < KEYS; at += LOADERS)
+      await client.put(`key-${at}`, randomBytes(valueBytes >> 1).toString('hex'));
     // These entries cause a snapshot that has all keys.
-    if (values.from !== 'log') for (let at = first; at < KEYS; at += LOADERS) await client.put('filler', '');
+    if (values.from !== 'log')
+      for (let at = first; at < KEYS; at += LOADERS) await client.put('filler', '');
   };
   await Promise.all(Array.from({ length: LOADERS }, (_, first) => load(first)));
   await client.put('last', 'v');
@@ -53,7 +60,8 @@ function keepWriting(client: EtcdClient): { completed: number; isOver: boolean }
     writes.completed += 1;
   };
   const write = async (key: string): Promise<void> => {
-    while (!writes.isOver) await client.put(key, value).then(count, () => sleep(100, undefined, { ref: false }));
+    while (!writes.isOver)
+      await client.put(key, value).then(count, () => sleep(100, undefined, { ref: false }));
   };
   for (let writer = 0; writer < Number(values.writers); writer += 1) void write(`writer-${writer}`);
   return writes;
@@ -63,9 +71,15 @@ function keepWriting(client: EtcdClient): { completed: number; isOver: boolean }
 async function measure(build: string, flags: readonly string[]): Promise<readonly string[]> {
   const env = { ...process.env, RAFTKV_HOME: cleanup.home('raftkv-catch-up-') };
   const run = async (line: string): Promise<string> =>
-    (await promisify(execFile)(process.execPath, [resolve(build, 'bin/raftkv-tui.js'), '--yes', ...line.split(' ')], { env }))
-      .stdout;
-  const status = async (): Promise<{ leader: string; term: number }> => JSON.parse(await run('status --json'));
+    (
+      await promisify(execFile)(
+        process.execPath,
+        [resolve(build, 'bin/raftkv-tui.js'), '--yes', ...line.split(' ')],
+        { env },
+      )
+    ).stdout;
+  const status = async (): Promise<{ leader: string; term: number }> =>
+    JSON.parse(await run('status --json'));
   await run(`start 3 --detach --snapshot-entries ${SNAPSHOT_ENTRIES} ${flags.join(' ')}`);
   const endpoints: string[] = JSON.parse(await run('env --json')).ETCDCTL_ENDPOINTS.split(',');
   const urls = endpoints.map((endpoint) => endpoint.replace(/^(http:\/\/)?/, 'http://'));
@@ -109,10 +123,20 @@ async function compare(): Promise<void> {
   const [clone] = positionals;
   const ownFlags = ['--etcd-api', '--etcd-no-login'];
   const ours = await measure(HERE, ownFlags);
-  const theirs = await measure(clone ?? HERE, clone === undefined ? ['--engine', 'etcd'] : ownFlags);
+  const theirs = await measure(
+    clone ?? HERE,
+    clone === undefined ? ['--engine', 'etcd'] : ownFlags,
+  );
   const columns = ['seconds', 'puts/s', 'elections'].slice(0, values.writers === '0' ? 1 : 3);
   const otherName = clone === undefined ? 'etcd' : 'other build';
-  printMarkdown(tableHead(['from', 'MB', 'round trip, ms', ...columns.flatMap((name) => [name, `${name}, ${otherName}`])]));
+  printMarkdown(
+    tableHead([
+      'from',
+      'MB',
+      'round trip, ms',
+      ...columns.flatMap((name) => [name, `${name}, ${otherName}`]),
+    ]),
+  );
   const cells = columns.flatMap((_, at) => [ours[at] ?? '', theirs[at] ?? '']);
   printMarkdown(tableRow([values.from, values.megabytes, values['round-trip-ms'], ...cells]));
 }

@@ -1,13 +1,15 @@
 /**
- * This store and etcd on the same machine, in the same run, with the same generator, in many short rounds that alternate.
- * A ratio is the median over the pairs of rounds, so a drift of the machine cancels out. Linux.
- * Run with: npm run bench -- etcd [--nodes 3,5] [--rounds 20] [--seconds 0.4] [--only put,get] [--clients 1,64,256,256/16]
+ * This store and etcd on the same machine, in the same run, with the same generator, in many short
+ * rounds that alternate. A ratio is the median over the pairs of rounds, so a drift of the machine
+ * cancels out. Linux. Run with: npm run bench -- etcd [--nodes 3,5] [--rounds 20] [--seconds 0.4]
+ * [--only put,get] [--clients 1,64,256,256/16]
  *   [--value-size 256] [--large-puts 50000] [--etcd-api] [--json FILE]
- * `--etcd-api`: this store gets the same gRPC client as etcd, apart from watches.
- * `--clients`: CLIENTS with a connection each, or CLIENTS/CONNECTIONS. `--only put:64` gives one load its own.
+ * `--etcd-api`: this store gets the same gRPC client as etcd, apart from watches. `--clients`:
+ * CLIENTS with a connection each, or CLIENTS/CONNECTIONS. `--only put:64` gives one load its own.
  * Loads: the mixes of `raftkv-tui bench`, and
  * - cold: one client's first 2,500 puts, with a new cluster for each round
- * - put-2k: `--large-puts` puts of 2 KiB of random bytes, enough for several snapshots, in at most five rounds with new clusters
+ * - put-2k: `--large-puts` puts of 2 KiB of random bytes, enough for several snapshots, in at most
+ *   five rounds with new clusters
  * - renew: renewals of 10,000 leases by one client
  * - fan-out: a put, until 1,000 watches have reported it
  * - idle-watches: puts of 64 clients beside 10,000 watches of other keys, and without them
@@ -18,12 +20,25 @@ import { BENCH_MIXES } from '../../src/ops/commands/programs/lab.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
 import { describeMachine } from '../machine.ts';
-import { formatFigure, formatRatios, median, printMarkdown, tableHead, tableRow } from '../samples.ts';
+import {
+  formatFigure,
+  formatRatios,
+  median,
+  printMarkdown,
+  tableHead,
+  tableRow,
+} from '../samples.ts';
 import { startBare } from './bare.ts';
 import { type Contender, startEtcd, startOurs } from './contenders.ts';
 import { etcdMissing } from './etcd-cluster.ts';
 import { fanOut, type Load, putsBesideIdleWatches, randomPuts, renewals } from './loads.ts';
-import { type Measured, measureColdPuts, measureInTurn, measureLongRun, prepare } from './measure.ts';
+import {
+  type Measured,
+  measureColdPuts,
+  measureInTurn,
+  measureLongRun,
+  prepare,
+} from './measure.ts';
 
 const { values } = argumentsOf(import.meta.filename, {
   nodes: { type: 'string', default: '3,5' },
@@ -41,10 +56,25 @@ const wanted = values.only.split(',').map((each) => {
   const [name = '', clients = values.clients] = each.split(':');
   return { name, clients: clients.split(',') };
 });
-const LOADS: readonly string[] = [...BENCH_MIXES, 'cold', 'put-2k', 'renew', 'fan-out', 'idle-watches', 'limit'];
+const LOADS: readonly string[] = [
+  ...BENCH_MIXES,
+  'cold',
+  'put-2k',
+  'renew',
+  'fan-out',
+  'idle-watches',
+  'limit',
+];
 const COLD_PUTS = 2_500;
 const MAX_LONG_ROUNDS = 5;
-const HEAD = ['nodes', 'load', 'clients / connections', 'against', 'ratio (95 % interval)', 'ops/s'];
+const HEAD = [
+  'nodes',
+  'load',
+  'clients / connections',
+  'against',
+  'ratio (95 % interval)',
+  'ops/s',
+];
 
 const missing = etcdMissing();
 const unknown = wanted.find(({ name }) => !LOADS.includes(name));
@@ -70,7 +100,9 @@ const home = cleanup.home('raftkv-etcd-');
 const rows: Row[] = [];
 try {
   console.log(`${describeMachine()}\n`);
-  printMarkdown(tableHead([...HEAD, 'p50 ms', 'p99 ms', 'leader µs', 'follower µs', 'client µs', 'leader MiB']));
+  printMarkdown(
+    tableHead([...HEAD, 'p50 ms', 'p99 ms', 'leader µs', 'follower µs', 'client µs', 'leader MiB']),
+  );
   for (const nodes of values.nodes.split(',').map(Number)) await compareAt(nodes);
   if (values.json !== undefined) writeFileSync(values.json, `${JSON.stringify(rows, null, 2)}\n`);
 } finally {
@@ -105,17 +137,25 @@ async function measureAlone(
 }
 
 async function compareCold(nodes: number): Promise<void> {
-  const rounds = await measureAlone(nodes, Number(values.rounds), (store) => measureColdPuts(store, COLD_PUTS, valueBytes));
+  const rounds = await measureAlone(nodes, Number(values.rounds), (store) =>
+    measureColdPuts(store, COLD_PUTS, valueBytes),
+  );
   report({ ...rounds, load: `the first ${formatFigure(COLD_PUTS)} puts`, clients: '1 / 1' });
 }
 
 async function compareLargePuts(nodes: number, size: string): Promise<void> {
   const [clients = 1, connections = clients] = size.split('/').map(Number);
   const puts = Number(values['large-puts']);
-  const rounds = await measureAlone(nodes, Math.min(MAX_LONG_ROUNDS, Number(values.rounds)), (store) =>
-    measureLongRun(randomPuts(store, clients, connections), puts),
+  const rounds = await measureAlone(
+    nodes,
+    Math.min(MAX_LONG_ROUNDS, Number(values.rounds)),
+    (store) => measureLongRun(randomPuts(store, clients, connections), puts),
   );
-  report({ ...rounds, load: `${formatFigure(puts)} puts of 2 KiB of random bytes`, clients: `${clients} / ${connections}` });
+  report({
+    ...rounds,
+    load: `${formatFigure(puts)} puts of 2 KiB of random bytes`,
+    clients: `${clients} / ${connections}`,
+  });
 }
 
 async function compareAt(nodes: number): Promise<void> {
@@ -125,7 +165,10 @@ async function compareAt(nodes: number): Promise<void> {
     if (name === 'put-2k') for (const size of clients) await compareLargePuts(nodes, size);
   }
   if (warm.length === 0) return;
-  const stores = await Promise.all([startOurs(home, nodes, { etcdApi: values['etcd-api'] }), startEtcd(home, nodes, cleanup)]);
+  const stores = await Promise.all([
+    startOurs(home, nodes, { etcdApi: values['etcd-api'] }),
+    startEtcd(home, nodes, cleanup),
+  ]);
   try {
     for (const store of stores) await prepare(store);
     for (const { name, clients } of warm) {
@@ -141,10 +184,19 @@ async function* compare(
   name: string,
   sizes: readonly string[],
 ): AsyncGenerator<Omit<Row, 'nodes'>> {
-  const withEtcd = async (load: string, loadOf: (store: Contender) => Load | Promise<Load>): Promise<Omit<Row, 'nodes'>> => {
+  const withEtcd = async (
+    load: string,
+    loadOf: (store: Contender) => Load | Promise<Load>,
+  ): Promise<Omit<Row, 'nodes'>> => {
     const loads = await Promise.all(stores.map(loadOf));
     const [first = [], second = []] = await run(loads);
-    return { load, clients: `${loads[0]?.clients} / ${loads[0]?.connections}`, against: 'etcd', first, second };
+    return {
+      load,
+      clients: `${loads[0]?.clients} / ${loads[0]?.connections}`,
+      against: 'etcd',
+      first,
+      second,
+    };
   };
   if (name === 'limit') yield* compareWithLimit(stores);
   else if (name === 'idle-watches') yield* compareIdleWatches(stores);
@@ -159,11 +211,16 @@ async function* compare(
   }
 }
 
-async function* compareIdleWatches(stores: readonly Contender[]): AsyncGenerator<Omit<Row, 'nodes'>> {
+async function* compareIdleWatches(
+  stores: readonly Contender[],
+): AsyncGenerator<Omit<Row, 'nodes'>> {
   const load = 'put beside 10,000 idle watches';
   const clients = '64 / 64';
   const loads = stores.map(putsBesideIdleWatches);
-  const [first = [], etcd = [], alone = []] = await run([...loads, ...loads.slice(0, 1).map(({ surround: _, ...rest }) => rest)]);
+  const [first = [], etcd = [], alone = []] = await run([
+    ...loads,
+    ...loads.slice(0, 1).map(({ surround: _, ...rest }) => rest),
+  ]);
   yield { load, clients, against: 'etcd', first, second: etcd };
   yield { load, clients, against: 'no watches', first, second: alone };
 }
@@ -174,7 +231,9 @@ async function* compareWithLimit(stores: readonly Contender[]): AsyncGenerator<O
   try {
     for (const mix of ['put', 'get'] as const) {
       const measured = [...stores.slice(0, 1), ...bare].slice(0, 1 + others[mix].length);
-      const [first = [], ...rest] = await run(measured.map((store) => ({ store, mix, valueBytes, clients: 1, connections: 1 })));
+      const [first = [], ...rest] = await run(
+        measured.map((store) => ({ store, mix, valueBytes, clients: 1, connections: 1 })),
+      );
       for (const [i, against] of others[mix].entries())
         yield { load: mix, clients: '1 / 1', against, first, second: rest[i] ?? [] };
     }
@@ -192,13 +251,30 @@ async function run(loads: readonly Load[]): Promise<readonly Rounds[]> {
 }
 
 function rowText({ against, clients, first, load, nodes, second }: Row): string {
-  const of = (rounds: Rounds, name: keyof Measured): readonly number[] => rounds.map((round) => round[name]);
+  const of = (rounds: Rounds, name: keyof Measured): readonly number[] =>
+    rounds.map((round) => round[name]);
   const both = (name: keyof Measured, summarize = median): string =>
     [first, second].map((each) => formatFigure(summarize(of(each, name)))).join('; ');
   const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
   // The kernel counts processor time in steps of 10 ms, which even out only in a mean.
-  const costs = (['leader', 'follower', 'client'] as const).map((name) => both(name, (all) => sum(all) / all.length));
-  const errors = sum(of([...first, ...second], 'errors')) > 0 ? `, with ${both('errors', sum)} errors` : '';
-  const speeds = [formatRatios(of(first, 'perSecond'), of(second, 'perSecond')), both('perSecond') + errors];
-  return tableRow([`${nodes}`, load, clients, against, ...speeds, both('p50'), both('p99'), ...costs, both('leaderMiB')]);
+  const costs = (['leader', 'follower', 'client'] as const).map((name) =>
+    both(name, (all) => sum(all) / all.length),
+  );
+  const errors =
+    sum(of([...first, ...second], 'errors')) > 0 ? `, with ${both('errors', sum)} errors` : '';
+  const speeds = [
+    formatRatios(of(first, 'perSecond'), of(second, 'perSecond')),
+    both('perSecond') + errors,
+  ];
+  return tableRow([
+    `${nodes}`,
+    load,
+    clients,
+    against,
+    ...speeds,
+    both('p50'),
+    both('p99'),
+    ...costs,
+    both('leaderMiB'),
+  ]);
 }

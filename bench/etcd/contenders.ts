@@ -1,4 +1,6 @@
-/** The two stores, each up on this machine: opens clients, and tells which process has which role. */
+/**
+ * The two stores, each up on this machine: opens clients, and tells which process has which role.
+ */
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -32,13 +34,20 @@ export interface Contender extends Measurable {
   /** Waits until there is one. */
   leader(): Promise<Leader>;
   open(): Promise<Required<BenchmarkTarget> & { close(): void }>;
-  /** Watches each key, spread over the nodes. Resolves, once all watches run, to the function that ends them. */
+  /**
+   * Watches each key, spread over the nodes. Resolves, once all watches run, to the function that
+   * ends them.
+   */
   watch(keys: readonly string[], onEvent: () => void): Promise<() => void>;
   stop(): Promise<void>;
 }
 
 /** With `etcdApi`, `open` returns the client that etcd gets. */
-export async function startOurs(home: string, nodes: number, { etcdApi = false, leaseReads = false } = {}): Promise<Contender> {
+export async function startOurs(
+  home: string,
+  nodes: number,
+  { etcdApi = false, leaseReads = false } = {},
+): Promise<Contender> {
   const name = `ours-${nodes}`;
   const { dir, file } = await startCluster({
     home,
@@ -51,14 +60,23 @@ export async function startOurs(home: string, nodes: number, { etcdApi = false, 
   const open = (): ClusterClient => new ClusterClient({ endpoints: file.nodes, token });
   const watcher = open();
   const leader = async (): Promise<Leader> => {
-    const urlOf = ({ id, etcdApi }: MemberStatus): string => etcdApi?.url ?? file.nodes.find((node) => node.id === id)?.url ?? '';
+    const urlOf = ({ id, etcdApi }: MemberStatus): string =>
+      etcdApi?.url ?? file.nodes.find((node) => node.id === id)?.url ?? '';
     for (const end = performance.now() + LEADER_MS; performance.now() < end; await sleep(20)) {
-      const asked = file.nodes.map(({ id }) => watcher.status(id as NodeId, { retry: false }).catch(() => []));
+      const asked = file.nodes.map(({ id }) =>
+        watcher.status(id as NodeId, { retry: false }).catch(() => []),
+      );
       const statuses = (await Promise.all(asked)).flat();
       const found = statuses.find(({ role }) => role === 'leader');
       const others = statuses.filter((status) => status !== found).map(urlOf);
       if (found !== undefined)
-        return { id: found.id, url: urlOf(found), term: found.term, token: etcdApi ? null : token, others };
+        return {
+          id: found.id,
+          url: urlOf(found),
+          term: found.term,
+          token: etcdApi ? null : token,
+          others,
+        };
     }
     throw new Error('no node leads');
   };
@@ -71,7 +89,8 @@ export async function startOurs(home: string, nodes: number, { etcdApi = false, 
       const watch = (key: string): Promise<unknown> =>
         new Promise((onStart, reject) => {
           const read = async (): Promise<void> => {
-            for await (const _ of client.watch({ key, fromRevision: revision + 1 }, { onStart })) onEvent();
+            for await (const _ of client.watch({ key, fromRevision: revision + 1 }, { onStart }))
+              onEvent();
           };
           read().catch(reject);
         });
@@ -96,12 +115,23 @@ export async function startOurs(home: string, nodes: number, { etcdApi = false, 
 }
 
 export async function startEtcd(home: string, nodes: number, cleanup: Cleanup): Promise<Contender> {
-  const cluster = EtcdCluster.launch(join(home, `etcd-${nodes}`), nodes, await freePort(2 * nodes), cleanup);
+  const cluster = EtcdCluster.launch(
+    join(home, `etcd-${nodes}`),
+    nodes,
+    await freePort(2 * nodes),
+    cleanup,
+  );
   await cluster.leader();
   return {
     leader: async () => {
       const { name, term, url } = await cluster.leader();
-      return { id: name, url, term, token: null, others: cluster.members.map((each) => each.url).filter((each) => each !== url) };
+      return {
+        id: name,
+        url,
+        term,
+        token: null,
+        others: cluster.members.map((each) => each.url).filter((each) => each !== url),
+      };
     },
     open: async () => new EtcdClient((await cluster.leader()).url),
     watch: async (keys, onEvent) => {
@@ -124,7 +154,8 @@ export async function startEtcd(home: string, nodes: number, cleanup: Cleanup): 
 }
 
 function* perConnection(keys: readonly string[]): Generator<readonly string[]> {
-  for (let at = 0; at < keys.length; at += WATCHES_PER_CONNECTION) yield keys.slice(at, at + WATCHES_PER_CONNECTION);
+  for (let at = 0; at < keys.length; at += WATCHES_PER_CONNECTION)
+    yield keys.slice(at, at + WATCHES_PER_CONNECTION);
 }
 
 function byRole(all: readonly { readonly pid: number; readonly leads: boolean }[]): Servers {

@@ -1,6 +1,7 @@
 /**
- * Returns each IP packet of a TUN device to it after a delay. long-link.ts starts it through socat, which opens the device as the
- * standard input and output, and waits for a word on descriptor 3. Usage: delay-line.ts DELAY_MS
+ * Returns each IP packet of a TUN device to it after a delay. long-link.ts starts it through socat,
+ * which opens the device as the standard input and output, and waits for a word on descriptor 3.
+ * Usage: delay-line.ts DELAY_MS
  */
 import { readSync, writeSync } from 'node:fs';
 import { systemErrorCodeOf } from '../../src/base/cluster-error.ts';

@@ -1,6 +1,7 @@
 /**
- * A client of etcd's own protocol, gRPC over HTTP/2, for comparisons: as little work per call as Node allows, so that the
- * generator costs etcd no more than it costs us. The messages are those of etcd's rpc.proto, version 3.
+ * A client of etcd's own protocol, gRPC over HTTP/2, for comparisons: as little work per call as
+ * Node allows, so that the generator costs etcd no more than it costs us. The messages are those of
+ * etcd's rpc.proto, version 3.
  */
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from 'node:http2';
 import { RpcError } from '../../src/base/errors.ts';
@@ -18,7 +19,9 @@ export class EtcdClient implements BenchmarkTarget {
 
   /** @param url `http://127.0.0.1:PORT` of a member's client port */
   constructor(url: string) {
-    this.#session = connect(url, { settings: { initialWindowSize: WINDOW_BYTES, enablePush: false } });
+    this.#session = connect(url, {
+      settings: { initialWindowSize: WINDOW_BYTES, enablePush: false },
+    });
     this.#session.once('connect', () => this.#session.setLocalWindowSize(WINDOW_BYTES));
     this.#session.on('error', () => {});
   }
@@ -28,7 +31,10 @@ export class EtcdClient implements BenchmarkTarget {
   }
 
   async put(key: string, value: string | Uint8Array): Promise<void> {
-    await this.#call('/etcdserverpb.KV/Put', Buffer.concat([bytesField(1, key), bytesField(2, value)]));
+    await this.#call(
+      '/etcdserverpb.KV/Put',
+      Buffer.concat([bytesField(1, key), bytesField(2, value)]),
+    );
   }
 
   /** All of them in one transaction (at most 128, etcd's own limit): the quick way to many keys. */
@@ -40,9 +46,15 @@ export class EtcdClient implements BenchmarkTarget {
   }
 
   /** Conditions on the existence of keys, puts and gets: what the load generator asks for. */
-  async transaction({ compare = [], failure = [], success = [] }: TransactionRequest): Promise<void> {
+  async transaction({
+    compare = [],
+    failure = [],
+    success = [],
+  }: TransactionRequest): Promise<void> {
     // Compare: result 1 (GREATER), target 0 (VERSION), version 0.
-    const compares = compare.map(({ key }) => bytesField(1, Buffer.concat([varintField(1, 1), bytesField(3, key)])));
+    const compares = compare.map(({ key }) =>
+      bytesField(1, Buffer.concat([varintField(1, 1), bytesField(3, key)])),
+    );
     const steps = (field: number, list: readonly TransactionStep[]): readonly Buffer[] =>
       list.map((step) => {
         if ('put' in step) {
@@ -52,19 +64,30 @@ export class EtcdClient implements BenchmarkTarget {
         if ('get' in step) return bytesField(field, bytesField(1, bytesField(1, step.get)));
         throw new TypeError('the benchmark has no such step');
       });
-    await this.#call('/etcdserverpb.KV/Txn', Buffer.concat([...compares, ...steps(2, success), ...steps(3, failure)]));
+    await this.#call(
+      '/etcdserverpb.KV/Txn',
+      Buffer.concat([...compares, ...steps(2, success), ...steps(3, failure)]),
+    );
   }
 
   async grantLease(ttlMs: number): Promise<{ readonly id: number }> {
     // Ids that etcd chooses itself do not fit a double.
     const id = 1 + Math.floor(Math.random() * MAX_LEASE_ID);
-    await this.#call('/etcdserverpb.Lease/LeaseGrant', Buffer.concat([varintField(1, ttlMs / 1_000), varintField(2, id)]));
+    await this.#call(
+      '/etcdserverpb.Lease/LeaseGrant',
+      Buffer.concat([varintField(1, ttlMs / 1_000), varintField(2, id)]),
+    );
     return { id };
   }
 
-  /** Over one stream for all calls, as etcd's own client does it; replies come in the order of the requests. */
+  /**
+   * Over one stream for all calls, as etcd's own client does it; replies come in the order of the
+   * requests.
+   */
   keepLeasesAlive(ids: readonly number[]): Promise<void> {
-    this.#keepAlives ??= new KeepAliveStream(this.#session.request(headersOf('/etcdserverpb.Lease/LeaseKeepAlive')));
+    this.#keepAlives ??= new KeepAliveStream(
+      this.#session.request(headersOf('/etcdserverpb.Lease/LeaseKeepAlive')),
+    );
     return this.#keepAlives.send(ids.map((id) => framed(varintField(1, id))));
   }
 
@@ -80,7 +103,8 @@ export class EtcdClient implements BenchmarkTarget {
         for (const [number, content] of fieldsOf(response)) {
           if (number === 3) created += 1;
           if (number === 6) reject(new Error(`a watch was refused: ${content}`));
-          if (number === 11 && typeof content !== 'number' && valuesOf(content).length > 0) onEvent();
+          if (number === 11 && typeof content !== 'number' && valuesOf(content).length > 0)
+            onEvent();
         }
         if (created === keys.length) resolve();
       });
@@ -88,19 +112,31 @@ export class EtcdClient implements BenchmarkTarget {
     });
   }
 
-  async get(key: string, options: { readonly consistency?: 'linearizable' | 'stale' } = {}): Promise<string | null> {
+  async get(
+    key: string,
+    options: { readonly consistency?: 'linearizable' | 'stale' } = {},
+  ): Promise<string | null> {
     const request = [bytesField(1, key), varintField(7, options.consistency === 'stale' ? 1 : 0)];
     const [first] = valuesOf(await this.#call('/etcdserverpb.KV/Range', Buffer.concat(request)));
     return first ?? null;
   }
 
-  async range(query: { readonly start?: string; readonly limit?: number }): Promise<readonly string[]> {
+  async range(query: {
+    readonly start?: string;
+    readonly limit?: number;
+  }): Promise<readonly string[]> {
     const toTheEnd = Buffer.from([0]);
-    const request = [bytesField(1, query.start ?? '\0'), bytesField(2, toTheEnd), varintField(3, query.limit ?? 0)];
+    const request = [
+      bytesField(1, query.start ?? '\0'),
+      bytesField(2, toTheEnd),
+      varintField(3, query.limit ?? 0),
+    ];
     return valuesOf(await this.#call('/etcdserverpb.KV/Range', Buffer.concat(request)));
   }
 
-  /** One unary call: a message with a prefix of five bytes each way, the verdict in the trailers. */
+  /**
+   * One unary call: a message with a prefix of five bytes each way, the verdict in the trailers.
+   */
   #call(path: string, message: Buffer): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       const stream = this.#session.request(headersOf(path));
@@ -117,8 +153,15 @@ export class EtcdClient implements BenchmarkTarget {
       stream.on('close', () => {
         const [chunk] = chunks;
         if (status.startsWith('0 ') && chunk !== undefined)
-          resolve((chunks.length === 1 ? chunk : Buffer.concat(chunks)).subarray(FRAME_PREFIX_BYTES));
-        else reject(new RpcError('UNKNOWN_OUTCOME', { detail: `etcd answered ${status === '' ? 'nothing' : status}` }));
+          resolve(
+            (chunks.length === 1 ? chunk : Buffer.concat(chunks)).subarray(FRAME_PREFIX_BYTES),
+          );
+        else
+          reject(
+            new RpcError('UNKNOWN_OUTCOME', {
+              detail: `etcd answered ${status === '' ? 'nothing' : status}`,
+            }),
+          );
       });
       stream.end(framed(message));
     });
@@ -157,7 +200,10 @@ function onMessages(stream: ClientHttp2Stream, onMessage: (message: Buffer) => v
   let bytes: Buffer = Buffer.alloc(0);
   stream.on('data', (chunk: Buffer) => {
     bytes = bytes.length === 0 ? chunk : Buffer.concat([bytes, chunk]);
-    while (bytes.length >= FRAME_PREFIX_BYTES && bytes.length >= FRAME_PREFIX_BYTES + bytes.readUInt32BE(1)) {
+    while (
+      bytes.length >= FRAME_PREFIX_BYTES &&
+      bytes.length >= FRAME_PREFIX_BYTES + bytes.readUInt32BE(1)
+    ) {
       const end = FRAME_PREFIX_BYTES + bytes.readUInt32BE(1);
       onMessage(bytes.subarray(FRAME_PREFIX_BYTES, end));
       bytes = bytes.subarray(end);
@@ -180,7 +226,8 @@ function valuesOf(response: Buffer): readonly string[] {
   const values: string[] = [];
   for (const [number, content] of fieldsOf(response)) {
     if (number !== 2 || typeof content === 'number') continue;
-    for (const [inner, value] of fieldsOf(content)) if (inner === 5 && typeof value !== 'number') values.push(value.toString());
+    for (const [inner, value] of fieldsOf(content))
+      if (inner === 5 && typeof value !== 'number') values.push(value.toString());
   }
   return values;
 }

@@ -1,4 +1,7 @@
-/** A local etcd cluster for comparisons: Debian's etcd-server, every member a process, all data in one temporary folder. */
+/**
+ * A local etcd cluster for comparisons: Debian's etcd-server, every member a process, all data in
+ * one temporary folder.
+ */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,7 +15,11 @@ export interface EtcdMember {
 }
 
 /** Of the answer to `maintenance/status`; identities are decimal text. */
-const STATUS = z.object({ leader: z.string(), raftTerm: z.coerce.number(), header: z.object({ member_id: z.string() }) });
+const STATUS = z.object({
+  leader: z.string(),
+  raftTerm: z.coerce.number(),
+  header: z.object({ member_id: z.string() }),
+});
 const READY_MS = 30_000;
 const STOP_MS = 5_000;
 
@@ -25,7 +32,11 @@ export function etcdMissing(): string | null {
 }
 
 export function etcdVersion(): string {
-  return /etcd Version: (\S+)/.exec(spawnSync('etcd', ['--version'], { encoding: 'utf8' }).stdout)?.[1] ?? 'unknown';
+  return (
+    /etcd Version: (\S+)/.exec(
+      spawnSync('etcd', ['--version'], { encoding: 'utf8' }).stdout,
+    )?.[1] ?? 'unknown'
+  );
 }
 
 export class EtcdCluster {
@@ -35,8 +46,8 @@ export class EtcdCluster {
   #stopped = false;
 
   /**
-   * Its processes, whether they answer yet or not. A folder that was used before is gone on with. Ports are `basePort` and the next
-   * ones, two for each member.
+   * Its processes, whether they answer yet or not. A folder that was used before is gone on with.
+   * Ports are `basePort` and the next ones, two for each member.
    */
   static launch(dir: string, count: number, basePort: number, cleanup: Cleanup): EtcdCluster {
     let cluster: EtcdCluster | null = null;
@@ -58,7 +69,11 @@ export class EtcdCluster {
       return spawn('etcd', [...folder, ...clients, ...peers, ...quiet], { stdio: 'ignore' });
     });
     this.#children = this.#spawn.map((run) => run());
-    this.members = names.map((name, i) => ({ name, url: client(i), pid: this.#children[i]?.pid ?? 0 }));
+    this.members = names.map((name, i) => ({
+      name,
+      url: client(i),
+      pid: this.#children[i]?.pid ?? 0,
+    }));
   }
 
   /** The member that leads, once there is one. */
@@ -103,7 +118,9 @@ async function termLedBy(url: string): Promise<number | null> {
     .then((response) => response.json())
     .catch(() => null);
   const checked = STATUS.safeParse(status);
-  return checked.success && checked.data.leader === checked.data.header.member_id ? checked.data.raftTerm : null;
+  return checked.success && checked.data.leader === checked.data.header.member_id
+    ? checked.data.raftTerm
+    : null;
 }
 
 async function ended(child: ChildProcess): Promise<void> {

@@ -1,4 +1,7 @@
-/** A process with thousands of clients, for fleet.ts. It answers each order with the number of clients that failed. */
+/**
+ * A process with thousands of clients, for fleet.ts. It answers each order with the number of
+ * clients that failed.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { connectRpcSocket, REAL_DIAL_HOST } from '../../src/store/net/connect.ts';
@@ -26,12 +29,18 @@ const DEADLINE_MS = 60_000;
 /** Clients that connect, or open their watches, at the same time. In a failover, all do. */
 const AT_ONCE = 50;
 const RETRY_MS = 1_000;
-/** Thousands of library clients that fail over in one process would time out waiting for each other, not for the nodes. */
+/**
+ * Thousands of library clients that fail over in one process would time out waiting for each other,
+ * not for the nodes.
+ */
 const LIBRARY_EVERY = 10;
 
 const members: Member[] = [];
 
-process.on('message', (order: Order) => void carryOut(order).then((failures) => process.send?.(failures)));
+process.on(
+  'message',
+  (order: Order) => void carryOut(order).then((failures) => process.send?.(failures)),
+);
 
 function carryOut(order: Order): Promise<number> {
   switch (order.type) {
@@ -42,7 +51,8 @@ function carryOut(order: Order): Promise<number> {
       return forEach(added, AT_ONCE, (member) => member.get());
     }
     case 'watch': {
-      const keysOf = (at: number): string[] => Array.from({ length: order.each }, (_, i) => `${process.pid}/${at}/${i}`);
+      const keysOf = (at: number): string[] =>
+        Array.from({ length: order.each }, (_, i) => `${process.pid}/${at}/${i}`);
       return forEach(members, AT_ONCE, (member, at) => member.watch(keysOf(at)));
     }
     case 'get':
@@ -54,7 +64,11 @@ function carryOut(order: Order): Promise<number> {
   }
 }
 
-async function forEach(all: readonly Member[], atOnce: number, run: (member: Member, at: number) => Promise<unknown>) {
+async function forEach(
+  all: readonly Member[],
+  atOnce: number,
+  run: (member: Member, at: number) => Promise<unknown>,
+) {
   const errors: unknown[] = [];
   const rest = all.entries();
   const work = async (): Promise<void> => {
@@ -65,9 +79,16 @@ async function forEach(all: readonly Member[], atOnce: number, run: (member: Mem
   return errors.length;
 }
 
-/** The client library, which finds the next leader and moves its watches by itself. Most give way to a plain connection for that. */
+/**
+ * The client library, which finds the next leader and moves its watches by itself. Most give way to
+ * a plain connection for that.
+ */
 function ownMember({ id, token, url }: Leader): Member {
-  const client = new ClusterClient({ endpoints: [url], token: token ?? '', defaultDeadlineMs: DEADLINE_MS });
+  const client = new ClusterClient({
+    endpoints: [url],
+    token: token ?? '',
+    defaultDeadlineMs: DEADLINE_MS,
+  });
   /** For each watch: resolves when it has started on a second node. */
   const moves: Promise<void>[] = [];
   let watched: readonly string[] = [];
@@ -76,7 +97,10 @@ function ownMember({ id, token, url }: Leader): Member {
     const started = Promise.withResolvers<void>();
     const moved = Promise.withResolvers<void>();
     const onStart = (node: string): void => (node === id ? started : moved).resolve();
-    const events = client.watch({ key, fromRevision: 1 }, { firstNode: id, onStart, onTrouble: () => {} });
+    const events = client.watch(
+      { key, fromRevision: 1 },
+      { firstNode: id, onStart, onTrouble: () => {} },
+    );
     events[Symbol.asyncIterator]().next().catch(moved.reject);
     moved.promise.catch(() => {});
     moves.push(moved.promise);
@@ -118,7 +142,9 @@ function ownMember({ id, token, url }: Leader): Member {
       if (isPlain) client.close();
     },
     failOver: (survivor) =>
-      isPlain ? retry(() => reconnect(survivor)) : Promise.all([get(), Promise.race([Promise.all(moves), expire()])]),
+      isPlain
+        ? retry(() => reconnect(survivor))
+        : Promise.all([get(), Promise.race([Promise.all(moves), expire()])]),
   };
 }
 
@@ -129,8 +155,15 @@ async function expire(): Promise<never> {
 }
 
 /** Repeats an attempt after about a second, as etcd's Go client does with a connection. */
-async function retry(attempt: () => Promise<unknown>, mayRetry: () => boolean = () => true): Promise<unknown> {
-  for (const until = performance.now() + DEADLINE_MS; ; await sleep(RETRY_MS * (0.5 + Math.random()))) {
+async function retry(
+  attempt: () => Promise<unknown>,
+  mayRetry: () => boolean = () => true,
+): Promise<unknown> {
+  for (
+    const until = performance.now() + DEADLINE_MS;
+    ;
+    await sleep(RETRY_MS * (0.5 + Math.random()))
+  ) {
     try {
       return await attempt();
     } catch (error) {
@@ -154,6 +187,7 @@ function etcdMember({ url }: Leader): Member {
       watched = keys;
       return connected().watch(keys, () => {});
     },
-    failOver: (survivor) => retry(() => reconnect(survivor)).then(() => retry(() => connected().get('key'))),
+    failOver: (survivor) =>
+      retry(() => reconnect(survivor)).then(() => retry(() => connected().get('key'))),
   };
 }

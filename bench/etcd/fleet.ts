@@ -1,10 +1,11 @@
 /**
- * Thousands of clients on the leader of three nodes: on this store's port, on its port for etcd's API, and on etcd. Linux.
- * Run with: npm run bench -- fleet [--levels 1000,2500,5000,10000] [--watches 100000] [--seconds 10] [--only own,etcd-api,etcd]
- * At each level it measures the time to connect, the largest node's memory, the leader's processor time while the clients
- * are idle for `--seconds`, and a get from all clients at once.
- * Then the clients share the watches, and at last the leader is killed.
- * It exits with 3 if a client of this store fails, or if this store holds any election but the one after the kill.
+ * Thousands of clients on the leader of three nodes: on this store's port, on its port for etcd's
+ * API, and on etcd. Linux. Run with: npm run bench -- fleet [--levels 1000,2500,5000,10000]
+ * [--watches 100000] [--seconds 10] [--only own,etcd-api,etcd] At each level it measures the time
+ * to connect, the largest node's memory, the leader's processor time while the clients are idle for
+ * `--seconds`, and a get from all clients at once. Then the clients share the watches, and at last
+ * the leader is killed. It exits with 3 if a client of this store fails, or if this store holds any
+ * election but the one after the kill.
  */
 
 import { type ChildProcess, fork } from 'node:child_process';
@@ -14,13 +15,22 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
-import { BROKEN_BOUND_EXIT_CODE, formatFigure, printMarkdown, tableHead, tableRow } from '../samples.ts';
+import {
+  BROKEN_BOUND_EXIT_CODE,
+  formatFigure,
+  printMarkdown,
+  tableHead,
+  tableRow,
+} from '../samples.ts';
 import { type Contender, startEtcd, startOurs } from './contenders.ts';
 import { etcdMissing, etcdVersion } from './etcd-cluster.ts';
 import type { Order } from './fleet-clients.ts';
 import { cpuMicros, residentMiB } from './measure.ts';
 
-/** A client connects to each node during a failover, so one process would run out of file descriptors. */
+/**
+ * A client connects to each node during a failover, so one process would run out of file
+ * descriptors.
+ */
 const PROCESSES = 2;
 
 const { values } = argumentsOf(import.meta.filename, {
@@ -30,7 +40,9 @@ const { values } = argumentsOf(import.meta.filename, {
   only: { type: 'string', default: 'own,etcd-api,etcd' },
 });
 const cleanup = new Cleanup();
-const STORES: Readonly<Record<string, { readonly name: string; start(home: string): Promise<Contender> }>> = {
+const STORES: Readonly<
+  Record<string, { readonly name: string; start(home: string): Promise<Contender> }>
+> = {
   own: { name: 'own port', start: (home) => startOurs(home, 3) },
   'etcd-api': { name: "etcd's API", start: (home) => startOurs(home, 3, { etcdApi: true }) },
   etcd: { name: 'etcd', start: (home) => startEtcd(home, 3, cleanup) },
@@ -46,11 +58,21 @@ if (problem !== null) {
 
 try {
   if (wanted.includes('etcd')) console.log(`etcd is ${etcdVersion()}.\n`);
-  const costs = ['largest node, MiB', 'idle: % of a core', 'a get from each at once, s', 'elections', 'failed'];
+  const costs = [
+    'largest node, MiB',
+    'idle: % of a core',
+    'a get from each at once, s',
+    'elections',
+    'failed',
+  ];
   printMarkdown(tableHead(['store', 'clients', 'watches', 'step', 'step, s', ...costs]));
-  for (const [key, { name, start }] of Object.entries(STORES).filter(([each]) => wanted.includes(each))) {
+  for (const [key, { name, start }] of Object.entries(STORES).filter(([each]) =>
+    wanted.includes(each),
+  )) {
     const store = await start(cleanup.home('raftkv-fleet-'));
-    const processes = Array.from({ length: PROCESSES }, () => fork(join(import.meta.dirname, 'fleet-clients.ts')));
+    const processes = Array.from({ length: PROCESSES }, () =>
+      fork(join(import.meta.dirname, 'fleet-clients.ts')),
+    );
     const endClients = (): void => {
       for (const child of processes) child.kill('SIGKILL');
     };
@@ -63,8 +85,14 @@ try {
   await cleanup.run();
 }
 
-/** Prints a row for each step. Resolves with whether no client failed and no election was needless. */
-async function measure(name: string, store: Contender, processes: readonly ChildProcess[]): Promise<boolean> {
+/**
+ * Prints a row for each step. Resolves with whether no client failed and no election was needless.
+ */
+async function measure(
+  name: string,
+  store: Contender,
+  processes: readonly ChildProcess[],
+): Promise<boolean> {
   let clients = 0;
   let watches = 0;
   let failed = 0;
@@ -103,7 +131,11 @@ async function measure(name: string, store: Contender, processes: readonly Child
   // Waits until the processes have started.
   await run({ type: 'get' });
   for (const level of values.levels.split(',').map(Number)) {
-    connectSeconds += await run({ type: 'connect', to: await store.leader(), count: Math.ceil((level - clients) / PROCESSES) });
+    connectSeconds += await run({
+      type: 'connect',
+      to: await store.leader(),
+      count: Math.ceil((level - clients) / PROCESSES),
+    });
     clients = level;
     await report('connect', connectSeconds);
   }

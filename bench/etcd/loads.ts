@@ -19,17 +19,25 @@ export function randomPuts(store: Contender, clients: number, connections: numbe
   const pool = randomBytes(KEYS + RANDOM_VALUE_BYTES);
   const operation: Trial['operation'] = (kv) => {
     const at = Math.floor(Math.random() * KEYS);
-    return kv.put(`bytes:${String(at).padStart(10, '0')}`, pool.subarray(at, at + RANDOM_VALUE_BYTES));
+    return kv.put(
+      `bytes:${String(at).padStart(10, '0')}`,
+      pool.subarray(at, at + RANDOM_VALUE_BYTES),
+    );
   };
   return { store, clients, connections, operation };
 }
 
-/** One client renews all leases again and again, as each store's protocol does it best: in batches, or over one stream. */
+/**
+ * One client renews all leases again and again, as each store's protocol does it best: in batches,
+ * or over one stream.
+ */
 export async function renewals(store: Contender): Promise<Load> {
   const client = await store.open();
   const ids: number[] = [];
   while (ids.length < LEASES) {
-    const granted = await Promise.all(Array.from({ length: GRANTS_AT_ONCE }, () => client.grantLease(LEASE_TTL_MS)));
+    const granted = await Promise.all(
+      Array.from({ length: GRANTS_AT_ONCE }, () => client.grantLease(LEASE_TTL_MS)),
+    );
     ids.push(...granted.map(({ id }) => id));
   }
   const weight = LIMITS.leasesPerCall;
@@ -38,7 +46,14 @@ export async function renewals(store: Contender): Promise<Load> {
     next = (next + weight) % LEASES;
     return client.keepLeasesAlive(ids.slice(next, next + weight));
   };
-  return { store, clients: LEASES / weight, connections: 1, operation, weight, close: () => client.close() };
+  return {
+    store,
+    clients: LEASES / weight,
+    connections: 1,
+    operation,
+    weight,
+    close: () => client.close(),
+  };
 }
 
 /** An operation is a put, and lasts until every watch has reported it. */
@@ -52,7 +67,10 @@ export async function fanOut(store: Contender): Promise<Load> {
   });
   const operation: Trial['operation'] = (kv) => {
     missing = FAN_OUT_WATCHES;
-    return Promise.all([new Promise<void>((resolve) => (allSeen = resolve)), kv.put(key, 'x'.repeat(256))]);
+    return Promise.all([
+      new Promise<void>((resolve) => (allSeen = resolve)),
+      kv.put(key, 'x'.repeat(256)),
+    ]);
   };
   return { store, clients: 1, connections: 1, operation, close };
 }

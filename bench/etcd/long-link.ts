@@ -1,6 +1,7 @@
 /**
- * Delays the packets of some ports on loopback, so that TCP itself sees the round trip and needs its slow start. An injected delay
- * of messages has no such limit. It routes them through a TUN device, since many kernels lack netem. Call it in a network namespace.
+ * Delays the packets of some ports on loopback, so that TCP itself sees the round trip and needs
+ * its slow start. An injected delay of messages has no such limit. It routes them through a TUN
+ * device, since many kernels lack netem. Call it in a network namespace.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,12 +18,16 @@ const ip = (line: string): string => execFileSync('ip', line.split(' '), { encod
 function createDevice(): void {
   ip(`tuntap add mode tun name ${DEVICE}`);
   ip(`link set ${DEVICE} up mtu 1500 txqueuelen ${QUEUE_PACKETS}`);
-  for (const setting of ['route_localnet', 'accept_local']) writeFileSync(`/proc/sys/net/ipv4/conf/${DEVICE}/${setting}`, '1');
+  for (const setting of ['route_localnet', 'accept_local'])
+    writeFileSync(`/proc/sys/net/ipv4/conf/${DEVICE}/${setting}`, '1');
   ip(`route add 127.0.0.0/8 dev ${DEVICE} src 127.0.0.1 table ${TABLE}`);
 }
 
 /** Resolves with the function that ends the delay, which may be called twice. */
-export async function lengthen(roundTripMs: number, ports: readonly number[]): Promise<() => Promise<void>> {
+export async function lengthen(
+  roundTripMs: number,
+  ports: readonly number[],
+): Promise<() => Promise<void>> {
   createDevice();
   const program = `EXEC:${process.execPath} ${join(import.meta.dirname, 'delay-line.ts')} ${roundTripMs / 2},nofork`;
   const line = spawn('socat', [`TUN,tun-name=${DEVICE},iff-no-pi,nonblock`, program], {
@@ -30,7 +35,9 @@ export async function lengthen(roundTripMs: number, ports: readonly number[]): P
   });
   await new Promise((resolve, reject) => {
     line.stdio[3]?.once('data', resolve);
-    line.once('error', reject).once('exit', () => reject(new Error('socat could not open the TUN device')));
+    line
+      .once('error', reject)
+      .once('exit', () => reject(new Error('socat could not open the TUN device')));
   });
 
   // The rule for local addresses comes first, unless it is moved.

@@ -1,4 +1,7 @@
-/** Rounds of loads against stores: the speed of each, and the processor time of an operation by role. */
+/**
+ * Rounds of loads against stores: the speed of each, and the processor time of an operation by
+ * role.
+ */
 import { readFileSync } from 'node:fs';
 import {
   type BenchmarkCallbacks,
@@ -37,7 +40,10 @@ export interface Measured {
   readonly perSecond: number;
   readonly p50: number;
   readonly p99: number;
-  /** User and system time for one operation, in microseconds: of the leader, of one follower, of the generator. */
+  /**
+   * User and system time for one operation, in microseconds: of the leader, of one follower, of the
+   * generator.
+   */
   readonly leader: number;
   readonly follower: number;
   readonly client: number;
@@ -50,31 +56,54 @@ type Usage = Readonly<Record<'completed' | 'leader' | 'followers' | 'client', nu
 const KEYS = 10_000;
 /** V8 optimises code after a number of calls, so a fixed time would leave a slow machine cold. */
 const WARM_UP_CALLS = 10_000;
-/** Ends a run of counted calls if they fail, or if each is as costly as thousands of puts. A long run gets more time. */
+/**
+ * Ends a run of counted calls if they fail, or if each is as costly as thousands of puts. A long
+ * run gets more time.
+ */
 const MAX_COUNTED_SECONDS = 60;
 const MIN_CALLS_PER_SECOND = 200;
-/** The beginning of each round is not measured, since the other store has just had the processors. */
+/**
+ * The beginning of each round is not measured, since the other store has just had the processors.
+ */
 const SETTLING_SECONDS = { usual: 0.1, afterSetUp: 0.3 };
 
-/** Returns the rounds of each trial. Their order alternates, so that a drift of the machine affects all alike. */
-export async function measureInTurn(trials: readonly Trial[], rounds: number, seconds: number): Promise<Measured[][]> {
+/**
+ * Returns the rounds of each trial. Their order alternates, so that a drift of the machine affects
+ * all alike.
+ */
+export async function measureInTurn(
+  trials: readonly Trial[],
+  rounds: number,
+  seconds: number,
+): Promise<Measured[][]> {
   const all = await Promise.all(
     trials.map(async (trial) => ({
       trial,
-      targets: await Promise.all(Array.from({ length: trial.connections }, () => trial.store.open())),
+      targets: await Promise.all(
+        Array.from({ length: trial.connections }, () => trial.store.open()),
+      ),
       measured: [] as Measured[],
     })),
   );
   try {
     // Opens the connections.
-    await Promise.all(all.flatMap(({ targets }) => targets.map((target) => target.put('first', ''))));
+    await Promise.all(
+      all.flatMap(({ targets }) => targets.map((target) => target.put('first', ''))),
+    );
     for (let round = 0; round < rounds; round += 1) {
       for (const { trial, targets, measured } of round % 2 === 0 ? all : all.toReversed()) {
         const remove = await trial.surround?.();
         const warmUpSeconds = SETTLING_SECONDS[remove === undefined ? 'usual' : 'afterSetUp'];
         try {
           if (round === 0) await measureCalls(trial, targets, WARM_UP_CALLS);
-          measured.push(await measure(trial, targets, { ...defaultOptions(), ...trial, seconds, warmUpSeconds }));
+          measured.push(
+            await measure(trial, targets, {
+              ...defaultOptions(),
+              ...trial,
+              seconds,
+              warmUpSeconds,
+            }),
+          );
         } finally {
           remove?.();
         }
@@ -87,7 +116,11 @@ export async function measureInTurn(trials: readonly Trial[], rounds: number, se
 }
 
 /** Measures one client's first puts in a new cluster, after the one that opens its connection. */
-export async function measureColdPuts(store: Measurable, calls: number, valueBytes: number): Promise<Measured> {
+export async function measureColdPuts(
+  store: Measurable,
+  calls: number,
+  valueBytes: number,
+): Promise<Measured> {
   const target = await store.open();
   try {
     await target.put('first', '');
@@ -99,7 +132,9 @@ export async function measureColdPuts(store: Measurable, calls: number, valueByt
 
 /** Measures a fixed number of calls without a break, after the warm-up. */
 export async function measureLongRun(trial: Trial, calls: number): Promise<Measured> {
-  const targets = await Promise.all(Array.from({ length: trial.connections }, () => trial.store.open()));
+  const targets = await Promise.all(
+    Array.from({ length: trial.connections }, () => trial.store.open()),
+  );
   try {
     await measureCalls(trial, targets, WARM_UP_CALLS);
     return await measureCalls(trial, targets, calls);
@@ -115,7 +150,11 @@ export async function prepare(store: Measurable): Promise<void> {
   target.close();
 }
 
-function measureCalls(trial: Trial, targets: readonly BenchmarkTarget[], calls: number): Promise<Measured> {
+function measureCalls(
+  trial: Trial,
+  targets: readonly BenchmarkTarget[],
+  calls: number,
+): Promise<Measured> {
   const enough = new AbortController();
   const seconds = Math.max(MAX_COUNTED_SECONDS, calls / MIN_CALLS_PER_SECOND);
   const options = { ...defaultOptions(), ...trial, seconds, signal: enough.signal };
@@ -128,7 +167,16 @@ function measureCalls(trial: Trial, targets: readonly BenchmarkTarget[], calls: 
 
 function defaultOptions(): BenchmarkOptions {
   const { signal } = new AbortController();
-  return { mix: 'put', clients: 1, seconds: 0, warmUpSeconds: 0, rate: null, valueBytes: 256, keys: KEYS, signal };
+  return {
+    mix: 'put',
+    clients: 1,
+    seconds: 0,
+    warmUpSeconds: 0,
+    rate: null,
+    valueBytes: 256,
+    keys: KEYS,
+    signal,
+  };
 }
 
 async function measure(
@@ -142,12 +190,24 @@ async function measure(
   const usages: Usage[] = [];
   const measured = async (_: unknown, completed: number): Promise<void> => {
     const { user, system } = process.cpuUsage();
-    usages.push({ completed, leader: cpuMicros([leader]), followers: cpuMicros(followers), client: user + system });
+    usages.push({
+      completed,
+      leader: cpuMicros([leader]),
+      followers: cpuMicros(followers),
+      client: user + system,
+    });
   };
-  const { perSecond, latency, errors } = await runBenchmarkLoad(targets, options, { ...callbacks, measured }, operation);
+  const { perSecond, latency, errors } = await runBenchmarkLoad(
+    targets,
+    options,
+    { ...callbacks, measured },
+    operation,
+  );
   const [from, to] = usages;
-  if (from === undefined || to === undefined) throw new Error('the load was not measured to its end');
-  const each = (name: keyof Usage): number => (to[name] - from[name]) / (to.completed - from.completed) / weight;
+  if (from === undefined || to === undefined)
+    throw new Error('the load was not measured to its end');
+  const each = (name: keyof Usage): number =>
+    (to[name] - from[name]) / (to.completed - from.completed) / weight;
   return {
     perSecond: perSecond * weight,
     p50: latency.percentile(0.5),
@@ -170,5 +230,7 @@ export function cpuMicros(pids: readonly number[]): number {
 }
 
 export function residentMiB(pid: number): number {
-  return Math.round(Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1_024);
+  return Math.round(
+    Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) / 1_024,
+  );
 }

@@ -1,10 +1,12 @@
 /**
- * How long this store and etcd answer nothing, in the same run on the same machine, in turn: launched anew, robbed of their
- * leader, started again with all their keys; and the memory that they take then.
- * Run with: npm run bench -- etcd-outages [--only launch,kill,pause,restart] [--nodes 3] [--trials 5] [--keys 1000000]
- * `launch`, `restart`: from the command (etcd: from its processes) to the first acknowledged put; `kill`, `pause`: from SIGKILL or
- * SIGSTOP of the leader to the next acknowledged put. `restart` fills both with `--keys` first, writes a while, and tells of memory.
- * It restarts them straight after that load, and again after half a minute without writes.
+ * How long this store and etcd answer nothing, in the same run on the same machine, in turn:
+ * launched anew, robbed of their leader, started again with all their keys; and the memory that
+ * they take then. Run with: npm run bench -- etcd-outages [--only launch,kill,pause,restart]
+ * [--nodes 3] [--trials 5] [--keys 1000000] `launch`, `restart`: from the command (etcd: from its
+ * processes) to the first acknowledged put; `kill`, `pause`: from SIGKILL or SIGSTOP of the leader
+ * to the next acknowledged put. `restart` fills both with `--keys` first, writes a while, and tells
+ * of memory. It restarts them straight after that load, and again after half a minute without
+ * writes.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { argumentsOf } from '../arguments.ts';
@@ -34,7 +36,10 @@ const keys = Number(values.keys);
 const wanted = values.only.split(',');
 const cleanup = new Cleanup();
 const home = cleanup.home('raftkv-outages-');
-const subjects: readonly Subject[] = [new Ours(home, nodes, cleanup), new Etcds(home, nodes, cleanup)];
+const subjects: readonly Subject[] = [
+  new Ours(home, nodes, cleanup),
+  new Etcds(home, nodes, cleanup),
+];
 
 type Trial = (subject: Subject, trial: number) => Promise<number>;
 
@@ -76,8 +81,10 @@ async function losses(): Promise<void> {
     await subject.launch();
     await subject.put('before', VALUE);
   }
-  if (wanted.includes('kill')) tell('SIGKILL of the leader to the next acknowledged put', await inTurn(loss('SIGKILL')));
-  if (wanted.includes('pause')) tell('SIGSTOP of the leader to the next acknowledged put', await inTurn(loss('SIGSTOP')));
+  if (wanted.includes('kill'))
+    tell('SIGKILL of the leader to the next acknowledged put', await inTurn(loss('SIGKILL')));
+  if (wanted.includes('pause'))
+    tell('SIGSTOP of the leader to the next acknowledged put', await inTurn(loss('SIGSTOP')));
   for (const subject of subjects) {
     await subject.stop();
     subject.erase();
@@ -126,14 +133,17 @@ async function restartRepeatedly(subject: Subject): Promise<number[]> {
   const times: number[] = [];
   for (let trial = 0; trial < trials; trial += 1) {
     await subject.stop();
-    times.push(await timed(() => subject.launch().then(() => subject.put(`again-${trial}`, VALUE))));
+    times.push(
+      await timed(() => subject.launch().then(() => subject.put(`again-${trial}`, VALUE))),
+    );
   }
   return times;
 }
 
 /** Keys of sixteen bytes, spread over the whole order; some of them once more are overwritten. */
 function* pairs(from: number, to: number): Generator<Pair> {
-  for (let at = from; at < to; at += 1) yield [`k${String((at * 7_919) % keys).padStart(15, '0')}`, VALUE];
+  for (let at = from; at < to; at += 1)
+    yield [`k${String((at * 7_919) % keys).padStart(15, '0')}`, VALUE];
 }
 
 async function timed(work: () => Promise<unknown>): Promise<number> {

@@ -1,4 +1,7 @@
-/** The two stores as somebody meets them who has to wait: launched, robbed of their leader, stopped and started again. */
+/**
+ * The two stores as somebody meets them who has to wait: launched, robbed of their leader, stopped
+ * and started again.
+ */
 import { execFile } from 'node:child_process';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +22,10 @@ import { residentMiB } from './measure.ts';
 
 const PROGRAM = join(import.meta.dirname, '../../bin/raftkv-tui.js');
 const run = promisify(execFile);
-/** etcd answers nothing that it took while it had lost its leader and did not know: so it is asked anew this often. */
+/**
+ * etcd answers nothing that it took while it had lost its leader and did not know: so it is asked
+ * anew this often.
+ */
 const ASK_AGAIN_MS = 100;
 const PATIENCE_MS = 120_000;
 const IN_FLIGHT = 256;
@@ -31,7 +37,10 @@ export type Pair = readonly [key: string, value: string];
 
 export interface Subject {
   readonly name: 'raftkv' | 'etcd';
-  /** As a user does it: the command, to its end, or the processes. Goes on with the data that is there. */
+  /**
+   * As a user does it: the command, to its end, or the processes. Goes on with the data that is
+   * there.
+   */
   launch(): Promise<void>;
   /** Resolves at the first acknowledgement, however often it has to ask. */
   put(key: string, value: string): Promise<void>;
@@ -101,7 +110,9 @@ export class Ours implements Subject {
 
   async residentMiB(): Promise<readonly number[]> {
     return Promise.all(
-      (this.#file?.nodes ?? []).map(async ({ id }) => residentMiB((await findNodeProcess(this.#dir, id)).pid ?? 0)),
+      (this.#file?.nodes ?? []).map(async ({ id }) =>
+        residentMiB((await findNodeProcess(this.#dir, id)).pid ?? 0),
+      ),
     );
   }
 
@@ -115,7 +126,10 @@ export class Ours implements Subject {
   }
 
   async #client(): Promise<ClusterClient> {
-    return new ClusterClient({ endpoints: this.#file?.nodes ?? [], token: await readAccessToken(this.#dir, 'client') });
+    return new ClusterClient({
+      endpoints: this.#file?.nodes ?? [],
+      token: await readAccessToken(this.#dir, 'client'),
+    });
   }
 }
 
@@ -167,7 +181,10 @@ export class Etcds implements Subject {
           );
       };
       const asking = setInterval(ask, ASK_AGAIN_MS);
-      const patience = setTimeout(() => end(() => reject(new Error('etcd took no put'))), PATIENCE_MS);
+      const patience = setTimeout(
+        () => end(() => reject(new Error('etcd took no put'))),
+        PATIENCE_MS,
+      );
       ask();
     });
   }
@@ -178,7 +195,8 @@ export class Etcds implements Subject {
     const rest = pairs[Symbol.iterator]();
     const client = new EtcdClient(leader.url);
     await together(async () => {
-      for (let some = take(rest, PUTS_AT_ONCE); some.length > 0; some = take(rest, PUTS_AT_ONCE)) await client.putAll(some);
+      for (let some = take(rest, PUTS_AT_ONCE); some.length > 0; some = take(rest, PUTS_AT_ONCE))
+        await client.putAll(some);
     }, CONNECTIONS);
     client.close();
   }

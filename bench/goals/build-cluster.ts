@@ -14,7 +14,10 @@ import type { Measurable, Servers } from '../etcd/measure.ts';
 const NODES = ['n1', 'n2', 'n3'].map(asNodeId);
 const DEADLINE_MS = 120_000;
 
-/** Three local nodes that the commands of a given build start and load. `open` returns a client of this build. */
+/**
+ * Three local nodes that the commands of a given build start and load. `open` returns a client of
+ * this build.
+ */
 export class BuildCluster implements Measurable {
   readonly #home: string;
   readonly #name: string;
@@ -39,21 +42,36 @@ export class BuildCluster implements Measurable {
   /** Returns the records per second that the command reports. */
   async import(file: string, flags: readonly string[]): Promise<number> {
     const summary = z.object({ imported: z.number(), seconds: z.number() });
-    const { imported, seconds } = summary.parse(JSON.parse(await this.#run('import', file, ...flags, '--json')));
+    const { imported, seconds } = summary.parse(
+      JSON.parse(await this.#run('import', file, ...flags, '--json')),
+    );
     return imported / seconds;
   }
 
   async open(): Promise<ClusterClient> {
-    const [config, token] = await Promise.all([readClusterConfig(this.#dir), readAccessToken(this.#dir, 'client')]);
-    return new ClusterClient({ endpoints: config?.nodes ?? [], token, defaultDeadlineMs: DEADLINE_MS });
+    const [config, token] = await Promise.all([
+      readClusterConfig(this.#dir),
+      readAccessToken(this.#dir, 'client'),
+    ]);
+    return new ClusterClient({
+      endpoints: config?.nodes ?? [],
+      token,
+      defaultDeadlineMs: DEADLINE_MS,
+    });
   }
 
   async servers(): Promise<Servers> {
     await using client = await this.open();
-    const leader = await poll(async () => (await client.status(asNodeId('n1'))).leader, { timeoutMs: DEADLINE_MS });
+    const leader = await poll(async () => (await client.status(asNodeId('n1'))).leader, {
+      timeoutMs: DEADLINE_MS,
+    });
     if (leader === null) throw new Error('no node leads');
-    const pidOf = async (id: string): Promise<number> => (await findNodeProcess(this.#dir, id)).pid ?? 0;
-    return { leader: await pidOf(leader), followers: await Promise.all(NODES.filter((id) => id !== leader).map(pidOf)) };
+    const pidOf = async (id: string): Promise<number> =>
+      (await findNodeProcess(this.#dir, id)).pid ?? 0;
+    return {
+      leader: await pidOf(leader),
+      followers: await Promise.all(NODES.filter((id) => id !== leader).map(pidOf)),
+    };
   }
 
   async stop(): Promise<void> {
@@ -66,7 +84,14 @@ export class BuildCluster implements Measurable {
   }
 
   async #run(...args: readonly string[]): Promise<string> {
-    const command = [join(this.#build, 'bin/raftkv-tui.js'), ...args, '--home', this.#home, '--cluster', this.#name];
+    const command = [
+      join(this.#build, 'bin/raftkv-tui.js'),
+      ...args,
+      '--home',
+      this.#home,
+      '--cluster',
+      this.#name,
+    ];
     return (await promisify(execFile)(process.execPath, command)).stdout;
   }
 }

@@ -1,16 +1,21 @@
 /**
- * The loads in which users wait, on three nodes: this build beside etcd and, if given, another build, as ratios of paired rounds.
- * It takes about a quarter of an hour, and needs Linux and etcd.
- * Run with: npm run bench -- goals [OTHER_CLONE] [--only PART,PART] [--rounds 5] [--records N] [--keys N] [--dir DIR]
- * - import: each round starts new clusters, and imports 200,000 records of 256 bytes with each build's own command. etcd gets
- *   them as transactions of the size of a batch, as many at a time.
+ * The loads in which users wait, on three nodes: this build beside etcd and, if given, another
+ * build, as ratios of paired rounds. It takes about a quarter of an hour, and needs Linux and etcd.
+ * Run with: npm run bench -- goals [OTHER_CLONE] [--only PART,PART] [--rounds 5] [--records N]
+ * [--keys N] [--dir DIR]
+ * - import: each round starts new clusters, and imports 200,000 records of 256 bytes with each
+ *   build's own command. etcd gets them as transactions of the size of a batch, as many at a time.
  * - transactions: the same, but this build imports with --transactions.
- * - memory: each round starts new clusters, and reads the leader's memory after 9,000 small puts to 1,000 keys on 16 connections.
- * - settled: the same after 60,000 puts of 256 bytes on 256 connections, and again after 20 idle seconds.
+ * - memory: each round starts new clusters, and reads the leader's memory after 9,000 small puts to
+ *   1,000 keys on 16 connections.
+ * - settled: the same after 60,000 puts of 256 bytes on 256 connections, and again after 20 idle
+ *   seconds.
  * The other two parts need OTHER_CLONE:
- * - put: 256 clients on 16 connections, and one client, in 12 short rounds. Both builds get the client of this one.
- * - restart: from the command to the first put. Both builds start the same data, which the other one has written.
- *   `--dir` keeps its million keys in that folder, so that a later run need not write them again.
+ * - put: 256 clients on 16 connections, and one client, in 12 short rounds. Both builds get the
+ *   client of this one.
+ * - restart: from the command to the first put. Both builds start the same data, which the other
+ *   one has written. `--dir` keeps its million keys in that folder, so that a later run need not
+ *   write them again.
  */
 
 import { createReadStream, existsSync, rmSync, writeFileSync } from 'node:fs';
@@ -24,10 +29,23 @@ import { Cleanup } from '../cleanup.ts';
 import { type Contender, startEtcd } from '../etcd/contenders.ts';
 import { EtcdClient } from '../etcd/etcd-client.ts';
 import { etcdMissing } from '../etcd/etcd-cluster.ts';
-import { type Measurable, type Measured, measureInTurn, prepare, residentMiB } from '../etcd/measure.ts';
+import {
+  type Measurable,
+  type Measured,
+  measureInTurn,
+  prepare,
+  residentMiB,
+} from '../etcd/measure.ts';
 import { describeMachine } from '../machine.ts';
 import { keyAt, valueAt } from '../million/load.ts';
-import { formatFigure, formatRatios, median, printMarkdown, tableHead, tableRow } from '../samples.ts';
+import {
+  formatFigure,
+  formatRatios,
+  median,
+  printMarkdown,
+  tableHead,
+  tableRow,
+} from '../samples.ts';
 import { BuildCluster } from './build-cluster.ts';
 
 const { values, positionals } = argumentsOf(import.meta.filename, {
@@ -53,7 +71,12 @@ const PARTS: Readonly<Record<string, () => Promise<void>>> = {
 };
 const PUT_ROUNDS = 12;
 const PUT_SECONDS = 0.4;
-const SMALL_PUTS = { count: 9_000, keys: 1_000, clients: 16, valueAt: (at: number): string => `${at}` };
+const SMALL_PUTS = {
+  count: 9_000,
+  keys: 1_000,
+  clients: 16,
+  valueAt: (at: number): string => `${at}`,
+};
 const FULL_LOAD = { count: 60_000, keys: 1_000, clients: 256, valueAt };
 const IDLE_SECONDS = 20;
 /** The default of `import --in-flight`. */
@@ -78,7 +101,9 @@ const home = cleanup.home('raftkv-goals-');
 try {
   console.log(`${describeMachine()}\n`);
   const rivals = RIVALS.map((side) => NAMES[side]);
-  printMarkdown(tableHead(['what', 'this build', ...rivals, ...rivals.map((name) => `ratio to ${name}`)]));
+  printMarkdown(
+    tableHead(['what', 'this build', ...rivals, ...rivals.map((name) => `ratio to ${name}`)]),
+  );
   for (const part of parts) await PARTS[part]?.();
   console.log(
     '\nFigures are medians. A ratio is the median over the pairs of rounds, with its 95 % interval unless it says otherwise.',
@@ -89,12 +114,19 @@ try {
 
 async function compareImports(ownFlags: readonly string[], maxInFlight: number): Promise<void> {
   const file = join(home, 'records.ndjson');
-  const lines = Array.from({ length: records }, (_, at) => JSON.stringify({ key: keyAt(at, records), value: valueAt(at) }));
+  const lines = Array.from({ length: records }, (_, at) =>
+    JSON.stringify({ key: keyAt(at, records), value: valueAt(at) }),
+  );
   writeFileSync(file, `${lines.join('\n')}\n`);
   const rates = await measureNewClusters((store, side) =>
-    store instanceof BuildCluster ? store.import(file, side === 'own' ? ownFlags : []) : importIntoEtcd(store, file, maxInFlight),
+    store instanceof BuildCluster
+      ? store.import(file, side === 'own' ? ownFlags : [])
+      : importIntoEtcd(store, file, maxInFlight),
   );
-  printRow(`${['import', ...ownFlags].join(' ')} of ${formatFigure(records)} records, per second`, rates);
+  printRow(
+    `${['import', ...ownFlags].join(' ')} of ${formatFigure(records)} records, per second`,
+    rates,
+  );
 }
 
 async function compareMemory(): Promise<void> {
@@ -110,7 +142,10 @@ async function compareSettledMemory(): Promise<void> {
     await sleep(1_000 * IDLE_SECONDS);
     return residentMiB(leader);
   });
-  printRow(`the leader after ${formatFigure(FULL_LOAD.count)} puts of ${FULL_LOAD.clients} clients, MiB`, loaded);
+  printRow(
+    `the leader after ${formatFigure(FULL_LOAD.count)} puts of ${FULL_LOAD.clients} clients, MiB`,
+    loaded,
+  );
   printRow(`the same after ${IDLE_SECONDS} idle seconds, MiB`, settled);
 }
 
@@ -119,19 +154,26 @@ async function measureNewClusters(
 ): Promise<Figures> {
   const figures = noFigures();
   for (const side of inTurn(['own', ...RIVALS] as const)) {
-    const store = side === 'etcd' ? await startEtcd(home, 3, cleanup) : await new BuildCluster(home, side).start(BUILDS[side]);
+    const store =
+      side === 'etcd'
+        ? await startEtcd(home, 3, cleanup)
+        : await new BuildCluster(home, side).start(BUILDS[side]);
     figures[side].push(await measure(store, side));
     await (store instanceof BuildCluster ? store.remove() : removeEtcd(store));
   }
   return figures;
 }
 
-/** Each client has a connection of its own. The puts of one would travel as batches, which leave far less garbage. */
+/**
+ * Each client has a connection of its own. The puts of one would travel as batches, which leave far
+ * less garbage.
+ */
 async function measureMemory(store: Measurable, load: typeof SMALL_PUTS): Promise<number> {
   let next = 0;
   await inParallel(load.clients, load.clients, async () => {
     const client = await store.open();
-    for (let at = next++; at < load.count; at = next++) await client.put(`small/${at % load.keys}`, load.valueAt(at));
+    for (let at = next++; at < load.count; at = next++)
+      await client.put(`small/${at % load.keys}`, load.valueAt(at));
     client.close();
   });
   return residentMiB((await store.servers()).leader);
@@ -192,8 +234,13 @@ async function fill(cluster: BuildCluster): Promise<void> {
   const filler = await cluster.open();
   const size = LIMITS.transactionOperations;
   await inParallel(FILLERS, Math.ceil(keys / size), (batch) => {
-    const places = Array.from({ length: Math.min(size, keys - batch * size) }, (_, at) => batch * size + at);
-    return filler.transaction({ success: places.map((at) => ({ put: keyAt(at, keys), value: valueAt(at) })) });
+    const places = Array.from(
+      { length: Math.min(size, keys - batch * size) },
+      (_, at) => batch * size + at,
+    );
+    return filler.transaction({
+      success: places.map((at) => ({ put: keyAt(at, keys), value: valueAt(at) })),
+    });
   });
   filler.close();
 }
@@ -218,12 +265,20 @@ async function compareRestarts(): Promise<void> {
   printRow(`restart with ${formatFigure(keys)} keys, ms to the first put`, times);
 }
 
-/** Yields each side once in every round. Their order alternates, so that a drift of the machine affects all alike. */
+/**
+ * Yields each side once in every round. Their order alternates, so that a drift of the machine
+ * affects all alike.
+ */
 function* inTurn<Side>(sides: readonly Side[]): Generator<Side> {
-  for (let round = 0; round < rounds; round += 1) yield* round % 2 === 0 ? sides : sides.toReversed();
+  for (let round = 0; round < rounds; round += 1)
+    yield* round % 2 === 0 ? sides : sides.toReversed();
 }
 
-async function inParallel(workers: number, count: number, run: (at: number) => Promise<unknown>): Promise<void> {
+async function inParallel(
+  workers: number,
+  count: number,
+  run: (at: number) => Promise<unknown>,
+): Promise<void> {
   let next = 0;
   const work = async (): Promise<void> => {
     while (next < count) await run(next++);
@@ -238,7 +293,9 @@ function noFigures(): Figures {
 function printRow(what: string, all: Figures): void {
   const { own } = all;
   const rivals = RIVALS.map((side) => all[side]);
-  const medians = [own, ...rivals].map((figures) => (figures.length === 0 ? '' : formatFigure(median(figures))));
+  const medians = [own, ...rivals].map((figures) =>
+    figures.length === 0 ? '' : formatFigure(median(figures)),
+  );
   const ratios = rivals.map((figures) => (figures.length === 0 ? '' : formatRatios(own, figures)));
   printMarkdown(tableRow([what, ...medians, ...ratios]));
 }

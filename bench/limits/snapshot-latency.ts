@@ -1,4 +1,7 @@
-/** The latency of puts while all nodes write one snapshot after another, at half the rate that they reach meanwhile. */
+/**
+ * The latency of puts while all nodes write one snapshot after another, at half the rate that they
+ * reach meanwhile.
+ */
 import { pause } from '../../src/base/wait.ts';
 import type { ClusterClient } from '../../src/client/cluster-client.ts';
 import { PacedLoad } from '../million/load.ts';
@@ -11,7 +14,10 @@ const SECONDS = 5;
 /** A load counts as sustained if this share of its puts is answered within its time. */
 const SUSTAINED_SHARE = 0.97;
 
-export async function describeSnapshotLatency(client: ClusterClient, keys: number): Promise<string> {
+export async function describeSnapshotLatency(
+  client: ClusterClient,
+  keys: number,
+): Promise<string> {
   const run = async (rate: number): Promise<ReturnType<PacedLoad['latencies']['take']>> => {
     const load = new PacedLoad(client, { keys, rate, inFlight: PEAK_IN_FLIGHT });
     await pause(1_000 * SECONDS);

@@ -1,4 +1,7 @@
-/** Loaded into each node: appends each long turn of its event loop to a file: its time, its processor time, and its wait for a core. */
+/**
+ * Loaded into each node: appends each long turn of its event loop to a file: its time, its
+ * processor time, and its wait for a core.
+ */
 import { appendFileSync, existsSync, openSync, readSync } from 'node:fs';
 
 const file = process.env['RAFTKV_TURNS_FILE'] ?? '';
@@ -9,7 +12,11 @@ const bytes = Buffer.alloc(128);
 /** How long this thread was ready to run without a core. Only Linux counts that. */
 function waitedMs(): number {
   if (scheduler === null) return 0;
-  return Number(bytes.toString('latin1', 0, readSync(scheduler, bytes, 0, bytes.length, 0)).split(' ')[1]) / 1e6;
+  return (
+    Number(
+      bytes.toString('latin1', 0, readSync(scheduler, bytes, 0, bytes.length, 0)).split(' ')[1],
+    ) / 1e6
+  );
 }
 
 let waited = waitedMs();
@@ -19,7 +26,8 @@ let usage = process.threadCpuUsage();
 setInterval(() => {
   const wallMs = performance.now() - wall;
   const { user, system } = process.threadCpuUsage(usage);
-  if (wallMs > 5) appendFileSync(file, `${wallMs} ${(user + system) / 1_000} ${waitedMs() - waited}\n`);
+  if (wallMs > 5)
+    appendFileSync(file, `${wallMs} ${(user + system) / 1_000} ${waitedMs() - waited}\n`);
   waited = waitedMs();
   wall = performance.now();
   usage = process.threadCpuUsage();

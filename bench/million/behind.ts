@@ -1,4 +1,7 @@
-/** A follower that comes back under load: without its disk, or behind what the others keep of their logs. */
+/**
+ * A follower that comes back under load: without its disk, or behind what the others keep of their
+ * logs.
+ */
 import { rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../src/base/brand.ts';
@@ -20,14 +23,20 @@ export interface Asked {
 
 const SETTLE_MS = 5_000;
 const START_LOOK_MS = 50;
-/** Puts that a node which is back may still have to apply: half a second's, or as many as that is at most. */
+/**
+ * Puts that a node which is back may still have to apply: half a second's, or as many as that is at
+ * most.
+ */
 const FEW_BEHIND = 2_000;
 
-async function leaderAndFollower(cluster: Cluster): Promise<{ readonly leader: MemberStatus; readonly follower: MemberStatus }> {
+async function leaderAndFollower(
+  cluster: Cluster,
+): Promise<{ readonly leader: MemberStatus; readonly follower: MemberStatus }> {
   const all = await statuses(cluster);
   const follower = all.find(({ role }) => role === 'follower');
   const leader = all.find(({ role }) => role === 'leader');
-  if (follower === undefined || leader === undefined) throw new Error('no leader, or nobody who follows it');
+  if (follower === undefined || leader === undefined)
+    throw new Error('no leader, or nobody who follows it');
   return { leader, follower };
 }
 
@@ -36,7 +45,10 @@ export async function wiped(cluster: Cluster, asked: Asked): Promise<Record<stri
   const { leader, follower } = await leaderAndFollower(cluster);
   await stopNode(cluster.dir, follower.id);
   rmSync(clusterFilePaths.data(cluster.dir, follower.id), { recursive: true });
-  return { compacted: leader.compactedIndex, ...(await comesBack(cluster, leader.id, follower.id, asked)) };
+  return {
+    compacted: leader.compactedIndex,
+    ...(await comesBack(cluster, leader.id, follower.id, asked)),
+  };
 }
 
 /** A follower is stopped, and the log moves on beyond what the others keep of it. */
@@ -48,15 +60,34 @@ export async function late(cluster: Cluster, asked: Asked): Promise<Record<strin
     const now = (await statuses(cluster)).find(({ id }) => id === leader.id);
     if ((now?.compactedIndex ?? 0) > follower.lastIndex) passed.abort();
   }, 1_000);
-  const wanted = { from: 0, to: Number.MAX_SAFE_INTEGER, keys: asked.keys, inFlight: asked.inFlight };
+  const wanted = {
+    from: 0,
+    to: Number.MAX_SAFE_INTEGER,
+    keys: asked.keys,
+    inFlight: asked.inFlight,
+  };
   let wrote = 0;
-  await putAll(cluster.kv, wanted, (count) => (wrote = count), AbortSignal.any([asked.timeIsUp(), passed.signal]));
+  await putAll(
+    cluster.kv,
+    wanted,
+    (count) => (wrote = count),
+    AbortSignal.any([asked.timeIsUp(), passed.signal]),
+  );
   clearInterval(checking);
-  return { wrote, compacted: passed.signal.aborted, ...(await comesBack(cluster, leader.id, follower.id, asked)) };
+  return {
+    wrote,
+    compacted: passed.signal.aborted,
+    ...(await comesBack(cluster, leader.id, follower.id, asked)),
+  };
 }
 
 /** Starts a node that is behind, under load, and waits until it has what the leader has. */
-async function comesBack(cluster: Cluster, leader: NodeId, behind: NodeId, asked: Asked): Promise<Record<string, unknown>> {
+async function comesBack(
+  cluster: Cluster,
+  leader: NodeId,
+  behind: NodeId,
+  asked: Asked,
+): Promise<Record<string, unknown>> {
   const { rate } = asked;
   const signal = asked.timeIsUp();
   const watch = new Watch(cluster);
@@ -65,9 +96,13 @@ async function comesBack(cluster: Cluster, leader: NodeId, behind: NodeId, asked
   const without = load.latencies.take();
   const startedAt = performance.now();
   await spawnNodeProcess(cluster.dir, behind);
-  while (!(await statuses(cluster)).some(({ id }) => id === behind) && !signal.aborted) await sleep(START_LOOK_MS);
+  while (!(await statuses(cluster)).some(({ id }) => id === behind) && !signal.aborted)
+    await sleep(START_LOOK_MS);
   watch.began(behind);
-  const during: (ReturnType<Latencies['take']> & { readonly state: string; readonly behind: number })[] = [];
+  const during: (ReturnType<Latencies['take']> & {
+    readonly state: string;
+    readonly behind: number;
+  })[] = [];
   let isBack = false;
   while (!isBack && !signal.aborted) {
     await sleep(1_000);
@@ -76,12 +111,17 @@ async function comesBack(cluster: Cluster, leader: NodeId, behind: NodeId, asked
     const leading = now.find(({ id }) => id === leader);
     const applied = now.find(({ id }) => id === behind)?.appliedIndex ?? 0;
     const state = leading?.peers.find(({ id }) => id === behind)?.state ?? 'away';
-    during.push({ ...times, state, behind: (leading?.commitIndex ?? Number.POSITIVE_INFINITY) - applied });
+    during.push({
+      ...times,
+      state,
+      behind: (leading?.commitIndex ?? Number.POSITIVE_INFINITY) - applied,
+    });
     isBack = (during.at(-1)?.behind ?? 0) < Math.min(rate / 2, FEW_BEHIND);
   }
   const tookMs = Math.round(performance.now() - startedAt);
   await load.stop();
-  if (isBack) record(`catch-up at ${rate.toLocaleString('en')} puts/s: complete after`, tookMs / 1_000, 's');
+  if (isBack)
+    record(`catch-up at ${rate.toLocaleString('en')} puts/s: complete after`, tookMs / 1_000, 's');
   record(
     'catch-up: p99 of each second',
     during.map(({ p99Ms }) => p99Ms),

@@ -1,9 +1,12 @@
 /**
- * Loaded into each node of a benchmark (`NODE_OPTIONS=--require`): what an event loop that is late was late for. Twice in a hundredth of a
- * second the loop reads what the kernel has counted of its own thread: time on a processor, time spent waiting for one. Each interval that
- * was late by more than LATE_MS becomes a line of JSON in PROBE_DIR: `late` in ms, of that `run` on a processor, `wait` for one, `gc` (wall)
- * in collections of garbage by kind, `faults`, pages that were touched for the first time, and `stolen`: for how long a hypervisor gave the
- * processors, all of them together, to others, as the kernel counts it, in ticks; looked at less often, so it may be from up to LOOK_MS before.
+ * Loaded into each node of a benchmark (`NODE_OPTIONS=--require`): what an event loop that is late
+ * was late for. Twice in a hundredth of a second the loop reads what the kernel has counted of its
+ * own thread: time on a processor, time spent waiting for one. Each interval that was late by more
+ * than LATE_MS becomes a line of JSON in PROBE_DIR: `late` in ms, of that `run` on a processor,
+ * `wait` for one, `gc` (wall) in collections of garbage by kind, `faults`, pages that were touched
+ * for the first time, and `stolen`: for how long a hypervisor gave the processors, all of them
+ * together, to others, as the kernel counts it, in ticks; looked at less often, so it may be from
+ * up to LOOK_MS before.
  */
 'use strict';
 const { appendFile, openSync, readSync } = require('node:fs');
@@ -19,7 +22,9 @@ const FAULTS_FIELD = 7;
 
 function watch(file) {
   const machine = openSync('/proc/stat');
-  const [times, counts] = ['schedstat', 'stat'].map((name) => openSync(`/proc/${process.pid}/task/${process.pid}/${name}`));
+  const [times, counts] = ['schedstat', 'stat'].map((name) =>
+    openSync(`/proc/${process.pid}/task/${process.pid}/${name}`),
+  );
   const room = Buffer.alloc(1_024);
   const text = (fd) => room.latin1Slice(0, readSync(fd, room, 0, room.length, 0));
   const read = () => {
@@ -32,7 +37,11 @@ function watch(file) {
   let collections = [];
   new PerformanceObserver((list) => {
     for (const { startTime, duration, detail } of list.getEntries()) {
-      collections.push({ from: startTime, to: startTime + duration, kind: KINDS[detail.kind] ?? 'other' });
+      collections.push({
+        from: startTime,
+        to: startTime + duration,
+        kind: KINDS[detail.kind] ?? 'other',
+      });
     }
   }).observe({ entryTypes: ['gc'] });
   let before = read();
@@ -45,7 +54,11 @@ function watch(file) {
       const wait = now.wait - before.wait;
       const faults = now.faults - before.faults;
       const at = Math.round(performance.timeOrigin + now.at);
-      late.push({ from: before.at, to: now.at, line: { at, late: lateMs, run, wait, faults, stolen: stolen() - look.stolen } });
+      late.push({
+        from: before.at,
+        to: now.at,
+        line: { at, late: lateMs, run, wait, faults, stolen: stolen() - look.stolen },
+      });
     }
     if (now.at - look.at > LOOK_MS) look = { at: now.at, stolen: stolen() };
     before = now;

@@ -3,12 +3,17 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { round } from './load.ts';
 
-type Collections = Readonly<Partial<Record<'minor' | 'major' | 'incremental' | 'weak' | 'other', number>>>;
+type Collections = Readonly<
+  Partial<Record<'minor' | 'major' | 'incremental' | 'weak' | 'other', number>>
+>;
 
 interface Late {
   /** Milliseconds since 1970. */
   readonly at: number;
-  /** Milliseconds, as all that follows: of these on a processor, waiting for one, collecting garbage (by the clock). */
+  /**
+   * Milliseconds, as all that follows: of these on a processor, waiting for one, collecting garbage
+   * (by the clock).
+   */
   readonly late: number;
   readonly run: number;
   readonly wait: number;
@@ -20,13 +25,19 @@ interface Late {
 }
 
 /**
- * `own`: what is left of a lateness without the time in which the thread was ready and the system gave it no processor; `left`: what is
- * left of that without what a hypervisor took. Lateness of less than 15 ms is not noted.
+ * `own`: what is left of a lateness without the time in which the thread was ready and the system
+ * gave it no processor; `left`: what is left of that without what a hypervisor took. Lateness of
+ * less than 15 ms is not noted.
  */
 export interface Stalls {
   readonly over50: { readonly late: number; readonly own: number; readonly left: number };
   readonly longestMs: { readonly late: number; readonly own: number; readonly left: number };
-  readonly sumMs: { readonly late: number; readonly run: number; readonly wait: number; readonly gc: Collections };
+  readonly sumMs: {
+    readonly late: number;
+    readonly run: number;
+    readonly wait: number;
+    readonly gc: Collections;
+  };
   readonly longest: Late | null;
   readonly longestLeft: Late | null;
 }
@@ -36,11 +47,16 @@ const ownOf = ({ late, wait }: Late): number => Math.max(0, late - wait);
 const leftOf = (each: Late): number => Math.max(0, ownOf(each) - each.stolen);
 
 /** By node; `since` says for each from when on, in milliseconds since 1970. */
-export function stallsSince(dir: string, since: (id: string) => number): Readonly<Record<string, Stalls>> {
+export function stallsSince(
+  dir: string,
+  since: (id: string) => number,
+): Readonly<Record<string, Stalls>> {
   const ids = readdirSync(dir)
     .filter((name) => name.endsWith('.jsonl'))
     .map((name) => basename(name, '.jsonl'));
-  return Object.fromEntries(ids.map((id) => [id, summary(read(join(dir, `${id}.jsonl`), since(id)))]));
+  return Object.fromEntries(
+    ids.map((id) => [id, summary(read(join(dir, `${id}.jsonl`), since(id)))]),
+  );
 }
 
 function read(path: string, since: number): readonly Late[] {
@@ -49,10 +65,14 @@ function read(path: string, since: number): readonly Late[] {
 }
 
 function summary(all: readonly Late[]): Stalls {
-  const sum = (of: (each: Late) => number): number => Math.round(all.reduce((total, each) => total + of(each), 0));
+  const sum = (of: (each: Late) => number): number =>
+    Math.round(all.reduce((total, each) => total + of(each), 0));
   const over50 = (of: (each: Late) => number): number => all.filter((each) => of(each) > 50).length;
   const most = (of: (each: Late) => number): Late | null =>
-    all.reduce<Late | null>((worst, each) => (worst === null || of(each) > of(worst) ? each : worst), null);
+    all.reduce<Late | null>(
+      (worst, each) => (worst === null || of(each) > of(worst) ? each : worst),
+      null,
+    );
   const longest = (of: (each: Late) => number): number => round(Math.max(0, ...all.map(of)));
   const kinds = [...new Set(all.flatMap(({ gc }) => Object.keys(gc)))] as (keyof Collections)[];
   return {

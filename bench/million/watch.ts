@@ -1,4 +1,6 @@
-/** What the nodes say of themselves and what the system says of them, gathered while a load runs. */
+/**
+ * What the nodes say of themselves and what the system says of them, gathered while a load runs.
+ */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -27,7 +29,9 @@ export interface Cluster {
 /** One for each node that answers. */
 export async function statuses({ file, kv }: Cluster): Promise<readonly MemberStatus[]> {
   const all = await Promise.all(
-    file.nodes.map(({ id }) => kv.status(asNodeId(id), { retry: false, deadlineMs: ASK_MS }).catch(() => null)),
+    file.nodes.map(({ id }) =>
+      kv.status(asNodeId(id), { retry: false, deadlineMs: ASK_MS }).catch(() => null),
+    ),
   );
   return all.filter((status) => status !== null);
 }
@@ -44,8 +48,14 @@ export async function usage({ dir, file }: Cluster): Promise<readonly Usage[]> {
     const { pid } = await findNodeProcess(dir, id);
     if (pid === null) continue;
     const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ') ?? [];
-    const rss = Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0);
-    found.push({ id, rssMiB: Math.round(rss / 1_024), cpuSeconds: (Number(fields[11]) + Number(fields[12])) / 100 });
+    const rss = Number(
+      /VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0,
+    );
+    found.push({
+      id,
+      rssMiB: Math.round(rss / 1_024),
+      cpuSeconds: (Number(fields[11]) + Number(fields[12])) / 100,
+    });
   }
   return found;
 }
@@ -69,13 +79,22 @@ export function snapshotFiles({ dir, file }: Cluster): readonly SnapshotFile[] {
         if (found === undefined) return [];
         const { size, birthtimeMs, ctimeMs } = found;
         return [
-          { node: id, name, sizeMB: Math.round(size / 1e6), tookMs: Math.round(ctimeMs - birthtimeMs), begunAt: birthtimeMs },
+          {
+            node: id,
+            name,
+            sizeMB: Math.round(size / 1e6),
+            tookMs: Math.round(ctimeMs - birthtimeMs),
+            begunAt: birthtimeMs,
+          },
         ];
       });
   });
 }
 
-/** A node tells of the last twenty seconds: so long it must have been up before its start is forgotten. */
+/**
+ * A node tells of the last twenty seconds: so long it must have been up before its start is
+ * forgotten.
+ */
 const WINDOW_MS = 21_000;
 
 /** Until what a node says of its event loop is all from after its start. */
@@ -86,7 +105,9 @@ export async function forgetStart(cluster: Cluster): Promise<void> {
 
 /** Whether a node writes a snapshot now. */
 export const isTaking = ({ dir, file }: Cluster): boolean =>
-  file.nodes.some(({ id }) => readdirSync(join(clusterFilePaths.data(dir, id), 'snap')).includes('taking.tmp'));
+  file.nodes.some(({ id }) =>
+    readdirSync(join(clusterFilePaths.data(dir, id), 'snap')).includes('taking.tmp'),
+  );
 
 /** The worst that was seen of each node, and the terms that came and went. */
 export class Watch {
@@ -120,7 +141,10 @@ export class Watch {
     await sleep(PROBE_MS);
     const terms = [...this.#terms];
     const elections = terms.length === 0 ? 0 : Math.max(...terms) - Math.min(...terms);
-    const stalls = stallsSince(this.#cluster.probes, (id) => this.#startedAt.get(id) ?? this.#begunAt);
+    const stalls = stallsSince(
+      this.#cluster.probes,
+      (id) => this.#startedAt.get(id) ?? this.#begunAt,
+    );
     record(`${step}: elections`, elections, '');
     record(
       `${step}: each node's longest own lateness`,

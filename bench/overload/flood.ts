@@ -1,6 +1,7 @@
 /**
- * A load that does not care what becomes of it: puts at a steady rate over raw connections, never repeated. What the connection does
- * not take, since the node has stopped reading, is not sent and counted.
+ * A load that does not care what becomes of it: puts at a steady rate over raw connections, never
+ * repeated. What the connection does not take, since the node has stopped reading, is not sent and
+ * counted.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LatencyHistogram } from '../../src/lab/bench/latency-histogram.ts';
@@ -30,7 +31,15 @@ export class Flood {
   /** By id. */
   readonly #sentAt = new Float64Array(REMEMBERED);
   readonly latency = new LatencyHistogram();
-  #counts = { offered: 0, accepted: 0, overloaded: 0, withoutHint: 0, otherErrors: 0, heldBack: 0, closed: 0 };
+  #counts = {
+    offered: 0,
+    accepted: 0,
+    overloaded: 0,
+    withoutHint: 0,
+    otherErrors: 0,
+    heldBack: 0,
+    closed: 0,
+  };
   #nextId = 0;
   #nextSender = 0;
   #unanswered = 0;
@@ -66,9 +75,14 @@ export class Flood {
     return performance.now() - from;
   }
 
-  /** As fast as `inFlight` unanswered puts on each connection allow, with no rate; resolves after `seconds`. */
+  /**
+   * As fast as `inFlight` unanswered puts on each connection allow, with no rate; resolves after
+   * `seconds`.
+   */
   saturate(inFlight: number, seconds: number): Promise<void> {
-    return this.#run(seconds, () => this.#offer(inFlight * this.#senders.length - this.#unanswered));
+    return this.#run(seconds, () =>
+      this.#offer(inFlight * this.#senders.length - this.#unanswered),
+    );
   }
 
   /** `perSecond` puts a second, whatever comes back. */
@@ -113,7 +127,8 @@ export class Flood {
     this.#counts.heldBack += puts - taken;
     if (taken === 0) return;
     const now = performance.now();
-    for (let id = this.#nextId; id < this.#nextId + taken; id += 1) this.#sentAt[id % REMEMBERED] = now;
+    for (let id = this.#nextId; id < this.#nextId + taken; id += 1)
+      this.#sentAt[id % REMEMBERED] = now;
     sender.send(this.#nextId, taken);
     this.#nextId += taken;
     this.#unanswered += taken;

@@ -1,4 +1,6 @@
-/** Polls `/readyz` of each node, as a load balancer does. A probe also fails if it gets no response. */
+/**
+ * Polls `/readyz` of each node, as a load balancer does. A probe also fails if it gets no response.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const INTERVAL_MS = 250;
@@ -11,13 +13,17 @@ export interface Readiness {
 }
 
 async function probe(nodeUrl: string): Promise<string | null> {
-  const response = await fetch(new URL('/readyz', nodeUrl.replace(/^ws/, 'http')), { signal: AbortSignal.timeout(TIMEOUT_MS) });
+  const response = await fetch(new URL('/readyz', nodeUrl.replace(/^ws/, 'http')), {
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  });
   const text = await response.text();
   return response.ok ? null : `${response.status} ${text.trim()}`;
 }
 
 /** Returns the function that stops the probes. */
-export function watchReadiness(nodes: readonly { readonly id: string; readonly url: string }[]): () => Promise<Readiness> {
+export function watchReadiness(
+  nodes: readonly { readonly id: string; readonly url: string }[],
+): () => Promise<Readiness> {
   const failures: string[] = [];
   let probes = 0;
   let isStopped = false;

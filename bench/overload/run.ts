@@ -1,8 +1,10 @@
 /**
- * What becomes of a cluster that is asked for ten times what it can do, of a leader whose follower stands still, and of a node whose
- * watchers never read. Run with: npm run bench -- overload [--seconds 8] [--connections 16] [--times 10] [--only window,overload,follower,deaf]
- * `window`: the senders keep the protocol's window of calls, as the client library does. `overload`: only TCP holds them back.
- * A fresh local cluster of three nodes in a folder of its own for temporary files. Linux. Exit code 3 when a bound does not hold.
+ * What becomes of a cluster that is asked for ten times what it can do, of a leader whose follower
+ * stands still, and of a node whose watchers never read. Run with: npm run bench -- overload
+ * [--seconds 8] [--connections 16] [--times 10] [--only window,overload,follower,deaf] `window`:
+ * the senders keep the protocol's window of calls, as the client library does. `overload`: only TCP
+ * holds them back. A fresh local cluster of three nodes in a folder of its own for temporary files.
+ * Linux. Exit code 3 when a bound does not hold.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId } from '../../src/base/brand.ts';
@@ -10,7 +12,11 @@ import { LIMITS } from '../../src/base/limits.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
 import { readAccessToken } from '../../src/ops/cluster/files/directory.ts';
 import { startCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
-import { findNodeProcess, pauseNode, resumeNode } from '../../src/ops/cluster/processes/processes.ts';
+import {
+  findNodeProcess,
+  pauseNode,
+  resumeNode,
+} from '../../src/ops/cluster/processes/processes.ts';
 import { dialWebSocket } from '../../src/store/net/connect.ts';
 import { argumentsOf } from '../arguments.ts';
 import { Cleanup } from '../cleanup.ts';
@@ -43,7 +49,9 @@ const { dir, file } = await startCluster({ home, name: NAME, count: 3 });
 const token = await readAccessToken(dir, 'client');
 const client = new ClusterClient({ endpoints: file.nodes, token });
 const pids = new Map(
-  await Promise.all(file.nodes.map(async ({ id }) => [id, (await findNodeProcess(dir, id)).pid ?? 0] as const)),
+  await Promise.all(
+    file.nodes.map(async ({ id }) => [id, (await findNodeProcess(dir, id)).pid ?? 0] as const),
+  ),
 );
 let broken = 0;
 
@@ -55,7 +63,11 @@ function bound(what: string, figure: string, holds: boolean): void {
 function boundReadiness(load: string, { probes, failures }: Readiness): void {
   record(`${load}: failed probes of /readyz`, failures.length, '');
   const first = failures.length === 0 ? '' : `, first ${failures[0]}`;
-  bound('failed probes of /readyz', `${failures.length} of ${probes}${first}`, failures.length === 0);
+  bound(
+    'failed probes of /readyz',
+    `${failures.length} of ${probes}${first}`,
+    failures.length === 0,
+  );
 }
 
 const mib = (bytes: number): string => `${(bytes / MIB).toFixed(0)} MiB`;
@@ -73,13 +85,15 @@ function less(after: FloodCounts, before: FloodCounts): FloodCounts {
 /** Processor time since the last call, in shares of a core: of the generator and of each node. */
 function usage(): () => string {
   const of = new Map([['generator', process.pid], ...pids]);
-  const read = (): Map<string, number> => new Map([...of].map(([name, pid]) => [name, processorSeconds(pid)]));
+  const read = (): Map<string, number> =>
+    new Map([...of].map(([name, pid]) => [name, processorSeconds(pid)]));
   let before = read();
   let since = performance.now();
   return () => {
     const now = read();
     const at = performance.now();
-    const share = (name: string): number => (((now.get(name) ?? 0) - (before.get(name) ?? 0)) / (at - since)) * 1e5;
+    const share = (name: string): number =>
+      (((now.get(name) ?? 0) - (before.get(name) ?? 0)) / (at - since)) * 1e5;
     const words = [...of.keys()].map((name) => `${name} ${share(name).toFixed(0)} %`).join(', ');
     before = now;
     since = at;
@@ -88,13 +102,18 @@ function usage(): () => string {
 }
 
 /**
- * Brings the nodes to their steady state, with as many puts in flight as a node admits. On new nodes the peak would be too low,
- * and V8 would double its young generation at some moment, which adds up to 64 MiB with or without a flood.
+ * Brings the nodes to their steady state, with as many puts in flight as a node admits. On new
+ * nodes the peak would be too low, and V8 would double its young generation at some moment, which
+ * adds up to 64 MiB with or without a flood.
  */
 async function warmUp(): Promise<void> {
   const flood = new Flood(valueBytes);
   await flood.open(urlOf(await new Watch(client, pids).leader()), token, connections);
-  for (let second = 0; second < WARM_UP.maxSeconds && flood.counts.accepted < WARM_UP.puts; second += 1)
+  for (
+    let second = 0;
+    second < WARM_UP.maxSeconds && flood.counts.accepted < WARM_UP.puts;
+    second += 1
+  )
     await flood.saturate(Math.ceil(LIMITS.inflightCallsMost / connections), 1);
   await flood.settled(20_000);
   flood.close();
@@ -153,16 +172,32 @@ async function overload(senders: string, window?: number): Promise<void> {
     `${pressed.overloaded - pressed.withoutHint} of ${pressed.overloaded}`,
     pressed.withoutHint === 0,
   );
-  bound('refused or held back', `${pressed.overloaded + pressed.heldBack}`, pressed.overloaded + pressed.heldBack > 0);
+  bound(
+    'refused or held back',
+    `${pressed.overloaded + pressed.heldBack}`,
+    pressed.overloaded + pressed.heldBack > 0,
+  );
   bound('elections', `${elections}`, elections === 0);
   boundReadiness(senders, readiness);
   bound('longest silence that a follower told of', `${quietMs} ms`, quietMs < 500);
   for (const [id, bytes] of Object.entries(maxBytes)) {
     const grown = bytes - (memory[id] ?? 0);
-    bound(`${id}: most memory, and since half of it`, `${mib(bytes)}, ${grown >= 0 ? '+' : ''}${mib(grown)}`, grown < 48 * MIB);
+    bound(
+      `${id}: most memory, and since half of it`,
+      `${mib(bytes)}, ${grown >= 0 ? '+' : ''}${mib(grown)}`,
+      grown < 48 * MIB,
+    );
   }
-  bound('first of ten puts in a row under 50 ms after the end', `${recovered.toFixed(0)} ms`, recovered < 2_000);
-  bound(`the ${left} that were sent and not answered then are`, `${answered.toFixed(0)} ms`, answered < 2_000);
+  bound(
+    'first of ten puts in a row under 50 ms after the end',
+    `${recovered.toFixed(0)} ms`,
+    recovered < 2_000,
+  );
+  bound(
+    `the ${left} that were sent and not answered then are`,
+    `${answered.toFixed(0)} ms`,
+    answered < 2_000,
+  );
 }
 
 /** Milliseconds from now until the first of ten puts in a row that each took less than 50 ms. */
@@ -204,8 +239,10 @@ async function stoppedFollower(): Promise<void> {
   flood.close();
   // The next load must not count this node's catch-up.
   const { commitIndex } = await client.status(asNodeId(leader));
-  const hasCaughtUp = async (): Promise<boolean> => (await client.status(asNodeId(victim))).appliedIndex >= commitIndex;
-  for (let second = 0; second < CATCH_UP_SECONDS && !(await hasCaughtUp()); second += 1) await sleep(1_000);
+  const hasCaughtUp = async (): Promise<boolean> =>
+    (await client.status(asNodeId(victim))).appliedIndex >= commitIndex;
+  for (let second = 0; second < CATCH_UP_SECONDS && !(await hasCaughtUp()); second += 1)
+    await sleep(1_000);
   console.log(`\n| ${victim} stands still for ${seconds} s | figure | |\n|---|---|---|`);
   bound('puts/s meanwhile', accepted.toFixed(0), accepted > 0);
   bound('elections', `${elections}`, elections === 0);
@@ -215,12 +252,17 @@ async function stoppedFollower(): Promise<void> {
   bound('memory of the leader, the log included', `+${mib(grown)}`, grown < 256 * MIB);
 }
 
-/** Watchers that have subscribed to everything, and clients that ask for pages, none of which reads its socket. */
+/**
+ * Watchers that have subscribed to everything, and clients that ask for pages, none of which reads
+ * its socket.
+ */
 async function deafWatchers(): Promise<void> {
   const watch = new Watch(client, pids);
   const leader = await watch.leader();
   const page = 'y'.repeat(1_000);
-  await Promise.all(Array.from({ length: 500 }, (_, i) => client.put(`deaf:${String(i).padStart(4, '0')}`, page)));
+  await Promise.all(
+    Array.from({ length: 500 }, (_, i) => client.put(`deaf:${String(i).padStart(4, '0')}`, page)),
+  );
   const memory = watch.resident()[leader] ?? 0;
   const deaf = await Promise.all(
     Array.from({ length: DEAF }, () =>
@@ -232,10 +274,15 @@ async function deafWatchers(): Promise<void> {
     ),
   );
   for (const [i, socket] of deaf.entries()) {
-    socket.send('{"jsonrpc":"2.0","id":1,"method":"node.subscribe","params":{"topics":["raft","status","fault"]}}');
-    // Some ask for pages of half a megabyte as well, four times what the node would buffer for one connection.
+    socket.send(
+      '{"jsonrpc":"2.0","id":1,"method":"node.subscribe","params":{"topics":["raft","status","fault"]}}',
+    );
+    // Some ask for pages of half a megabyte as well, four times what the node would buffer for one
+    // connection.
     for (let call = 0; i < DEAF_ASKING && call < 64; call += 1)
-      socket.send(`{"jsonrpc":"2.0","id":${call + 2},"method":"kv.range","params":{"prefix":"deaf:","consistency":"stale"}}`);
+      socket.send(
+        `{"jsonrpc":"2.0","id":${call + 2},"method":"kv.range","params":{"prefix":"deaf:","consistency":"stale"}}`,
+      );
   }
   watch.start();
   const flood = new Flood(valueBytes);
@@ -247,8 +294,14 @@ async function deafWatchers(): Promise<void> {
   flood.close();
   const readiness = await stopProbes();
   for (const socket of deaf) socket.terminate();
-  console.log(`\n| ${deaf.length} watchers of ${leader} read nothing for ${seconds} s | figure | |\n|---|---|---|`);
-  bound('puts/s meanwhile', (flood.counts.accepted / seconds).toFixed(0), flood.counts.accepted > 0);
+  console.log(
+    `\n| ${deaf.length} watchers of ${leader} read nothing for ${seconds} s | figure | |\n|---|---|---|`,
+  );
+  bound(
+    'puts/s meanwhile',
+    (flood.counts.accepted / seconds).toFixed(0),
+    flood.counts.accepted > 0,
+  );
   bound('elections', `${elections}`, elections === 0);
   const grown = (maxBytes[leader] ?? 0) - memory;
   bound('memory of their node, the log included', `+${mib(grown)}`, grown < 160 * MIB);

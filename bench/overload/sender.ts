@@ -1,6 +1,7 @@
 /**
- * One raw connection of the flood. It shares the cores with the nodes, so that what it spends it takes from them: a put is a copy of
- * one frame with other digits, and of an answer only its id and the word behind it are looked at.
+ * One raw connection of the flood. It shares the cores with the nodes, so that what it spends it
+ * takes from them: a put is a copy of one frame with other digits, and of an answer only its id and
+ * the word behind it are looked at.
  */
 import { Buffer } from 'node:buffer';
 import { randomBytes } from 'node:crypto';
@@ -23,7 +24,9 @@ const PONG = Buffer.from([0x8a, 0x80, 0, 0, 0, 0]);
 const SHORT = 125;
 const RESULT = Buffer.from(',"result"');
 const REFUSAL = Buffer.from(
-  JSON.stringify(buildRpcErrorResponse(0, 'OVERLOADED', OVERLOADS.admission.data)).slice(HEAD.length + 1),
+  JSON.stringify(buildRpcErrorResponse(0, 'OVERLOADED', OVERLOADS.admission.data)).slice(
+    HEAD.length + 1,
+  ),
 );
 
 /** Answers are told with the id that `send` gave. */
@@ -52,7 +55,13 @@ export class Sender {
   }
 
   /** A connection after its handshake (RFC 6455 §4.1). Rejects when the node refuses it. */
-  static open(url: string, token: string, valueBytes: number, onAnswer: OnAnswer, onClose: () => void): Promise<Sender> {
+  static open(
+    url: string,
+    token: string,
+    valueBytes: number,
+    onAnswer: OnAnswer,
+    onClose: () => void,
+  ): Promise<Sender> {
     const { hostname, port } = new URL(url);
     return new Promise((resolve, reject) => {
       const socket = createConnection({ host: hostname, port: Number(port), noDelay: true });
@@ -73,7 +82,9 @@ export class Sender {
     });
   }
 
-  /** Frames that may be sent until `bytes` of them wait here, or `window` of them have no response. */
+  /**
+   * Frames that may be sent until `bytes` of them wait here, or `window` of them have no response.
+   */
   room(bytes: number, window: number): number {
     const frames = Math.floor((bytes - this.#socket.writableLength) / this.#frame.length);
     return this.#socket.writable ? Math.max(0, Math.min(frames, window - this.#unanswered)) : 0;
@@ -126,7 +137,8 @@ export class Sender {
 }
 
 function kindOf(chunk: Buffer, at: number, end: number): Answer {
-  if (chunk.compare(RESULT, 0, RESULT.length, at, Math.min(end, at + RESULT.length)) === 0) return 'accepted';
+  if (chunk.compare(RESULT, 0, RESULT.length, at, Math.min(end, at + RESULT.length)) === 0)
+    return 'accepted';
   if (chunk.compare(REFUSAL, 0, REFUSAL.length, at, end) === 0) return 'refused with a hint';
   return chunk.toString('utf8', at, end).includes('"kind":"OVERLOADED"') ? 'refused' : 'failed';
 }
@@ -139,7 +151,10 @@ function putDigits(bytes: Buffer, at: number, count: number, value: number): voi
   }
 }
 
-/** A text frame of up to 64 KiB. A mask of zeros is as good as any to a server, and leaves the digits where they can be changed. */
+/**
+ * A text frame of up to 64 KiB. A mask of zeros is as good as any to a server, and leaves the
+ * digits where they can be changed.
+ */
 function maskedWithZeros(text: string): Buffer {
   const payload = Buffer.from(text);
   const header = Buffer.alloc(4 + MASK_BYTES);

@@ -17,7 +17,9 @@ const EVERY_MS = 100;
 
 /** Resident memory as the kernel counts it, so that a node that stands still tells too. */
 export function residentBytes(pid: number): number {
-  return Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1_024;
+  return (
+    Number(/VmRSS:\s+(\d+)/.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0) * 1_024
+  );
 }
 
 /** Clock ticks of /proc in a second, on every Linux that Node runs on. */
@@ -74,7 +76,9 @@ export class Watch {
   async leader(): Promise<string> {
     for (;;) {
       for (const id of this.#pids.keys()) {
-        const status = await this.#client.status(id as NodeId, { retry: false, deadlineMs: 1_000 }).catch(() => null);
+        const status = await this.#client
+          .status(id as NodeId, { retry: false, deadlineMs: 1_000 })
+          .catch(() => null);
         if (status?.role === 'leader') return id;
       }
     }
@@ -83,11 +87,15 @@ export class Watch {
   async #poll(): Promise<void> {
     for (const [id, pid] of this.#pids) {
       this.#maxBytes.set(id, Math.max(this.#maxBytes.get(id) ?? 0, residentBytes(pid)));
-      const status = await this.#client.status(id as NodeId, { retry: false, deadlineMs: 2_000 }).catch(() => null);
+      const status = await this.#client
+        .status(id as NodeId, { retry: false, deadlineMs: 2_000 })
+        .catch(() => null);
       if (status === null) continue;
       this.#terms.add(status.term);
-      if (status.role !== 'leader') this.#quietMs = Math.max(this.#quietMs, status.election?.elapsedMs ?? 0);
-      for (const link of status.links) this.#queuedBytes = Math.max(this.#queuedBytes, link.queuedBytes);
+      if (status.role !== 'leader')
+        this.#quietMs = Math.max(this.#quietMs, status.election?.elapsedMs ?? 0);
+      for (const link of status.links)
+        this.#queuedBytes = Math.max(this.#queuedBytes, link.queuedBytes);
     }
   }
 }

@@ -1,17 +1,27 @@
 /**
- * The skip list beside the structures that textbooks compare it with. Run with: npm run bench -- structures [--most 1000000] [--json FILE]
- * Each figure is from one operation repeated for a tenth of a second of processor time on a structure of that size, so a list that
- * takes a millisecond a step can be measured at a million keys too.
+ * The skip list beside the structures that textbooks compare it with. Run with: npm run bench --
+ * structures [--most 1000000] [--json FILE] Each figure is from one operation repeated for a tenth
+ * of a second of processor time on a structure of that size, so a list that takes a millisecond a
+ * step can be measured at a million keys too.
  */
 import { writeFileSync } from 'node:fs';
 import { formatNanoseconds } from '../../src/base/text/measured-time.ts';
-import { type MeanTimes, measureStructure, sampleKeys } from '../../src/lab/lesson/structures/measure.ts';
+import {
+  type MeanTimes,
+  measureStructure,
+  sampleKeys,
+} from '../../src/lab/lesson/structures/measure.ts';
 import type { StructureAdapter } from '../../src/lab/lesson/structures/structure.ts';
 import { argumentsOf } from '../arguments.ts';
 import { STRUCTURES } from './structures.ts';
 
-const { values } = argumentsOf(import.meta.filename, { most: { type: 'string', default: '1000000' }, json: { type: 'string' } });
-const SIZES = [100, 1_000, 10_000, 100_000, 1_000_000].filter((size) => size <= Number(values.most));
+const { values } = argumentsOf(import.meta.filename, {
+  most: { type: 'string', default: '1000000' },
+  json: { type: 'string' },
+});
+const SIZES = [100, 1_000, 10_000, 100_000, 1_000_000].filter(
+  (size) => size <= Number(values.most),
+);
 const BUDGET_MS = 100;
 const KEYS_WEIGHED = 200_000;
 const collect = globalThis.gc;
@@ -25,9 +35,12 @@ interface Row extends MeanTimes {
 
 const rows: Row[] = [];
 // What runs first is measured before the compiler has seen it.
-for (const size of [1_000, 10_000]) for (const [name, create] of Object.entries(STRUCTURES)) measure(name, create, size);
+for (const size of [1_000, 10_000])
+  for (const [name, create] of Object.entries(STRUCTURES)) measure(name, create, size);
 for (const size of SIZES) {
-  console.log(`\n${size.toLocaleString('en')} keys of 16 bytes; time for one operation, memory beside key and value`);
+  console.log(
+    `\n${size.toLocaleString('en')} keys of 16 bytes; time for one operation, memory beside key and value`,
+  );
   console.log(
     `  ${'structure'.padEnd(28)}${['insert', 'find', 'delete', 'range of 100', 'bytes a key'].map((head) => head.padStart(14)).join('')}`,
   );

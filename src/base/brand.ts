@@ -2,18 +2,29 @@
 declare const brand: unique symbol;
 type Brand<T, Name extends string> = T & { readonly [brand]: Name };
 
-/** Name of a cluster member, such as `n1`. The members of a local cluster are named `n1` to `nN`. */
+/**
+ * Name of a cluster member, such as `n1`. The members of a local cluster are named `n1` to `nN`.
+ */
 export type NodeId = Brand<string, 'NodeId'>;
-/** A Raft term, the logical clock of elections (Raft §5.1). It starts at 0 and is a safe integer. */
+/**
+ * A Raft term, the logical clock of elections (Raft §5.1). It starts at 0 and is a safe integer.
+ */
 export type Term = Brand<number, 'Term'>;
-/** Index of an entry in the Raft log (Raft §5.3). The first entry has index 1; 0 means "before the first". */
+/**
+ * Index of an entry in the Raft log (Raft §5.3). The first entry has index 1; 0 means "before the
+ * first".
+ */
 export type LogIndex = Brand<number, 'LogIndex'>;
-/** Version number of the whole key-value store, counted from 1 as in etcd. All changes of one command share a revision. */
+/**
+ * Version number of the whole key-value store, counted from 1 as in etcd. All changes of one
+ * command share a revision.
+ */
 export type Revision = Brand<number, 'Revision'>;
 /** A duration or a monotonic time, in milliseconds. */
 export type Millis = Brand<number, 'Millis'>;
 /**
- * The leader's wall-clock time in a log entry, in milliseconds since 1970. It is used for display and expiry, never for safety.
+ * The leader's wall-clock time in a log entry, in milliseconds since 1970. It is used for display
+ * and expiry, never for safety.
  */
 export type WallClockTime = Brand<number, 'ClusterTime'>;
 

@@ -1,6 +1,7 @@
 /**
- * Represents any bytes as a string. Valid UTF-8 is decoded; each other byte is a lone surrogate, 0xDC00 plus the byte (PEP 383).
- * No text has lone surrogates, so different bytes are always different strings.
+ * Represents any bytes as a string. Valid UTF-8 is decoded; each other byte is a lone surrogate,
+ * 0xDC00 plus the byte (PEP 383). No text has lone surrogates, so different bytes are always
+ * different strings.
  */
 // biome-ignore lint/correctness/noNodejsModules: pure functions
 import { isAscii, isUtf8 } from 'node:buffer';
@@ -26,7 +27,10 @@ export function isNonUtf8ByteText(text: string): boolean {
   return !text.isWellFormed();
 }
 
-/** Whether `bytesToText` can return this string. Any other would share its bytes with one that it does return. */
+/**
+ * Whether `bytesToText` can return this string. Any other would share its bytes with one that it
+ * does return.
+ */
 export function isByteText(text: string): boolean {
   return text.isWellFormed() || bytesToText(encodeWithEscapes(text)) === text;
 }
@@ -34,24 +38,34 @@ export function isByteText(text: string): boolean {
 /** Whether the unit at `offset` stands for one byte, and is not the second half of a character. */
 export function isEscapedByteAt(text: string, offset: number): boolean {
   const unit = text.charCodeAt(offset);
-  return unit >= FIRST_ESCAPE && unit <= LAST_ESCAPE && (text.charCodeAt(offset - 1) & 0xfc00) !== 0xd800;
+  return (
+    unit >= FIRST_ESCAPE && unit <= LAST_ESCAPE && (text.charCodeAt(offset - 1) & 0xfc00) !== 0xd800
+  );
 }
 
 export function byteTextLength(text: string): number {
   return text.isWellFormed() ? Buffer.byteLength(text) : encodeWithEscapes(text).length;
 }
 
-/** Decodes UTF-8. Each byte that is not valid UTF-8 becomes a lone surrogate, so that no byte is lost. */
+/**
+ * Decodes UTF-8. Each byte that is not valid UTF-8 becomes a lone surrogate, so that no byte is
+ * lost.
+ */
 export function bytesToText(bytes: Uint8Array): string {
   return isUtf8(bytes) ? viewOf(bytes).toString('utf8') : decodeWithEscapes(viewOf(bytes));
 }
 
-/** Restores the bytes from which `bytesToText` made the string. Other lone surrogates become the replacement character. */
+/**
+ * Restores the bytes from which `bytesToText` made the string. Other lone surrogates become the
+ * replacement character.
+ */
 export function textToBytes(text: string): Buffer {
   return isNonUtf8ByteText(text) ? encodeWithEscapes(text) : Buffer.from(text, 'utf8');
 }
 
-/** The JSON of each single byte, padded to eight bytes so that two writes copy it, and its length. */
+/**
+ * The JSON of each single byte, padded to eight bytes so that two writes copy it, and its length.
+ */
 const jsonEscapes = lazyValue(() => {
   const padded = Buffer.alloc(8 * 256);
   const lengths = Uint8Array.from({ length: 256 }, (_, byte) =>
@@ -64,8 +78,8 @@ const jsonEscapes = lazyValue(() => {
 export const maxJsonBytesOf = (bytes: Uint8Array): number => 6 * bytes.length + 2;
 
 /**
- * Writes the UTF-8 of `JSON.stringify(bytesToText(bytes))` and returns its end. JSON.stringify itself takes 100 ms for a million
- * lone surrogates.
+ * Writes the UTF-8 of `JSON.stringify(bytesToText(bytes))` and returns its end. JSON.stringify
+ * itself takes 100 ms for a million lone surrogates.
  */
 export function writeBytesAsJson(bytes: Uint8Array, json: Uint8Array, offset: number): number {
   const { words, lengths } = jsonEscapes();
@@ -90,7 +104,9 @@ export function writeBytesAsJson(bytes: Uint8Array, json: Uint8Array, offset: nu
 export interface ByteTextSize {
   /** The length of the string. */
   readonly units: number;
-  /** Its `maxJsonStringBytes` (store/kv/range.ts), in which a lone surrogate counts as two bytes. */
+  /**
+   * Its `maxJsonStringBytes` (store/kv/range.ts), in which a lone surrogate counts as two bytes.
+   */
   readonly maxJsonBytes: number;
 }
 
@@ -109,11 +125,14 @@ export function measureByteText(bytes: Uint8Array): ByteTextSize {
 }
 
 function viewOf(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  return Buffer.isBuffer(bytes)
+    ? bytes
+    : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 function decodeWithEscapes(bytes: Uint8Array): string {
-  // Reserves two bytes per input byte, which is always enough: each input byte becomes at most one UTF-16 unit.
+  // Reserves two bytes per input byte, which is always enough: each input byte becomes at most one
+  // UTF-16 unit.
   const units = Buffer.allocUnsafe(2 * bytes.length);
   const view = new DataView(units.buffer, units.byteOffset, units.length);
   let end = 0;
@@ -134,8 +153,11 @@ function decodeWithEscapes(bytes: Uint8Array): string {
 
 /** Like `sequenceLength`, but 0 for ASCII. */
 function multiByteLength(bytes: Uint8Array, at: number): number {
-  // Random bytes defeat branch prediction, so one test covers all that begin no sequence: a lead and a continuation byte.
-  return (((bytes[at] ?? 0) & 0xc0) << 8) + ((bytes[at + 1] ?? 0) & 0xc0) === 0xc080 ? sequenceLength(bytes, at) : 0;
+  // Random bytes defeat branch prediction, so one test covers all that begin no sequence: a lead
+  // and a continuation byte.
+  return (((bytes[at] ?? 0) & 0xc0) << 8) + ((bytes[at + 1] ?? 0) & 0xc0) === 0xc080
+    ? sequenceLength(bytes, at)
+    : 0;
 }
 
 /** Length in bytes of the valid UTF-8 sequence at `at`; 0 if there is none (Unicode, table 3-7). */
@@ -145,8 +167,8 @@ function sequenceLength(bytes: Uint8Array, at: number): number {
   if (first < 0xc2 || first > 0xf4) return 0;
   const length = 2 + Number(first >= 0xe0) + Number(first >= 0xf0);
   const second = bytes[at + 1] ?? 0;
-  // Lower and upper limit of a UTF-8 sequence's second byte. They exclude overlong forms, surrogates and code points above
-  // U+10FFFF.
+  // Lower and upper limit of a UTF-8 sequence's second byte. They exclude overlong forms,
+  // surrogates and code points above U+10FFFF.
   let least = 0x80;
   let most = 0xbf;
   if (first === 0xe0) least = 0xa0;

@@ -1,11 +1,20 @@
-/** Some packages are configured only through variables. Such a change must not reach the programs that are started for the user. */
+/**
+ * Some packages are configured only through variables. Such a change must not reach the programs
+ * that are started for the user.
+ */
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** bin/raftkv-tui.js sets this variable to its process id when it starts the program again with a newer Node. */
+/**
+ * bin/raftkv-tui.js sets this variable to its process id when it starts the program again with a
+ * newer Node.
+ */
 export const LAUNCHER_VARIABLE = 'RAFTKV_LAUNCHER_PID';
 
-/** Each bundle has its own copy of this module, so the caller's values are kept where all copies find them. */
+/**
+ * Each bundle has its own copy of this module, so the caller's values are kept where all copies
+ * find them.
+ */
 const CALLER_VALUES = Symbol.for('raftkv-tui.callerValues');
 const shared = globalThis as { [CALLER_VALUES]?: Environment };
 
@@ -16,7 +25,9 @@ export function overrideVariable(name: string, value: string | undefined): void 
   else process.env[name] = value;
 }
 
-/** The environment for a program of the user's. `spawn` leaves out the variables that are undefined. */
+/**
+ * The environment for a program of the user's. `spawn` leaves out the variables that are undefined.
+ */
 export function withCallerValues(env: Environment): Environment {
   return { ...env, ...shared[CALLER_VALUES], [LAUNCHER_VARIABLE]: undefined };
 }

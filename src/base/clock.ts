@@ -1,4 +1,6 @@
-/** Time and timers as a value, so that the same code runs on a real machine and in the simulator. */
+/**
+ * Time and timers as a value, so that the same code runs on a real machine and in the simulator.
+ */
 import { asMillis, asWallClockTime, type Millis, type WallClockTime } from './brand.ts';
 import { pause, setLongTimeout } from './wait.ts';
 
@@ -35,6 +37,10 @@ export const realClock: Clock = {
 };
 
 /** Resolves after `ms` on this clock, or as soon as `signal` is aborted. */
-export function sleep(clock: Pick<Clock, 'after'>, ms: number, signal?: AbortSignal): Promise<void> {
+export function sleep(
+  clock: Pick<Clock, 'after'>,
+  ms: number,
+  signal?: AbortSignal,
+): Promise<void> {
   return pause(ms, signal, clock);
 }

@@ -6,14 +6,23 @@ export class SerializableError extends Error {
   }
 }
 
-/** An error of an operation on a local cluster. The message names the cause and the next step, and is safe to show. */
+/**
+ * An error of an operation on a local cluster. The message names the cause and the next step, and
+ * is safe to show.
+ */
 export class ClusterError extends SerializableError {
   override readonly name: string = 'ClusterError';
 }
 
-/** Also true for an error of another context: test runners such as jest get those from Node's own modules. */
+/**
+ * Also true for an error of another context: test runners such as jest get those from Node's own
+ * modules.
+ */
 export function isError(value: unknown): value is Error {
-  return value instanceof Error || /^\[object (Error|DOMException)\]$/.test(Object.prototype.toString.call(value));
+  return (
+    value instanceof Error ||
+    /^\[object (Error|DOMException)\]$/.test(Object.prototype.toString.call(value))
+  );
 }
 
 /** The code of a failed system call (`ENOENT`), or null for any other error. */

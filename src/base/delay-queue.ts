@@ -1,12 +1,19 @@
 import type { CancelTimer, Clock } from './clock.ts';
 
-/** Runs callbacks in the order in which they were added, none before its time. Their delays overlap, like those on a wire. */
+/**
+ * Runs callbacks in the order in which they were added, none before its time. Their delays overlap,
+ * like those on a wire.
+ */
 export class DelayQueue {
   /** The sum of the sizes that wait. */
   bytes = 0;
   readonly #clock: Clock;
   readonly #onResize: ((addedBytes: number) => void) | undefined;
-  readonly #items: { readonly dueAt: number; readonly bytes: number; readonly deliver: () => void }[] = [];
+  readonly #items: {
+    readonly dueAt: number;
+    readonly bytes: number;
+    readonly deliver: () => void;
+  }[] = [];
   #cancelTimer: CancelTimer | undefined;
 
   constructor(clock: Clock, onResize?: (addedBytes: number) => void) {
@@ -20,11 +27,16 @@ export class DelayQueue {
 
   add(delayMs: number, bytes: number, deliver: () => void): void {
     this.#count(bytes);
-    if (this.#items.push({ dueAt: this.#clock.now() + delayMs, bytes, deliver }) === 1) this.#schedule();
+    if (this.#items.push({ dueAt: this.#clock.now() + delayMs, bytes, deliver }) === 1)
+      this.#schedule();
   }
 
   release(until: number = Number.POSITIVE_INFINITY): void {
-    for (let first = this.#items[0]; first !== undefined && first.dueAt <= until; first = this.#items[0]) {
+    for (
+      let first = this.#items[0];
+      first !== undefined && first.dueAt <= until;
+      first = this.#items[0]
+    ) {
       this.#items.shift();
       this.#count(-first.bytes);
       first.deliver();
@@ -47,8 +59,9 @@ export class DelayQueue {
     this.#cancelTimer?.();
     const [first] = this.#items;
     if (first === undefined) return;
-    this.#cancelTimer = this.#clock.after(Math.max(1, Math.ceil(first.dueAt - this.#clock.now())), () =>
-      this.release(this.#clock.now()),
+    this.#cancelTimer = this.#clock.after(
+      Math.max(1, Math.ceil(first.dueAt - this.#clock.now())),
+      () => this.release(this.#clock.now()),
     );
   }
 }

@@ -1,32 +1,78 @@
 import type { WriteRetry } from './write-retry.ts';
 
 /**
- * The table of errors that a node sends to its clients. `definite`: the operation did not happen and never will.
- * `unknown`: it may have happened, or may still happen. A client may retry a write of unknown outcome only with the
- * same session and sequence number (Raft dissertation §6.3; the distinction follows Maelstrom's protocol).
+ * The table of errors that a node sends to its clients. `definite`: the operation did not happen
+ * and never will. `unknown`: it may have happened, or may still happen. A client may retry a write
+ * of unknown outcome only with the same session and sequence number (Raft dissertation §6.3; the
+ * distinction follows Maelstrom's protocol).
  */
 export const RPC_ERRORS = {
   PARSE_ERROR: { code: -32700, outcome: 'definite', message: 'The frame is not JSON.' },
-  INVALID_REQUEST: { code: -32600, outcome: 'definite', message: 'The frame is not a JSON-RPC 2.0 request.' },
-  METHOD_NOT_FOUND: { code: -32601, outcome: 'definite', message: 'There is no such method; rpc.discover lists them.' },
-  INVALID_PARAMS: { code: -32602, outcome: 'definite', message: 'The parameters are not valid for this method.' },
-  INTERNAL: { code: -32603, outcome: 'unknown', message: "Internal error; see the node's log for details." },
+  INVALID_REQUEST: {
+    code: -32600,
+    outcome: 'definite',
+    message: 'The frame is not a JSON-RPC 2.0 request.',
+  },
+  METHOD_NOT_FOUND: {
+    code: -32601,
+    outcome: 'definite',
+    message: 'There is no such method; rpc.discover lists them.',
+  },
+  INVALID_PARAMS: {
+    code: -32602,
+    outcome: 'definite',
+    message: 'The parameters are not valid for this method.',
+  },
+  INTERNAL: {
+    code: -32603,
+    outcome: 'unknown',
+    message: "Internal error; see the node's log for details.",
+  },
   NOT_LEADER: { code: -32001, outcome: 'definite', message: 'This node is not the leader.' },
   OVERLOADED: { code: -32002, outcome: 'definite', message: 'Too many requests are waiting.' },
-  UNKNOWN_OUTCOME: { code: -32003, outcome: 'unknown', message: 'No answer in time; the operation may have been applied.' },
-  NO_QUORUM: { code: -32004, outcome: 'definite', message: 'No leader with a majority is reachable; nothing was proposed.' },
-  TOO_LARGE: { code: -32005, outcome: 'definite', message: 'A key, a value or a frame is over its limit.' },
-  UNAUTHENTICATED: { code: -32006, outcome: 'definite', message: 'The bearer token is missing or wrong.' },
+  UNKNOWN_OUTCOME: {
+    code: -32003,
+    outcome: 'unknown',
+    message: 'No answer in time; the operation may have been applied.',
+  },
+  NO_QUORUM: {
+    code: -32004,
+    outcome: 'definite',
+    message: 'No leader with a majority is reachable; nothing was proposed.',
+  },
+  TOO_LARGE: {
+    code: -32005,
+    outcome: 'definite',
+    message: 'A key, a value or a frame is over its limit.',
+  },
+  UNAUTHENTICATED: {
+    code: -32006,
+    outcome: 'definite',
+    message: 'The bearer token is missing or wrong.',
+  },
   FORBIDDEN: { code: -32007, outcome: 'definite', message: 'This token may not call this method.' },
-  COMPACTED: { code: -32008, outcome: 'definite', message: 'The requested history has been compacted.' },
-  STORAGE_FULL: { code: -32009, outcome: 'definite', message: 'The disk is full; writes are refused.' },
+  COMPACTED: {
+    code: -32008,
+    outcome: 'definite',
+    message: 'The requested history has been compacted.',
+  },
+  STORAGE_FULL: {
+    code: -32009,
+    outcome: 'definite',
+    message: 'The disk is full; writes are refused.',
+  },
   SHUTTING_DOWN: { code: -32010, outcome: 'definite', message: 'The node is shutting down.' },
   SESSION_EXPIRED: {
     code: -32011,
     outcome: 'unknown',
-    message: 'The session no longer has the result for this sequence, so it is unknown whether the write was applied.',
+    message:
+      'The session no longer has the result for this sequence, so it is unknown whether the write was applied.',
   },
-  MEMBERSHIP_REFUSED: { code: -32012, outcome: 'definite', message: 'This membership change is not allowed.' },
+  MEMBERSHIP_REFUSED: {
+    code: -32012,
+    outcome: 'definite',
+    message: 'This membership change is not allowed.',
+  },
   LEASE_NOT_FOUND: {
     code: -32013,
     outcome: 'definite',
@@ -37,7 +83,10 @@ export const RPC_ERRORS = {
     outcome: 'definite',
     message: 'A member runs an older release that does not understand this: update it first.',
   },
-} as const satisfies Record<string, { code: number; outcome: 'definite' | 'unknown'; message: string }>;
+} as const satisfies Record<
+  string,
+  { code: number; outcome: 'definite' | 'unknown'; message: string }
+>;
 
 export type ErrorKind = keyof typeof RPC_ERRORS;
 export type Outcome = 'definite' | 'unknown';
@@ -50,18 +99,24 @@ export interface ErrorData {
   /** The oldest revision that can still be read. Set on COMPACTED errors. */
   readonly compactedBelow?: number;
   readonly detail?: string;
-  /** The cause in one word, such as the rule that refused a member change (store/raft/members/change.ts). */
+  /**
+   * The cause in one word, such as the rule that refused a member change
+   * (store/raft/members/change.ts).
+   */
   readonly reason?: string;
 }
 
-/** A failure that a node reports to its client, with a code of the protocol. A bug throws another error. */
+/**
+ * A failure that a node reports to its client, with a code of the protocol. A bug throws another
+ * error.
+ */
 export class RpcError extends Error {
   override readonly name = 'RpcError';
   readonly kind: ErrorKind;
   readonly data: ErrorData;
   /**
-   * Present if the outcome of a client's write is unknown. It finishes that write without applying it twice, and resolves as the
-   * failed call would have. It may be called any number of times.
+   * Present if the outcome of a client's write is unknown. It finishes that write without applying
+   * it twice, and resolves as the failed call would have. It may be called any number of times.
    */
   declare retry?: WriteRetry;
 
@@ -79,13 +134,17 @@ export class RpcError extends Error {
     return RPC_ERRORS[this.kind].outcome;
   }
 
-  toJSON(): Pick<RpcError, 'kind' | 'outcome' | 'code' | 'message' | 'data'> & { readonly name: string } {
+  toJSON(): Pick<RpcError, 'kind' | 'outcome' | 'code' | 'message' | 'data'> & {
+    readonly name: string;
+  } {
     const { name, kind, outcome, code, message, data } = this;
     return { name, kind, outcome, code, message, data };
   }
 }
 
-const KIND_BY_CODE = new Map<number, ErrorKind>(Object.entries(RPC_ERRORS).map(([kind, row]) => [row.code, kind as ErrorKind]));
+const KIND_BY_CODE = new Map<number, ErrorKind>(
+  Object.entries(RPC_ERRORS).map(([kind, row]) => [row.code, kind as ErrorKind]),
+);
 
 /** The error kind of a JSON-RPC error code; null for unknown codes. */
 export function errorKindFromRpcCode(code: number): ErrorKind | null {
@@ -104,15 +163,27 @@ export interface UnknownOutcome {
   readonly hasWarning: boolean;
 }
 
-/** Null if the outcome is definite. No field of the protocol tells of the warning, so it is read from the message here. */
+/**
+ * Null if the outcome is definite. No field of the protocol tells of the warning, so it is read
+ * from the message here.
+ */
 export function parseUnknownOutcome({ outcome, data, message }: RpcError): UnknownOutcome | null {
   if (outcome === 'definite') return null;
   const hasWarning = message.includes('may have been applied');
   if (data.reason === 'member-change') return { request: 'member-change', hasWarning };
-  return { request: data.reason === 'no-session' ? 'write-without-session' : 'write-with-session', hasWarning };
+  return {
+    request: data.reason === 'no-session' ? 'write-without-session' : 'write-with-session',
+    hasWarning,
+  };
 }
 
-const TRANSIENT: readonly ErrorKind[] = ['NO_QUORUM', 'NOT_LEADER', 'SHUTTING_DOWN', 'OVERLOADED', 'UNKNOWN_OUTCOME'];
+const TRANSIENT: readonly ErrorKind[] = [
+  'NO_QUORUM',
+  'NOT_LEADER',
+  'SHUTTING_DOWN',
+  'OVERLOADED',
+  'UNKNOWN_OUTCOME',
+];
 
 /** Whether the same request can succeed later, when the cluster has recovered. */
 export function isTransient({ kind }: RpcError): boolean {

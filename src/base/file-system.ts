@@ -1,4 +1,7 @@
-/** The operations on files whose rules depend on the operating system: syncs, renames, deletions, locks and access rights. */
+/**
+ * The operations on files whose rules depend on the operating system: syncs, renames, deletions,
+ * locks and access rights.
+ */
 import * as fs from 'node:fs';
 import { homedir } from 'node:os';
 import { join, sep, win32 } from 'node:path';
@@ -9,12 +12,18 @@ import { blockThread, pause } from './wait.ts';
 
 const { O_DIRECTORY, O_NOFOLLOW, O_RDONLY, O_RDWR } = fs.constants;
 
-/** Whether a folder can be renamed or deleted while something in it is open, watched, or the working directory of a process. */
+/**
+ * Whether a folder can be renamed or deleted while something in it is open, watched, or the working
+ * directory of a process.
+ */
 export const CAN_MOVE_OPEN_FOLDERS = !IS_WINDOWS;
 
-const hasCode = (error: unknown, ...codes: readonly string[]): boolean => codes.includes(systemErrorCodeOf(error) ?? '');
+const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
+  codes.includes(systemErrorCodeOf(error) ?? '');
 
-/** Windows refuses to rename or delete what a reader has open, such as a console or a virus scanner. */
+/**
+ * Windows refuses to rename or delete what a reader has open, such as a console or a virus scanner.
+ */
 const BUSY_CODES = ['EPERM', 'EBUSY', 'EACCES'];
 export const isBusyError = (error: unknown): boolean => IS_WINDOWS && hasCode(error, ...BUSY_CODES);
 
@@ -22,7 +31,10 @@ const RETRY_MS = 20;
 const MAX_TRIES = 250;
 const MAX_BLOCKING_TRIES = 25;
 
-async function retryWhileBusy(attempt: () => Promise<void>, codes: readonly string[] = BUSY_CODES): Promise<void> {
+async function retryWhileBusy(
+  attempt: () => Promise<void>,
+  codes: readonly string[] = BUSY_CODES,
+): Promise<void> {
   for (let tries = 1; ; tries += 1) {
     try {
       return await attempt();
@@ -44,7 +56,8 @@ function blockWhileBusy<T>(attempt: () => T): T {
   }
 }
 
-const isFolder = (path: string): boolean => fs.lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+const isFolder = (path: string): boolean =>
+  fs.lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 
 /** A folder replaces only an empty folder. Otherwise this rejects with ENOTEMPTY or EEXIST. */
 export function rename(from: string, to: string): Promise<void> {
@@ -55,21 +68,38 @@ export function rename(from: string, to: string): Promise<void> {
   });
 }
 
-export const renameSync = (from: string, to: string): void => blockWhileBusy(() => fs.renameSync(from, to));
+export const renameSync = (from: string, to: string): void =>
+  blockWhileBusy(() => fs.renameSync(from, to));
 
 /** Opens a file that another process may be replacing or deleting at this moment. */
-export const openSharedFile = (path: string, flags: number): number => blockWhileBusy(() => fs.openSync(path, flags));
+export const openSharedFile = (path: string, flags: number): number =>
+  blockWhileBusy(() => fs.openSync(path, flags));
 
-export const removeFile = (path: string): Promise<void> => retryWhileBusy(() => fs.promises.rm(path, { force: true }));
+export const removeFile = (path: string): Promise<void> =>
+  retryWhileBusy(() => fs.promises.rm(path, { force: true }));
 
-/** Deletes a folder with its contents, if it exists. On Windows, a deleted file may keep its name until it is closed. */
+/**
+ * Deletes a folder with its contents, if it exists. On Windows, a deleted file may keep its name
+ * until it is closed.
+ */
 export const removeFolder = (path: string): Promise<void> =>
-  retryWhileBusy(() => fs.promises.rm(path, { recursive: true, force: true }), [...BUSY_CODES, 'ENOTEMPTY']);
+  retryWhileBusy(
+    () => fs.promises.rm(path, { recursive: true, force: true }),
+    [...BUSY_CODES, 'ENOTEMPTY'],
+  );
 
 const WATCH_POLL_MS = 500;
 
-/** Calls `onChange` whenever the file may have changed, and leaves its folder free to be moved. Returns the function that stops. */
-export function watchFileIn(folder: string, name: string, onChange: () => void, onError: () => void): () => void {
+/**
+ * Calls `onChange` whenever the file may have changed, and leaves its folder free to be moved.
+ * Returns the function that stops.
+ */
+export function watchFileIn(
+  folder: string,
+  name: string,
+  onChange: () => void,
+  onError: () => void,
+): () => void {
   if (!CAN_MOVE_OPEN_FOLDERS) {
     const timer = setInterval(onChange, WATCH_POLL_MS);
     return () => clearInterval(timer);
@@ -96,7 +126,8 @@ export async function fsyncDir(path: string): Promise<void> {
   try {
     await fsyncFile(path);
   } catch (error) {
-    // Windows cannot sync the folders of some file systems, nor those that the user may not write, such as the root of a drive.
+    // Windows cannot sync the folders of some file systems, nor those that the user may not write,
+    // such as the root of a drive.
     if (!IS_WINDOWS || !hasCode(error, 'EISDIR', 'EINVAL', 'ENOTSUP', 'EPERM')) throw error;
   }
 }
@@ -134,10 +165,16 @@ const WINDOWS_OPERATIONS: NameOperations = {
 /** The forms with callbacks, for the disk of a node. */
 export const NAME_OPERATIONS = IS_WINDOWS ? WINDOWS_OPERATIONS : UNIX_OPERATIONS;
 
-/** libuv's UV_FS_O_EXLOCK, or O_NONBLOCK and O_EXLOCK of open(2). Node passes them on, but has no constant for either lock. */
+/**
+ * libuv's UV_FS_O_EXLOCK, or O_NONBLOCK and O_EXLOCK of open(2). Node passes them on, but has no
+ * constant for either lock.
+ */
 const LOCK_FLAGS = IS_WINDOWS ? 0x1000_0000 : 0x04 | 0x20;
 
-/** Opens a file and locks it until it is closed; null if it is already locked. Linux has no such locks. */
+/**
+ * Opens a file and locks it until it is closed; null if it is already locked. Linux has no such
+ * locks.
+ */
 export function openLockedFile(path: string, flags: number): number | null {
   try {
     return fs.openSync(path, flags | O_NOFOLLOW | LOCK_FLAGS, 0o600);
@@ -147,7 +184,10 @@ export function openLockedFile(path: string, flags: number): number | null {
   }
 }
 
-/** Only on Windows does a lock keep readers out. Two processes that ask at once do not disturb each other. */
+/**
+ * Only on Windows does a lock keep readers out. Two processes that ask at once do not disturb each
+ * other.
+ */
 export function isLockedAgainstReaders(path: string): boolean {
   try {
     if (IS_WINDOWS) fs.closeSync(fs.openSync(path, O_RDONLY));
@@ -160,23 +200,33 @@ export function isLockedAgainstReaders(path: string): boolean {
 /** The file from which others can read which process has locked `path`. */
 export const lockHolderFile = (path: string): string => (IS_WINDOWS ? `${path}.pid` : path);
 
-/** The bits of a file's mode that say which users may access it. Windows repeats the owner's bits for everyone. */
-export const accessBitsOf = ({ mode }: Pick<fs.Stats, 'mode'>): number => mode & (IS_WINDOWS ? 0o700 : 0o777);
+/**
+ * The bits of a file's mode that say which users may access it. Windows repeats the owner's bits
+ * for everyone.
+ */
+export const accessBitsOf = ({ mode }: Pick<fs.Stats, 'mode'>): number =>
+  mode & (IS_WINDOWS ? 0o700 : 0o777);
 
-/** On Windows, a file inherits the access list of its folder. Node cannot read that list, but the user's profile is private. */
+/**
+ * On Windows, a file inherits the access list of its folder. Node cannot read that list, but the
+ * user's profile is private.
+ */
 export function warnOfExposedTokens(path: string, out: { write(text: string): unknown }): void {
-  const resolved = (each: string): string => join(fs.existsSync(each) ? fs.realpathSync.native(each) : each, sep);
+  const resolved = (each: string): string =>
+    join(fs.existsSync(each) ? fs.realpathSync.native(each) : each, sep);
   if (!IS_WINDOWS || resolved(path).startsWith(resolved(homedir()))) return;
   const warning = `${path} is outside your profile ${homedir()}, so other users may be able to read the tokens in it`;
   out.write(`warning: ${escapeForTerminal(warning)}\n`);
 }
 
 /** Whether the system takes this file name for a device. */
-export const isDeviceName = (name: string): boolean => IS_WINDOWS && /^(?:con|prn|aux|nul|com\d|lpt\d)$/i.test(name);
+export const isDeviceName = (name: string): boolean =>
+  IS_WINDOWS && /^(?:con|prn|aux|nul|com\d|lpt\d)$/i.test(name);
 
 /**
- * Refuses a file name that Windows does not allow. Node bypasses some of those rules, and would create a file that other programs
- * cannot open or delete. On NTFS, a colon selects a hidden stream of another file.
+ * Refuses a file name that Windows does not allow. Node bypasses some of those rules, and would
+ * create a file that other programs cannot open or delete. On NTFS, a colon selects a hidden stream
+ * of another file.
  */
 export function assertValidFileName(path: string): void {
   if (!IS_WINDOWS) return;
@@ -184,6 +234,8 @@ export function assertValidFileName(path: string): void {
   const [stem = ''] = name.split('.');
   if (isDeviceName(stem)) throw new Error(`Windows reserves the name '${stem}' for a device`);
   const reserved = /[<>:"|?*]/.exec(name)?.[0];
-  if (reserved !== undefined) throw new Error(`a file name cannot contain '${reserved}' on Windows`);
-  if (/[. ]$/.test(name)) throw new Error('a file name cannot end with a dot or a space on Windows');
+  if (reserved !== undefined)
+    throw new Error(`a file name cannot contain '${reserved}' on Windows`);
+  if (/[. ]$/.test(name))
+    throw new Error('a file name cannot end with a dot or a space on Windows');
 }

@@ -1,10 +1,16 @@
-/** Finds the first syntax error in a JSON text. The errors of JSON.parse do not always name a position. */
+/**
+ * Finds the first syntax error in a JSON text. The errors of JSON.parse do not always name a
+ * position.
+ */
 export interface JsonSyntaxProblem {
   readonly line: number;
   readonly problem: string;
 }
 
-/** Matches the next JSON token (a string, another plain value or a punctuation mark) with the whitespace before it. */
+/**
+ * Matches the next JSON token (a string, another plain value or a punctuation mark) with the
+ * whitespace before it.
+ */
 const TOKEN =
   /([ \t\r\n]*)(?:("(?:[^"\\\p{Cc}]|\u007f|[\u0080-\u009f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*")|(-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null)|([{}[\],:]))/uy;
 const SHOWN_CHARACTERS = 20;
@@ -30,13 +36,19 @@ export function findJsonSyntaxProblem(text: string): JsonSyntaxProblem | null {
     commaAt = mark === ',' ? at - 1 : null;
   }
   const rest = text.slice(at).trimStart();
-  if (rest !== '') return { line: lineOf(text, text.length - rest.length), problem: `unexpected ${excerpt(rest)}` };
-  return expected === 'comma' && open.length === 0 ? null : { line: lineOf(text, at), problem: 'unexpected end of the text' };
+  if (rest !== '')
+    return {
+      line: lineOf(text, text.length - rest.length),
+      problem: `unexpected ${excerpt(rest)}`,
+    };
+  return expected === 'comma' && open.length === 0
+    ? null
+    : { line: lineOf(text, at), problem: 'unexpected end of the text' };
 }
 
 /**
- * Returns which kind of JSON token may follow `token`; null if `token` itself is not allowed at this position. `open` holds the
- * enclosing brackets.
+ * Returns which kind of JSON token may follow `token`; null if `token` itself is not allowed at
+ * this position. `open` holds the enclosing brackets.
  */
 function expectedAfter(expected: Expected, token: string, open: Bracket[]): Expected | null {
   const around = open.at(-1);
@@ -69,4 +81,5 @@ function beginValue(token: string, open: Bracket[]): Expected | null {
 
 const lineOf = (text: string, at: number): number => text.slice(0, at).split('\n').length;
 
-const excerpt = (rest: string): string => (rest.split('\n', 1)[0] ?? '').trimEnd().slice(0, SHOWN_CHARACTERS);
+const excerpt = (rest: string): string =>
+  (rest.split('\n', 1)[0] ?? '').trimEnd().slice(0, SHOWN_CHARACTERS);

@@ -1,8 +1,14 @@
-/** Builds and counts the refusals of one node, for its status. The metrics and `doctor` read them from there. */
+/**
+ * Builds and counts the refusals of one node, for its status. The metrics and `doctor` read them
+ * from there.
+ */
 import { type ErrorData, RpcError } from './errors.ts';
 import { OVERLOADS, type OverloadCause } from './overloads.ts';
 
-/** The status reports a refusal for this long, so that `doctor` also finds an overload that comes in bursts. */
+/**
+ * The status reports a refusal for this long, so that `doctor` also finds an overload that comes in
+ * bursts.
+ */
 const RECENT_MS = 60_000;
 const BUCKET_MS = 1_000;
 
@@ -33,7 +39,11 @@ export class OverloadCounter {
     tally.total += calls;
     const newest = tally.buckets.at(-1);
     if (newest !== undefined && now - newest.since < BUCKET_MS) newest.count += calls;
-    else tally.buckets = [...tally.buckets.slice(-RECENT_MS / BUCKET_MS), { since: now, count: calls }];
+    else
+      tally.buckets = [
+        ...tally.buckets.slice(-RECENT_MS / BUCKET_MS),
+        { since: now, count: calls },
+      ];
     return OVERLOADS[cause].data;
   }
 
@@ -52,6 +62,8 @@ export class OverloadCounter {
   /** The counts of the causes that have occurred; undefined if none has. */
   status(): Readonly<Record<string, RefusalCounts>> | undefined {
     if (this.#tallies.size === 0) return undefined;
-    return Object.fromEntries([...this.#tallies.keys()].map((cause) => [cause, this.countsOf(cause)]));
+    return Object.fromEntries(
+      [...this.#tallies.keys()].map((cause) => [cause, this.countsOf(cause)]),
+    );
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Every cause for which a node answers OVERLOADED. `OverloadCounter` builds and counts the refusals. `doctor` and the table in
- * docs/reference/limits.md take their words from here. Released clients act on `retryAfterMs` and `reason`.
+ * Every cause for which a node answers OVERLOADED. `OverloadCounter` builds and counts the
+ * refusals. `doctor` and the table in docs/reference/limits.md take their words from here. Released
+ * clients act on `retryAfterMs` and `reason`.
  */
 import type { ErrorData } from './errors.ts';
 import { LIMITS } from './limits.ts';
@@ -32,7 +33,9 @@ const TABLE = {
   'connection-watches': {
     when: 'one connection has too many watches',
     remedy: 'spread the watches over more connections',
-    data: { detail: `a connection is limited to ${LIMITS.watchesPerConnection} watches: open another connection` },
+    data: {
+      detail: `a connection is limited to ${LIMITS.watchesPerConnection} watches: open another connection`,
+    },
   },
   streams: {
     when: "etcd's API has too many streams and waits for locks",
@@ -90,7 +93,10 @@ const TABLE = {
   transfer: {
     when: 'the leader is handing its leadership over',
     remedy: 'try again in a moment',
-    data: { detail: 'The leader is handing its leadership to another node. Try again in a moment.', ...RETRY_SOON },
+    data: {
+      detail: 'The leader is handing its leadership to another node. Try again in a moment.',
+      ...RETRY_SOON,
+    },
   },
 } as const satisfies Readonly<Record<string, Overload>>;
 

@@ -1,8 +1,10 @@
 /**
- * A queue of byte records outside of V8's heap, so the garbage collector does not visit them. Records are added at the end and removed from
- * the front. Each page holds records from its beginning, and a table of their offsets that grows from its end. Free pages are
- * reused. A record that is larger than a page gets its own page, which is released with it. Whole pages are
- * SharedArrayBuffers, though only one thread uses them: V8 does not start a garbage collection because of those.
+ * A queue of byte records outside of V8's heap, so the garbage collector does not visit them.
+ * Records are added at the end and removed from the front. Each page holds records from its
+ * beginning, and a table of their offsets that grows from its end. Free pages are reused. A record
+ * that is larger than a page gets its own page, which is released with it. Whole pages are
+ * SharedArrayBuffers, though only one thread uses them: V8 does not start a garbage collection
+ * because of those.
  */
 import { assert } from './assert.ts';
 import { bisect } from './numbers.ts';
@@ -21,7 +23,10 @@ export interface PackedRecordLocation extends BufferWithView {
 }
 
 interface Page extends BufferWithView {
-  /** Number of the first record in this page. Records are numbered from 0 for as long as the queue exists. */
+  /**
+   * Number of the first record in this page. Records are numbered from 0 for as long as the queue
+   * exists.
+   */
   first: number;
   count: number;
   /** Offset in this memory page at which the next record will be written. */
@@ -33,10 +38,15 @@ export class PackedRecordQueue {
   readonly #pages: Page[] = [];
   /** A full garbage collection frees these, so a queue that has shrunk does not keep its memory. */
   readonly #spare: WeakRef<Page>[] = [];
-  /** Number of the oldest record in the queue. Records are numbered from 0 since the queue was created. */
+  /**
+   * Number of the oldest record in the queue. Records are numbered from 0 since the queue was
+   * created.
+   */
   #from = 0;
   #next = 0;
-  /** Index in `#pages` of the page that was read last. Most reads need the same or the next page. */
+  /**
+   * Index in `#pages` of the page that was read last. Most reads need the same or the next page.
+   */
   #lastPage = 0;
 
   get length(): number {
@@ -47,7 +57,10 @@ export class PackedRecordQueue {
     return this.#pages.reduce((sum, { bytes }) => sum + bytes.length, 0);
   }
 
-  /** Reserves space for a record at the end of the queue and returns its location. The caller writes the content. */
+  /**
+   * Reserves space for a record at the end of the queue and returns its location. The caller writes
+   * the content.
+   */
   push(recordBytes: number): PackedRecordLocation {
     const page = this.#pageFor(recordBytes + PLACE_BYTES);
     const { bytes, view, end: at } = page;
@@ -62,16 +75,25 @@ export class PackedRecordQueue {
   spot(index: number): PackedRecordLocation {
     const number = this.#from + index;
     const page = this.#nearbyPage(number) ?? this.#search(number);
-    assert(page !== undefined && index >= 0 && number < this.#next, 'a record is in a page', () => index);
+    assert(
+      page !== undefined && index >= 0 && number < this.#next,
+      'a record is in a page',
+      () => index,
+    );
     const { bytes, view, first } = page;
-    return { bytes, view, at: view.getUint32(bytes.length - PLACE_BYTES * (number - first + 1), true) };
+    return {
+      bytes,
+      view,
+      at: view.getUint32(bytes.length - PLACE_BYTES * (number - first + 1), true),
+    };
   }
 
   drop(count: number): void {
     this.#from += Math.min(count, this.length);
     const firstLive = this.#pages.findIndex(({ first, count: held }) => first + held > this.#from);
     if (firstLive === 0) return;
-    for (const page of this.#pages.splice(0, firstLive < 0 ? this.#pages.length : firstLive)) this.#free(page);
+    for (const page of this.#pages.splice(0, firstLive < 0 ? this.#pages.length : firstLive))
+      this.#free(page);
   }
 
   /** Keeps the oldest `count` records of the queue and removes all newer ones. */
@@ -81,7 +103,8 @@ export class PackedRecordQueue {
     for (let last = this.#pages.at(-1); last !== undefined; last = this.#pages.at(-1)) {
       const firstLive = this.#next - last.first;
       if (firstLive > 0) {
-        if (firstLive < last.count) last.end = last.view.getUint32(last.bytes.length - PLACE_BYTES * (firstLive + 1), true);
+        if (firstLive < last.count)
+          last.end = last.view.getUint32(last.bytes.length - PLACE_BYTES * (firstLive + 1), true);
         last.count = Math.min(firstLive, last.count);
         return;
       }
@@ -101,15 +124,20 @@ export class PackedRecordQueue {
   }
 
   #search(number: number): Page | undefined {
-    this.#lastPage = bisect(1, this.#pages.length, (at) => (this.#pages[at]?.first ?? 0) <= number) - 1;
+    this.#lastPage =
+      bisect(1, this.#pages.length, (at) => (this.#pages[at]?.first ?? 0) <= number) - 1;
     return this.#pages[this.#lastPage];
   }
 
   #pageFor(bytes: number): Page {
     const last = this.#pages.at(-1);
-    if (last !== undefined && last.end + bytes + PLACE_BYTES * last.count <= last.bytes.length) return last;
+    if (last !== undefined && last.end + bytes + PLACE_BYTES * last.count <= last.bytes.length)
+      return last;
     const fitting = bytes <= PAGE_BYTES ? this.#takeSpare() : undefined;
-    const size = Math.max(bytes, last === undefined ? FIRST_BYTES : Math.min(PAGE_BYTES, 2 * last.bytes.length));
+    const size = Math.max(
+      bytes,
+      last === undefined ? FIRST_BYTES : Math.min(PAGE_BYTES, 2 * last.bytes.length),
+    );
     const page = fitting ?? newPage(size);
     page.first = this.#next;
     page.count = 0;
@@ -124,20 +152,30 @@ export class PackedRecordQueue {
     return page;
   }
 
-  /** Keeps a memory page of the standard size for reuse. Pages of other sizes are left to the garbage collector. */
+  /**
+   * Keeps a memory page of the standard size for reuse. Pages of other sizes are left to the
+   * garbage collector.
+   */
   #free(page: Page): void {
     if (page.bytes.length === PAGE_BYTES) this.#spare.push(new WeakRef(page));
   }
 }
 
 function newPage(size: number): Page {
-  const bytes = size === PAGE_BYTES ? Buffer.from(new SharedArrayBuffer(size)) : Buffer.allocUnsafeSlow(size);
-  return { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength), first: 0, count: 0, end: 0 };
+  const bytes =
+    size === PAGE_BYTES ? Buffer.from(new SharedArrayBuffer(size)) : Buffer.allocUnsafeSlow(size);
+  return {
+    bytes,
+    view: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength),
+    first: 0,
+    count: 0,
+    end: 0,
+  };
 }
 
 /**
- * Encodings of texts that are packed into bytes. ASCII is stored as latin1, which is decoded faster. Text with lone surrogates is
- * stored as UTF-16, since UTF-8 would change it.
+ * Encodings of texts that are packed into bytes. ASCII is stored as latin1, which is decoded
+ * faster. Text with lone surrogates is stored as UTF-16, since UTF-8 would change it.
  */
 const ENCODINGS = ['latin1', 'utf8', 'utf16le'] as const;
 const ENCODING_SLOTS = 4;
@@ -151,13 +189,25 @@ export function packTextSizeAndEncoding(text: string): number {
 
 export const packedByteLength = (size: number): number => Math.floor(size / ENCODING_SLOTS);
 
-export function writeTextToPackedRecord({ bytes }: PackedRecordLocation, at: number, text: string, size: number): void {
+export function writeTextToPackedRecord(
+  { bytes }: PackedRecordLocation,
+  at: number,
+  text: string,
+  size: number,
+): void {
   bytes.write(text, at, ENCODINGS[size % ENCODING_SLOTS]);
 }
 
-export function readPackedRecordText({ bytes }: PackedRecordLocation, at: number, size: number): string {
+export function readPackedRecordText(
+  { bytes }: PackedRecordLocation,
+  at: number,
+  size: number,
+): string {
   return bytes.toString(ENCODINGS[size % ENCODING_SLOTS], at, at + packedByteLength(size));
 }
 
-/** Returns what `packTextSizeAndEncoding` returns for a text of `characters` ASCII characters, without the text. */
+/**
+ * Returns what `packTextSizeAndEncoding` returns for a text of `characters` ASCII characters,
+ * without the text.
+ */
 export const packAsciiSize = (characters: number): number => characters * ENCODING_SLOTS;

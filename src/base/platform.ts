@@ -1,6 +1,7 @@
 /**
- * What each operating system offers. Other files ask for these properties, and not for the name of the system.
- * On Linux, `npm run prove:macos` and `npm run prove:windows` run the branches for those systems.
+ * What each operating system offers. Other files ask for these properties, and not for the name of
+ * the system. On Linux, `npm run prove:macos` and `npm run prove:windows` run the branches for
+ * those systems.
  */
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -21,12 +22,18 @@ export const USES_ADDRCONFIG = !IS_WINDOWS;
 /** Null on Windows, where advised lines are written for PowerShell. */
 export const POSIX_SHELL: string | null = IS_WINDOWS ? null : '/bin/sh';
 
-/** A console of Windows scrolls when its last cell is written, so Ink would clear the screen before each frame of full height. */
+/**
+ * A console of Windows scrolls when its last cell is written, so Ink would clear the screen before
+ * each frame of full height.
+ */
 export const UNUSED_TERMINAL_ROWS = IS_WINDOWS ? 1 : 0;
 
 /** Refuses a feature that was not ported to Windows. `feature` begins a sentence. */
 export function assertUnix(feature: string): void {
-  if (IS_WINDOWS) throw new ClusterError(`${feature} cannot be used on Windows, so run raftkv-tui in WSL for this.`);
+  if (IS_WINDOWS)
+    throw new ClusterError(
+      `${feature} cannot be used on Windows, so run raftkv-tui in WSL for this.`,
+    );
 }
 
 /** Whether Linux's /proc describes processes. Elsewhere `ps` does, with less detail. */
@@ -46,8 +53,8 @@ function chooseLockKind(): 'sockets' | 'file' | null {
 export const procPath = (name: string): string | null => (HAS_PROC ? `/proc/${name}` : null);
 
 /**
- * Reads a file below /proc; empty if there is none. Synchronous, since these files are in memory and a machine may have more
- * processes than this one has descriptors.
+ * Reads a file below /proc; empty if there is none. Synchronous, since these files are in memory
+ * and a machine may have more processes than this one has descriptors.
  */
 export function readProcFile(name: string): Buffer {
   const path = procPath(name);
@@ -60,21 +67,31 @@ export function readProcFile(name: string): Buffer {
 
 /** Whether an open file is on a read-only mount. Always false without /proc. */
 export function isOnReadOnlyMount(descriptor: number): boolean {
-  // A test for write access does not tell: Linux reports the file's mode before it looks at the mount.
-  const mountId = /^mnt_id:\s*(\d+)$/m.exec(readProcFile(`self/fdinfo/${descriptor}`).toString())?.[1];
+  // A test for write access does not tell: Linux reports the file's mode before it looks at the
+  // mount.
+  const mountId = /^mnt_id:\s*(\d+)$/m.exec(
+    readProcFile(`self/fdinfo/${descriptor}`).toString(),
+  )?.[1];
   return (
-    mountId !== undefined && new RegExp(`^${mountId} (?:\\S+ ){4}ro\\b`, 'm').test(readProcFile('self/mountinfo').toString())
+    mountId !== undefined &&
+    new RegExp(`^${mountId} (?:\\S+ ){4}ro\\b`, 'm').test(readProcFile('self/mountinfo').toString())
   );
 }
 
-/** How many files this process may have open. Node has raised the soft limit to the hard one at its start. */
+/**
+ * How many files this process may have open. Node has raised the soft limit to the hard one at its
+ * start.
+ */
 export function openFileLimit(): number {
   if (IS_WINDOWS) return Number.POSITIVE_INFINITY;
   // The diagnostic report has the limit on every system, but takes milliseconds.
   const report = () =>
-    process.report.getReport() as { readonly userLimits?: { readonly open_files?: { readonly soft: unknown } } };
+    process.report.getReport() as {
+      readonly userLimits?: { readonly open_files?: { readonly soft: unknown } };
+    };
   const limit =
-    /^Max open files +(\S+)/m.exec(readProcFile('self/limits').toString())?.[1] ?? report().userLimits?.open_files?.soft;
+    /^Max open files +(\S+)/m.exec(readProcFile('self/limits').toString())?.[1] ??
+    report().userLimits?.open_files?.soft;
   return Number(limit) || Number.POSITIVE_INFINITY;
 }
 
@@ -84,12 +101,19 @@ export function userDataDir(): string {
   if (IS_WINDOWS) return process.env['LOCALAPPDATA'] || join(homedir(), 'AppData', 'Local');
   // The XDG base directory specification ignores a relative path.
   const { XDG_DATA_HOME } = process.env;
-  return XDG_DATA_HOME && isAbsolute(XDG_DATA_HOME) ? XDG_DATA_HOME : join(homedir(), '.local', 'share');
+  return XDG_DATA_HOME && isAbsolute(XDG_DATA_HOME)
+    ? XDG_DATA_HOME
+    : join(homedir(), '.local', 'share');
 }
 
 /** The user's language, such as `zh_CN.UTF-8` or `zh-CN`; empty if it is not known. */
 export function userLocale(env: Readonly<NodeJS.ProcessEnv>): string {
-  return env['LC_ALL'] || env['LC_MESSAGES'] || env['LANG'] || (IS_WINDOWS ? Intl.DateTimeFormat().resolvedOptions().locale : '');
+  return (
+    env['LC_ALL'] ||
+    env['LC_MESSAGES'] ||
+    env['LANG'] ||
+    (IS_WINDOWS ? Intl.DateTimeFormat().resolvedOptions().locale : '')
+  );
 }
 
 /** Node writes Unicode to a console of Windows, whatever its code page is. */
@@ -97,5 +121,8 @@ export function isUtf8Locale(env: NodeJS.ProcessEnv): boolean {
   return IS_WINDOWS || /utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
 }
 
-/** On Linux, this link leads to the file that this process runs, even after that file was moved or deleted. */
+/**
+ * On Linux, this link leads to the file that this process runs, even after that file was moved or
+ * deleted.
+ */
 export const RUNNING_FILE_LINK: string | null = HAS_PROC ? '/proc/self/exe' : null;

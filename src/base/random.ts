@@ -4,15 +4,21 @@ export interface RandomSource {
   next(): number;
   /** Returns a random integer, uniform in [from, to); `from` and `to` are integers. */
   integer(from: number, to: number): number;
-  /** Returns an independent source of random numbers: drawing from it does not change the numbers of this one. */
+  /**
+   * Returns an independent source of random numbers: drawing from it does not change the numbers of
+   * this one.
+   */
   fork(label: string): RandomSource;
 }
 
-/** Creates a deterministic source of random numbers. `seed` may be any integer; only its low 32 bits count. */
+/**
+ * Creates a deterministic source of random numbers. `seed` may be any integer; only its low 32 bits
+ * count.
+ */
 export function createSeededRandom(seed: number): RandomSource {
   let state = seed >>> 0;
-  // Mulberry32, a random number generator with small state and full period over 2^32: good enough for election timeouts,
-  // skip-list levels and simulated schedules.
+  // Mulberry32, a random number generator with small state and full period over 2^32: good enough
+  // for election timeouts, skip-list levels and simulated schedules.
   const next = (): number => {
     state = (state + 0x6d2b79f5) >>> 0;
     let mixed = Math.imul(state ^ (state >>> 15), state | 1);

@@ -1,9 +1,15 @@
 const SLOT_MS = 500;
 const SLOTS = 4;
 
-/** The highest value of the last two seconds. Values expire in steps of half a second, so adding one allocates nothing. */
+/**
+ * The highest value of the last two seconds. Values expire in steps of half a second, so adding one
+ * allocates nothing.
+ */
 export class RecentMaximum {
-  readonly #slots = Array.from({ length: SLOTS }, () => ({ period: Number.NEGATIVE_INFINITY, value: 0 }));
+  readonly #slots = Array.from({ length: SLOTS }, () => ({
+    period: Number.NEGATIVE_INFINITY,
+    value: 0,
+  }));
 
   add(value: number, nowMs: number): void {
     const period = Math.floor(nowMs / SLOT_MS);

@@ -1,4 +1,7 @@
-/** A moving average of an amount per second. Each amount is spread over the time since the last, so one burst counts little. */
+/**
+ * A moving average of an amount per second. Each amount is spread over the time since the last, so
+ * one burst counts little.
+ */
 export class RecentRate {
   #perSecond = 0;
   #updatedAt: number;

@@ -1,6 +1,7 @@
 /**
- * Escapes text from keys, values, peers and files for the terminal: characters that could move the cursor, reach the
- * clipboard, reorder or hide text become visible escapes (compare kubectl's CVE-2021-25743).
+ * Escapes text from keys, values, peers and files for the terminal: characters that could move the
+ * cursor, reach the clipboard, reorder or hide text become visible escapes (compare kubectl's
+ * CVE-2021-25743).
  */
 const UNSAFE = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu;
 

@@ -51,4 +51,5 @@ export class TimeHeap<Item extends TimeOrderedHeapItem = TimeOrderedHeapItem> {
   }
 }
 
-const isBefore = (a: TimeOrderedHeapItem, b: TimeOrderedHeapItem): boolean => a.at < b.at || (a.at === b.at && a.order < b.order);
+const isBefore = (a: TimeOrderedHeapItem, b: TimeOrderedHeapItem): boolean =>
+  a.at < b.at || (a.at === b.at && a.order < b.order);

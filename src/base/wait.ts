@@ -6,7 +6,9 @@ export function setLongTimeout(run: () => void, ms: number): () => void {
   let timer: NodeJS.Timeout;
   const arm = (left: number): void => {
     timer =
-      left > LONGEST_TIMER_MS ? setTimeout(arm, LONGEST_TIMER_MS, left - LONGEST_TIMER_MS) : setTimeout(run, Math.max(0, left));
+      left > LONGEST_TIMER_MS
+        ? setTimeout(arm, LONGEST_TIMER_MS, left - LONGEST_TIMER_MS)
+        : setTimeout(run, Math.max(0, left));
   };
   arm(ms);
   return () => clearTimeout(timer);
@@ -18,10 +20,20 @@ interface Timers {
   after(delayMs: number, run: () => void): () => void;
 }
 
-const REAL_TIMERS: Timers = { now: () => performance.now(), after: (delayMs, run) => setLongTimeout(run, delayMs) };
+const REAL_TIMERS: Timers = {
+  now: () => performance.now(),
+  after: (delayMs, run) => setLongTimeout(run, delayMs),
+};
 
-/** Resolves after `ms`, or as soon as `signal` is aborted. Unlike node:timers/promises, it follows the fake timers of tests. */
-export function pause(ms: number, signal?: AbortSignal, clock: Pick<Timers, 'after'> = REAL_TIMERS): Promise<void> {
+/**
+ * Resolves after `ms`, or as soon as `signal` is aborted. Unlike node:timers/promises, it follows
+ * the fake timers of tests.
+ */
+export function pause(
+  ms: number,
+  signal?: AbortSignal,
+  clock: Pick<Timers, 'after'> = REAL_TIMERS,
+): Promise<void> {
   if (ms <= 0 || signal?.aborted === true) return Promise.resolve();
   return new Promise((resolve) => {
     const end = (): void => {
@@ -47,7 +59,10 @@ interface PollOptions {
   readonly signal?: AbortSignal;
 }
 
-/** Repeats `probe` until it returns neither null nor false. Resolves with null after the timeout or an abort. */
+/**
+ * Repeats `probe` until it returns neither null nor false. Resolves with null after the timeout or
+ * an abort.
+ */
 export async function poll<T>(
   probe: () => T | null | false | Promise<T | null | false>,
   { clock = REAL_TIMERS, timeoutMs, intervalMs = 50, signal }: PollOptions,

@@ -1,7 +1,8 @@
 /**
- * Splits a recorded history into groups of keys that can be checked separately: a history is linearizable exactly if each group
- * is (locality, Herlihy and Wing 1990, section 3.2). A range read, a transaction and the end of a lease each join all keys that
- * they touch into one group. For a range read this includes keys that it did not find.
+ * Splits a recorded history into groups of keys that can be checked separately: a history is
+ * linearizable exactly if each group is (locality, Herlihy and Wing 1990, section 3.2). A range
+ * read, a transaction and the end of a lease each join all keys that they touch into one group. For
+ * a range read this includes keys that it did not find.
  */
 import { latestEffectMicros, type RecordedOperation, type RecordedRangeQuery } from './history.ts';
 import { compareByCodePoints, selectKeysInRecordedRange } from './key-span.ts';
@@ -15,7 +16,10 @@ import {
 } from './transactions.ts';
 
 export interface KeyGroup {
-  /** Keys that are checked together for linearizability, sorted. Empty for range reads that touch no key of the history. */
+  /**
+   * Keys that are checked together for linearizability, sorted. Empty for range reads that touch no
+   * key of the history.
+   */
   readonly keys: readonly string[];
   readonly operations: readonly RecordedOperation[];
   readonly ranged: boolean;
@@ -28,7 +32,9 @@ function mustBeLinearizable(operation: RecordedOperation): boolean {
   return !reads || (operation.outcome === 'ok' && !operation.stale);
 }
 
-/** Returns groups of related keys, smallest first. Omits operations that cannot affect the verdict. */
+/**
+ * Returns groups of related keys, smallest first. Omits operations that cannot affect the verdict.
+ */
 export function splitByKeys(history: readonly RecordedOperation[]): readonly KeyGroup[] {
   const judged = history.filter(mustBeLinearizable);
   const leases = findLeaseKeys(judged);
@@ -37,10 +43,16 @@ export function splitByKeys(history: readonly RecordedOperation[]): readonly Key
   const touched = new Map<string, readonly string[]>();
   for (const operation of judged) {
     if (operation.op === 'range') forest.join(memoizeRanges(touched, sorted, operation.range));
-    else if (operation.op === 'txn' || operation.op === 'revoke') forest.join(keysTouchedByOperation(operation, leases));
+    else if (operation.op === 'txn' || operation.op === 'revoke')
+      forest.join(keysTouchedByOperation(operation, leases));
   }
-  const members = new Map<string, { keys: string[]; operations: RecordedOperation[]; ranged: boolean }>();
-  const memberOf = (root: string): { keys: string[]; operations: RecordedOperation[]; ranged: boolean } => {
+  const members = new Map<
+    string,
+    { keys: string[]; operations: RecordedOperation[]; ranged: boolean }
+  >();
+  const memberOf = (
+    root: string,
+  ): { keys: string[]; operations: RecordedOperation[]; ranged: boolean } => {
     const found = members.get(root) ?? { keys: [], operations: [], ranged: false };
     members.set(root, found);
     return found;
@@ -48,9 +60,13 @@ export function splitByKeys(history: readonly RecordedOperation[]): readonly Key
   for (const key of sorted) memberOf(`=${forest.rootOf(key)}`).keys.push(key);
   for (const operation of judged) {
     const [key] =
-      operation.op === 'range' ? memoizeRanges(touched, sorted, operation.range) : keysTouchedByOperation(operation, leases);
-    // The revocation of a lease without keys changes nothing, so it is not checked, unless its response reports deleted keys.
-    if (key === undefined && operation.op === 'revoke' && (operation.result?.deleted ?? 0) === 0) continue;
+      operation.op === 'range'
+        ? memoizeRanges(touched, sorted, operation.range)
+        : keysTouchedByOperation(operation, leases);
+    // The revocation of a lease without keys changes nothing, so it is not checked, unless its
+    // response reports deleted keys.
+    if (key === undefined && operation.op === 'revoke' && (operation.result?.deleted ?? 0) === 0)
+      continue;
     const member = memberOf(key === undefined ? '' : `=${forest.rootOf(key)}`);
     member.operations.push(operation);
     member.ranged ||= operation.op === 'range';
@@ -58,7 +74,9 @@ export function splitByKeys(history: readonly RecordedOperation[]): readonly Key
   return [...members.values()]
     .map((group) => ({
       ...group,
-      operations: dropUnobservedWrites(group.operations, group.keys, leases).sort((a, b) => a.call - b.call),
+      operations: dropUnobservedWrites(group.operations, group.keys, leases).sort(
+        (a, b) => a.call - b.call,
+      ),
     }))
     .sort((a, b) => a.operations.length - b.operations.length);
 }
@@ -72,7 +90,9 @@ function keysOf(operations: readonly RecordedOperation[], leases: KeysOfLeases):
   return [...keys].sort(compareByCodePoints);
 }
 
-/** Returns the keys of a range read from a cache, since clients read the same few ranges repeatedly. */
+/**
+ * Returns the keys of a range read from a cache, since clients read the same few ranges repeatedly.
+ */
 function memoizeRanges(
   memo: Map<string, readonly string[]>,
   sorted: readonly string[],
@@ -84,16 +104,20 @@ function memoizeRanges(
   return known;
 }
 
-/** What operations observed of one key. A null value means absent; `partly` means less than the exact value. */
+/**
+ * What operations observed of one key. A null value means absent; `partly` means less than the
+ * exact value.
+ */
 interface ObservedValues {
   readonly values: Set<string | null>;
   partly: boolean;
 }
 
 /**
- * Removes writes of unknown outcome whose value no operation observed: the history is linearizable with them exactly if it is
- * without them. Such a write stays if a response reported only the existence of a value or a difference from it, or if another
- * `cas` of unknown outcome might depend on the value.
+ * Removes writes of unknown outcome whose value no operation observed: the history is linearizable
+ * with them exactly if it is without them. Such a write stays if a response reported only the
+ * existence of a value or a difference from it, or if another `cas` of unknown outcome might depend
+ * on the value.
  */
 function dropUnobservedWrites(
   operations: readonly RecordedOperation[],
@@ -102,17 +126,22 @@ function dropUnobservedWrites(
 ): RecordedOperation[] {
   const unknown = operations.some(({ outcome }) => outcome === 'unknown');
   if (!unknown) return [...operations];
-  const seen = new Map<string, ObservedValues>(keys.map((key) => [key, { values: new Set(), partly: false }]));
+  const seen = new Map<string, ObservedValues>(
+    keys.map((key) => [key, { values: new Set(), partly: false }]),
+  );
   const touched = new Map<string, readonly string[]>();
   for (const operation of operations) {
-    if (operation.op === 'range') scanRange(operation, memoizeRanges(touched, keys, operation.range), seen);
+    if (operation.op === 'range')
+      scanRange(operation, memoizeRanges(touched, keys, operation.range), seen);
     else if (operation.op === 'txn') scanTransaction(operation, seen);
     else if (operation.op !== 'revoke') observe(operation, seen.get(operation.key));
     else if ((operation.result?.deleted ?? null) !== null)
-      for (const key of leases.get(operation.lease) ?? []) (seen.get(key) ?? { partly: false }).partly = true;
+      for (const key of leases.get(operation.lease) ?? [])
+        (seen.get(key) ?? { partly: false }).partly = true;
   }
   return operations.filter((operation) => {
-    if (latestEffectMicros(operation) !== Number.POSITIVE_INFINITY || operation.op === 'range') return true;
+    if (latestEffectMicros(operation) !== Number.POSITIVE_INFINITY || operation.op === 'range')
+      return true;
     return possibleWrites(operation, leases).some(({ key, value }) => {
       const of = seen.get(key);
       return of === undefined || of.partly || of.values.has(value);
@@ -135,7 +164,10 @@ function observe(operation: SingleKeyOperation, seen: ObservedValues | undefined
 }
 
 /** A comparison proves a value only if it tests for equality and the transaction succeeded. */
-function scanTransaction(operation: RecordedOperation & { op: 'txn' }, seen: ReadonlyMap<string, ObservedValues>): void {
+function scanTransaction(
+  operation: RecordedOperation & { op: 'txn' },
+  seen: ReadonlyMap<string, ObservedValues>,
+): void {
   const { compare, result } = operation;
   for (const { equal, key, value } of compare) {
     const of = seen.get(key);
@@ -161,7 +193,8 @@ function scanRange(
   const { range, result } = operation;
   if (result === null) return;
   const rows = new Map(result.kvs.map(({ key, value }) => [key, value]));
-  const isComplete = result.more !== true && range.limit === 0 && !range.countOnly && !range.keysOnly;
+  const isComplete =
+    result.more !== true && range.limit === 0 && !range.countOnly && !range.keysOnly;
   for (const key of keys) {
     const of = seen.get(key);
     if (of === undefined) continue;
@@ -176,7 +209,8 @@ class DisjointSets {
 
   rootOf(key: string): string {
     let root = key;
-    for (let up = this.#parents.get(root); up !== undefined; up = this.#parents.get(root)) root = up;
+    for (let up = this.#parents.get(root); up !== undefined; up = this.#parents.get(root))
+      root = up;
     for (let at = key; at !== root; ) {
       const up = this.#parents.get(at) ?? root;
       this.#parents.set(at, root);

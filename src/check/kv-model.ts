@@ -11,9 +11,13 @@ import {
 } from './range-check.ts';
 import { TransactionModel } from './transaction-model.ts';
 
-/** The state of a single key is its value. That of keys joined by range reads is the number of a tuple of values. */
+/**
+ * The state of a single key is its value. That of keys joined by range reads is the number of a
+ * tuple of values.
+ */
 export function createSequentialKvModel(group: KeyGroup): SequentialKvModel {
-  if (group.operations.some(({ op }) => op === 'txn' || op === 'revoke')) return new TransactionModel(group);
+  if (group.operations.some(({ op }) => op === 'txn' || op === 'revoke'))
+    return new TransactionModel(group);
   return group.ranged || group.keys.length !== 1 ? new TupleModel(group) : new RegisterModel(group);
 }
 
@@ -84,7 +88,8 @@ class TupleModel implements SequentialKvModel {
     this.#operations = new SingleKeyOperationColumns(group, this.#values);
     const slotOf = new Map(keys.map((key, slot) => [key, slot]));
     for (const [at, operation] of operations.entries()) {
-      if (operation.op === 'range') this.#ranges.set(at, createRangeConstraint(operation, keys, slotOf, this.#values));
+      if (operation.op === 'range')
+        this.#ranges.set(at, createRangeConstraint(operation, keys, slotOf, this.#values));
     }
     this.initial = this.#states.numberOf(Int32Array.from(keys.keys()));
   }
@@ -100,7 +105,8 @@ class TupleModel implements SequentialKvModel {
     const slot = this.#operations.slotOf(operation);
     const current = tuple[slot] ?? slot;
     const next = this.#operations.step(current, operation);
-    if (next === current || next === NO_TRANSITION) return next === NO_TRANSITION ? NO_TRANSITION : state;
+    if (next === current || next === NO_TRANSITION)
+      return next === NO_TRANSITION ? NO_TRANSITION : state;
     const step = state * this.#values.count + next;
     const known = this.#steps.get(step);
     if (known !== undefined) return known;
@@ -117,7 +123,9 @@ class TupleModel implements SequentialKvModel {
 
   valuesSeen(operation: number): readonly number[] {
     const range = this.#ranges.get(operation);
-    return range === undefined ? listOf(this.#operations.valueSeen(operation)) : valuesReadByRange(range);
+    return range === undefined
+      ? listOf(this.#operations.valueSeen(operation))
+      : valuesReadByRange(range);
   }
 
   valuesWritten(operation: number): readonly number[] {

@@ -1,6 +1,7 @@
 /**
- * Checks a recorded history of client operations for linearizability in three ways: quick rules, a search per group of keys, and
- * a replay by revision. A history passes only if every search finished; one that was given up does not pass.
+ * Checks a recorded history of client operations for linearizability in three ways: quick rules, a
+ * search per group of keys, and a replay by revision. A history passes only if every search
+ * finished; one that was given up does not pass.
  */
 import { assert } from '../base/assert.ts';
 import { checkRevisionConsistency, type RevisionConsistencyReport } from './by-revision.ts';
@@ -14,12 +15,15 @@ import { isLinearizableByRevision } from './suggested-order.ts';
 export type LinearizabilityVerdict = 'linearizable' | 'not-linearizable' | 'gave-up';
 
 /**
- * The number of states that all searches of one history may visit together, in some seconds. Unfinished searches are then given
- * up.
+ * The number of states that all searches of one history may visit together, in some seconds.
+ * Unfinished searches are then given up.
  */
 export const MAX_SEARCH_STATES = 5_000_000;
 
-/** Counterexample to linearizability: a group of keys, and the longest valid order found for its operations. */
+/**
+ * Counterexample to linearizability: a group of keys, and the longest valid order found for its
+ * operations.
+ */
 export interface Counterexample {
   readonly group: KeyGroup;
   readonly order: PartialLinearization;
@@ -28,7 +32,10 @@ export interface Counterexample {
 export interface LinearizabilityReport {
   readonly verdict: LinearizabilityVerdict;
   readonly violations: readonly ConsistencyViolation[];
-  /** Null if the history passes, the search was given up, or the violation is in revisions or in a stale read. */
+  /**
+   * Null if the history passes, the search was given up, or the violation is in revisions or in a
+   * stale read.
+   */
   readonly culprit: Counterexample | null;
   readonly groups: number;
   readonly givenUp: readonly (readonly string[])[];
@@ -38,26 +45,38 @@ export interface LinearizabilityReport {
 
 interface Task {
   readonly group: KeyGroup;
-  /** Linearizability search of this key group; null before its first step, since a search uses much memory. */
+  /**
+   * Linearizability search of this key group; null before its first step, since a search uses much
+   * memory.
+   */
   search: LinearizationSearch | null;
 }
 
-/** The number of states that a group may visit in the first round. Each later round allows four times as many. */
+/**
+ * The number of states that a group may visit in the first round. Each later round allows four
+ * times as many.
+ */
 const FIRST_ROUND_STATES = 20_000;
 const ROUND_GROWTH = 4;
-/** The number of states that are visited before `advance` returns: about ten milliseconds of work. */
+/**
+ * The number of states that are visited before `advance` returns: about ten milliseconds of work.
+ */
 const SLICE_STATES = 20_000;
-/** Memory of all postponed searches together, in 4-byte words. A search that would exceed it is given up. */
+/**
+ * Memory of all postponed searches together, in 4-byte words. A search that would exceed it is
+ * given up.
+ */
 const MAX_WORDS = 134_217_728;
 /** States visited only to draw a violation that is already proven. */
 const TIMELINE_BUDGET = 200_000;
 
 /**
- * Runs the check in slices, so that a caller can show progress or stop. Call `advance` until it returns false, and then `report`.
+ * Runs the check in slices, so that a caller can show progress or stop. Call `advance` until it
+ * returns false, and then `report`.
  *
- * The first slice applies the quick rules. The key groups that remain are searched in rounds. Each group may visit a limited
- * number of states in a round, and is postponed to the next round if that does not decide it. So one hard group cannot hide a
- * violation in an easy one.
+ * The first slice applies the quick rules. The key groups that remain are searched in rounds. Each
+ * group may visit a limited number of states in a round, and is postponed to the next round if that
+ * does not decide it. So one hard group cannot hide a violation in an easy one.
  */
 export class LinearizabilityChecker {
   readonly #history: readonly RecordedOperation[];
@@ -86,7 +105,10 @@ export class LinearizabilityChecker {
     return { settled: this.#settled, groups: this.#groups.length, states: this.#states };
   }
 
-  /** Continues the linearizability check for about ten milliseconds. Returns false once it is complete. */
+  /**
+   * Continues the linearizability check for about ten milliseconds. Returns false once it is
+   * complete.
+   */
   advance(): boolean {
     if (this.#isDone) return false;
     if (this.#revisions === null) this.#begin();
@@ -94,7 +116,10 @@ export class LinearizabilityChecker {
     return !this.#isDone;
   }
 
-  /** Returns the result of the linearizability check. Call it only after `advance` has returned false. */
+  /**
+   * Returns the result of the linearizability check. Call it only after `advance` has returned
+   * false.
+   */
   report(): LinearizabilityReport {
     assert(this.#isDone, 'a report comes after the check');
     const withoutViolation = this.#undecided.length > 0 ? 'gave-up' : 'linearizable';
@@ -123,18 +148,27 @@ export class LinearizabilityChecker {
     this.#thisRound = open.map((group) => ({ group, search: null }));
   }
 
-  /** Called after a quick rule has proven a violation. It searches only for the longest valid order, which the timeline shows. */
+  /**
+   * Called after a quick rule has proven a violation. It searches only for the longest valid order,
+   * which the timeline shows.
+   */
   #findOrderForTimeline(violation: ConsistencyViolation): void {
-    // A stale read, which the caller permitted, may also violate a rule. It belongs to no key group, so there is no order to draw
-    // for it.
+    // A stale read, which the caller permitted, may also violate a rule. It belongs to no key
+    // group, so there is no order to draw for it.
     const [culprit] = violation.operations;
-    const group = this.#groups.find(({ operations }) => culprit !== undefined && operations.includes(culprit));
+    const group = this.#groups.find(
+      ({ operations }) => culprit !== undefined && operations.includes(culprit),
+    );
     this.#isDone = true;
     if (group === undefined) return;
     const search = new LinearizationSearch(group);
     const found = search.run(Math.min(this.#budget, TIMELINE_BUDGET));
     this.#states += search.visited;
-    assert(found !== 'linearizable', 'the quick rules and the search disagree', () => violation.text);
+    assert(
+      found !== 'linearizable',
+      'the quick rules and the search disagree',
+      () => violation.text,
+    );
     this.#culprit = { group, order: longestOrder(group, search.best()) };
   }
 
@@ -151,7 +185,8 @@ export class LinearizabilityChecker {
     this.#states += visited;
     this.#budget -= visited;
     this.#statesLeftForGroup -= visited;
-    if (found === 'not-linearizable') this.#recordViolation(task.group, longestOrder(task.group, task.search.best()));
+    if (found === 'not-linearizable')
+      this.#recordViolation(task.group, longestOrder(task.group, task.search.best()));
     else if (found !== 'open') this.#settle(task, found === 'full');
     else if (this.#budget <= 0) this.#giveUpAll();
     else if (this.#statesLeftForGroup <= 0) this.#postpone(task);
@@ -204,7 +239,10 @@ export function checkLinearizability(
   return check.report();
 }
 
-/** The normal search prunes dead ends and stops before the contradiction. A second one without pruning reaches it. */
+/**
+ * The normal search prunes dead ends and stops before the contradiction. A second one without
+ * pruning reaches it.
+ */
 function longestOrder(group: KeyGroup, found: PartialLinearization): PartialLinearization {
   if (found.blocked === null) return found;
   const search = new LinearizationSearch(group, { prunes: false });
@@ -213,10 +251,20 @@ function longestOrder(group: KeyGroup, found: PartialLinearization): PartialLine
   return other.placed.length >= found.placed.length ? other : found;
 }
 
-function orderViolation({ keys, operations }: KeyGroup, { placed, blocked, state }: PartialLinearization): ConsistencyViolation {
+function orderViolation(
+  { keys, operations }: KeyGroup,
+  { placed, blocked, state }: PartialLinearization,
+): ConsistencyViolation {
   const culprit = blocked === null ? undefined : operations[blocked];
   const extent = `the longest order has ${placed.length} of ${operations.length} operations`;
   const contradiction =
-    culprit === undefined ? '' : `; then ${formatModelState(state)}, and ${describeOperation(culprit)} must come next`;
-  return { rule: 'no-order', keys, text: `${extent}${contradiction}`, operations: culprit === undefined ? [] : [culprit] };
+    culprit === undefined
+      ? ''
+      : `; then ${formatModelState(state)}, and ${describeOperation(culprit)} must come next`;
+  return {
+    rule: 'no-order',
+    keys,
+    text: `${extent}${contradiction}`,
+    operations: culprit === undefined ? [] : [culprit],
+  };
 }

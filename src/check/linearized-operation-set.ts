@@ -1,24 +1,36 @@
 /**
- * The set of operations that the linearizability search has placed: a bit set with a running hash. Operations with a
- * known end are placed nearly in call order, so all but a few words are full or empty, and only those few are stored.
+ * The set of operations that the linearizability search has placed: a bit set with a running hash.
+ * Operations with a known end are placed nearly in call order, so all but a few words are full or
+ * empty, and only those few are stored.
  */
 import { createSeededRandom } from '../base/random.ts';
 
 const FULL = -1;
 
 export class LinearizedOperationSet {
-  /** Bit set of the operations that the linearizability search has placed: first those with a known end, then the others. */
+  /**
+   * Bit set of the operations that the linearizability search has placed: first those with a known
+   * end, then the others.
+   */
   readonly #words: Int32Array;
   readonly #bits: Int32Array;
   readonly #hashes: Int32Array;
   readonly #knownWords: number;
-  /** Index of the first word of the bit set that is not full. Words before it need not be stored. */
+  /**
+   * Index of the first word of the bit set that is not full. Words before it need not be stored.
+   */
   #from = 0;
-  /** Index after the last word that is not empty, among operations with a known end. Later words need not be stored. */
+  /**
+   * Index after the last word that is not empty, among operations with a known end. Later words
+   * need not be stored.
+   */
   #to = 0;
   #hash = 0;
 
-  /** Operations are numbered in call order. `openEnded[i]` is true if the end of operation i is unknown. */
+  /**
+   * Operations are numbered in call order. `openEnded[i]` is true if the end of operation i is
+   * unknown.
+   */
   constructor(openEnded: readonly boolean[]) {
     const known = openEnded.filter((each) => !each).length;
     this.#knownWords = Math.ceil(known / 32);
@@ -64,8 +76,10 @@ export class LinearizedOperationSet {
     target[at] = this.#from;
     target[at + 1] = to;
     let end = at + 2;
-    for (let word = this.#from; word < to; word += 1, end += 1) target[end] = this.#words[word] ?? 0;
-    for (let word = this.#knownWords; word < this.#words.length; word += 1, end += 1) target[end] = this.#words[word] ?? 0;
+    for (let word = this.#from; word < to; word += 1, end += 1)
+      target[end] = this.#words[word] ?? 0;
+    for (let word = this.#knownWords; word < this.#words.length; word += 1, end += 1)
+      target[end] = this.#words[word] ?? 0;
     return end;
   }
 

@@ -1,15 +1,30 @@
-/** Describes recorded client operations as text. The result contains unescaped keys and values: escape it before display. */
-import type { RecordedOperation, RecordedRangeQuery, RecordedRangeResult, RecordedStep, RecordedStepResult } from './history.ts';
+/**
+ * Describes recorded client operations as text. The result contains unescaped keys and values:
+ * escape it before display.
+ */
+import type {
+  RecordedOperation,
+  RecordedRangeQuery,
+  RecordedRangeResult,
+  RecordedStep,
+  RecordedStepResult,
+} from './history.ts';
 
 const LONGEST_VALUE = 40;
 const MAX_ROWS = 4;
 
-/** Describes a recorded operation with the name of its client process, for example `c1 get "x" → "5"`. */
+/**
+ * Describes a recorded operation with the name of its client process, for example
+ * `c1 get "x" → "5"`.
+ */
 export function describeOperation(operation: RecordedOperation): string {
   return `${operation.process} ${describeCall(operation)}`;
 }
 
-/** Describes a recorded operation without the name of its client process, for example `get "x" → "5"`. */
+/**
+ * Describes a recorded operation without the name of its client process, for example
+ * `get "x" → "5"`.
+ */
 export function describeCall(operation: RecordedOperation): string {
   const request = describeRequest(operation);
   if (operation.outcome === 'unknown') return `${request} → ? (unknown)`;
@@ -20,17 +35,26 @@ export function describeCall(operation: RecordedOperation): string {
 
 export function formatModelValue(value: string | null): string {
   if (value === null) return 'absent';
-  return value.length > LONGEST_VALUE ? `${JSON.stringify(value.slice(0, LONGEST_VALUE))}…` : JSON.stringify(value);
+  return value.length > LONGEST_VALUE
+    ? `${JSON.stringify(value.slice(0, LONGEST_VALUE))}…`
+    : JSON.stringify(value);
 }
 
 /** For example `x = "5", y absent`. */
-export function formatModelState(state: readonly (readonly [string, string | null])[], max = 8): string {
+export function formatModelState(
+  state: readonly (readonly [string, string | null])[],
+  max = 8,
+): string {
   const words = state
     .slice(0, max)
     .map(([key, value]) =>
-      value === null ? `${formatModelValue(key)} absent` : `${formatModelValue(key)} = ${formatModelValue(value)}`,
+      value === null
+        ? `${formatModelValue(key)} absent`
+        : `${formatModelValue(key)} = ${formatModelValue(value)}`,
     );
-  return state.length > max ? `${words.join(', ')} and ${state.length - max} more` : words.join(', ');
+  return state.length > max
+    ? `${words.join(', ')} and ${state.length - max} more`
+    : words.join(', ');
 }
 
 function describeRequest(operation: RecordedOperation): string {
@@ -49,7 +73,8 @@ function describeRequest(operation: RecordedOperation): string {
     case 'txn': {
       const { compare, failure, success } = operation;
       const conditions = compare.map(
-        ({ equal, key, value }) => `${formatModelValue(key)} ${equal ? 'is' : 'is not'} ${formatModelValue(value)}`,
+        ({ equal, key, value }) =>
+          `${formatModelValue(key)} ${equal ? 'is' : 'is not'} ${formatModelValue(value)}`,
       );
       const condition = conditions.length === 0 ? '' : `if ${conditions.join(' and ')} then `;
       const otherwise = failure.length === 0 ? '' : ` else ${describeSteps(failure)}`;
@@ -58,7 +83,8 @@ function describeRequest(operation: RecordedOperation): string {
   }
 }
 
-const describeSteps = (steps: readonly RecordedStep[]): string => `[${steps.map((step) => describeStep(step)).join('; ')}]`;
+const describeSteps = (steps: readonly RecordedStep[]): string =>
+  `[${steps.map((step) => describeStep(step)).join('; ')}]`;
 
 function describeStep(step: RecordedStep): string {
   if (step.op !== 'put') return `${step.op} ${formatModelValue(step.key)}`;
@@ -85,7 +111,8 @@ function describeResponse(operation: RecordedOperation): string {
     case 'cas': {
       const { result } = operation;
       if (result === null) return '';
-      const current = result.current === undefined ? '' : `, now ${formatModelValue(result.current)}`;
+      const current =
+        result.current === undefined ? '' : `, now ${formatModelValue(result.current)}`;
       return result.swapped ? ' → swapped' : ` → refused${current}`;
     }
     case 'range':
@@ -104,7 +131,9 @@ function describeResponse(operation: RecordedOperation): string {
 
 function describeRange({ start, end, prefix, limit, reverse }: RecordedRangeQuery): string {
   const bounds =
-    prefix !== null && start === '' && end === null ? `${formatModelValue(prefix)}*` : describeBounds(start, end, prefix);
+    prefix !== null && start === '' && end === null
+      ? `${formatModelValue(prefix)}*`
+      : describeBounds(start, end, prefix);
   return `${bounds}${limit === 0 ? '' : ` limit ${limit}`}${reverse ? ' reverse' : ''}`;
 }
 
@@ -114,7 +143,9 @@ function describeBounds(start: string, end: string | null, prefix: string | null
 }
 
 function describeRows({ kvs, count, more }: RecordedRangeResult): string {
-  const rows = kvs.slice(0, MAX_ROWS).map(({ key, value }) => `${formatModelValue(key)} = ${formatModelValue(value)}`);
+  const rows = kvs
+    .slice(0, MAX_ROWS)
+    .map(({ key, value }) => `${formatModelValue(key)} = ${formatModelValue(value)}`);
   if (kvs.length > MAX_ROWS) rows.push(`and ${kvs.length - MAX_ROWS} more`);
   return `[${rows.join(', ')}]${count === null ? '' : ` of ${count}`}${more === true ? ', cut off' : ''}`;
 }

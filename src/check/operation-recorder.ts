@@ -1,10 +1,20 @@
 import { assert } from '../base/assert.ts';
-import type { RecordedCall, RecordedOperation, RecordedRangeQuery, RecordedRangeResult } from './history.ts';
+import type {
+  RecordedCall,
+  RecordedOperation,
+  RecordedRangeQuery,
+  RecordedRangeResult,
+} from './history.ts';
 
 export type RecordedOperationRequest =
   | { readonly op: 'put'; readonly key: string; readonly value: string; readonly lease?: string }
   | { readonly op: 'get' | 'delete'; readonly key: string }
-  | { readonly op: 'cas'; readonly key: string; readonly expect: string | null; readonly value: string }
+  | {
+      readonly op: 'cas';
+      readonly key: string;
+      readonly expect: string | null;
+      readonly value: string;
+    }
   | { readonly op: 'range'; readonly range: Partial<RecordedRangeQuery> }
   | Omit<RecordedCall & { op: 'txn' }, 'result'>
   | Omit<RecordedCall & { op: 'revoke' }, 'result'>;
@@ -39,14 +49,18 @@ const WHOLE_RANGE: RecordedRangeQuery = {
 };
 
 /**
- * Records client operations for the linearizability check. It passes each operation to `sink` when it ends: collect them, or
- * write `encodeRecordedOperation` of each to a file. Call `end` last: it records open operations as unknown. Without it, a write
- * that took effect would be missing. Times are microseconds of one monotonic clock, given by the caller.
+ * Records client operations for the linearizability check. It passes each operation to `sink` when
+ * it ends: collect them, or write `encodeRecordedOperation` of each to a file. Call `end` last: it
+ * records open operations as unknown. Without it, a write that took effect would be missing. Times
+ * are microseconds of one monotonic clock, given by the caller.
  */
 export class OperationRecorder {
   readonly #sink: (operation: RecordedOperation) => void;
   readonly #open = new Map<number, OpenCall>();
-  /** Number of unknown outcomes per client process. After each, the process continues under a new name in the history. */
+  /**
+   * Number of unknown outcomes per client process. After each, the process continues under a new
+   * name in the history.
+   */
   readonly #generations = new Map<string, number>();
   #calls = 0;
 
@@ -54,12 +68,26 @@ export class OperationRecorder {
     this.#sink = sink;
   }
 
-  /** Records that a client process calls an operation. Returns the number to pass to `ok`, `failed` or `unknown`. */
-  call(process: string, now: number, request: RecordedOperationRequest, options: { readonly stale?: boolean } = {}): number {
+  /**
+   * Records that a client process calls an operation. Returns the number to pass to `ok`, `failed`
+   * or `unknown`.
+   */
+  call(
+    process: string,
+    now: number,
+    request: RecordedOperationRequest,
+    options: { readonly stale?: boolean } = {},
+  ): number {
     const renamed = this.#generations.get(process) ?? 0;
     const name = renamed === 0 ? process : `${process}.${renamed}`;
     this.#calls += 1;
-    this.#open.set(this.#calls, { name, process, call: now, request, stale: options.stale === true });
+    this.#open.set(this.#calls, {
+      name,
+      process,
+      call: now,
+      request,
+      stale: options.stale === true,
+    });
     return this.#calls;
   }
 
@@ -67,7 +95,10 @@ export class OperationRecorder {
     this.#close(call, now, 'ok', response);
   }
 
-  /** Records that an operation certainly did not happen and never will. If in doubt, record it as `unknown`. */
+  /**
+   * Records that an operation certainly did not happen and never will. If in doubt, record it as
+   * `unknown`.
+   */
   failed(call: number, now: number): void {
     this.#close(call, now, 'failed', null);
   }
@@ -89,10 +120,19 @@ export class OperationRecorder {
     const open = this.#open.get(call);
     assert(open !== undefined, 'an operation returns once, after its call');
     this.#open.delete(call);
-    if (outcome === 'unknown') this.#generations.set(open.process, (this.#generations.get(open.process) ?? 0) + 1);
+    if (outcome === 'unknown')
+      this.#generations.set(open.process, (this.#generations.get(open.process) ?? 0) + 1);
     const { name: process, stale } = open;
     const revision = response?.revision ?? null;
-    this.#sink({ process, call: open.call, return: now, outcome, revision, stale, ...withResult(open.request, response) });
+    this.#sink({
+      process,
+      call: open.call,
+      return: now,
+      outcome,
+      revision,
+      stale,
+      ...withResult(open.request, response),
+    });
   }
 }
 
@@ -101,9 +141,17 @@ function withResult(request: RecordedOperationRequest, response: RecordedOperati
     case 'put':
       return request;
     case 'get':
-      return { op: 'get', key: request.key, result: response && { value: response.value ?? null } } as const;
+      return {
+        op: 'get',
+        key: request.key,
+        result: response && { value: response.value ?? null },
+      } as const;
     case 'delete':
-      return { op: 'delete', key: request.key, result: response && { deleted: response.deleted ?? null } } as const;
+      return {
+        op: 'delete',
+        key: request.key,
+        result: response && { deleted: response.deleted ?? null },
+      } as const;
     case 'cas':
       return { ...request, result: response && casResult(response) };
     case 'range':
@@ -115,7 +163,10 @@ function withResult(request: RecordedOperationRequest, response: RecordedOperati
     case 'revoke':
       return { ...request, result: response && { deleted: response.ended ?? null } };
     case 'txn':
-      return { ...request, result: response && (response.transaction ?? { succeeded: true, results: [] }) };
+      return {
+        ...request,
+        result: response && (response.transaction ?? { succeeded: true, results: [] }),
+      };
   }
 }
 

@@ -1,4 +1,7 @@
-/** Parses a history file line by line. Files are untrusted, so every field is validated and every size is limited. */
+/**
+ * Parses a history file line by line. Files are untrusted, so every field is validated and every
+ * size is limited.
+ */
 
 import { errorMessageOf } from '../base/cluster-error.ts';
 import type {
@@ -13,7 +16,10 @@ import type {
   RecordedStepResult,
 } from './history.ts';
 
-/** In UTF-16 units. A range response may hold a megabyte, and each unit may be a six-character escape. */
+/**
+ * In UTF-16 units. A range response may hold a megabyte, and each unit may be a six-character
+ * escape.
+ */
 export const MAX_LINE_LENGTH = 16_777_216;
 /** The search needs some hundred bytes of memory for each operation. */
 export const MAX_OPERATIONS = 2_000_000;
@@ -29,7 +35,10 @@ export class HistoryParseError extends Error {
   }
 }
 
-/** Parses a history file that arrives in chunks of any size. All methods throw HistoryParseError at the first invalid line. */
+/**
+ * Parses a history file that arrives in chunks of any size. All methods throw HistoryParseError at
+ * the first invalid line.
+ */
 export class HistoryParser {
   readonly operations: RecordedOperation[] = [];
   #rest = '';
@@ -43,7 +52,10 @@ export class HistoryParser {
     for (const line of lines) this.#take(line);
   }
 
-  /** The last newline is optional. A truncated line is an error: a missing write would look like a fault of the store. */
+  /**
+   * The last newline is optional. A truncated line is an error: a missing write would look like a
+   * fault of the store.
+   */
   end(): readonly RecordedOperation[] {
     if (this.#rest !== '') this.#take(this.#rest);
     this.#rest = '';
@@ -54,7 +66,8 @@ export class HistoryParser {
     this.#line += 1;
     const line = this.#line === 1 ? text.replace(/^\ufeff/, '') : text;
     if (line.trim() === '') return;
-    if (line.length > MAX_LINE_LENGTH) throw new HistoryParseError(this.#line, `longer than ${MAX_LINE_LENGTH} characters`);
+    if (line.length > MAX_LINE_LENGTH)
+      throw new HistoryParseError(this.#line, `longer than ${MAX_LINE_LENGTH} characters`);
     if (this.operations.length >= MAX_OPERATIONS) {
       throw new HistoryParseError(
         this.#line,
@@ -75,11 +88,16 @@ function parseOperation(line: string): RecordedOperation {
   const fields = object(parseJson(line), 'a line');
   const outcome = parseOutcome(fields['outcome']);
   const call = time(fields['call'], 'call');
-  const ended = fields['return'] === null || fields['return'] === undefined ? null : time(fields['return'], 'return');
-  if (ended === null && outcome !== 'unknown') throw new Error(`an operation with outcome "${outcome}" needs a "return" time`);
+  const ended =
+    fields['return'] === null || fields['return'] === undefined
+      ? null
+      : time(fields['return'], 'return');
+  if (ended === null && outcome !== 'unknown')
+    throw new Error(`an operation with outcome "${outcome}" needs a "return" time`);
   if (ended !== null && ended < call) throw new Error('"return" is before "call"');
   const { process } = fields;
-  if (typeof process !== 'string' && typeof process !== 'number') throw new Error('"process" must be a string or a number');
+  if (typeof process !== 'string' && typeof process !== 'number')
+    throw new Error('"process" must be a string or a number');
   return {
     process: String(process),
     call,
@@ -111,7 +129,8 @@ function parseResult(fields: Fields): Fields {
 
 function parseCall(fields: Fields, result: Fields | null): RecordedCall {
   const { op } = fields;
-  if (op === 'range') return { op, range: parseRange(fields), result: result && rangeAnswerOf(result) };
+  if (op === 'range')
+    return { op, range: parseRange(fields), result: result && rangeAnswerOf(result) };
   if (op === 'txn') return createTransactionAction(fields, result);
   if (op === 'revoke') {
     const deleted = optional(result?.['deleted'], (value) => integer(value, 'result.deleted'));
@@ -127,7 +146,13 @@ function parseCall(fields: Fields, result: Fields | null): RecordedCall {
     case 'get':
       return { op, key, result: result && { value: textOrNull(result['value'], 'result.value') } };
     case 'delete':
-      return { op, key, result: result && { deleted: optional(result['deleted'], (value) => flag(value, 'result.deleted')) } };
+      return {
+        op,
+        key,
+        result: result && {
+          deleted: optional(result['deleted'], (value) => flag(value, 'result.deleted')),
+        },
+      };
     case 'cas':
       return {
         op,
@@ -141,11 +166,18 @@ function parseCall(fields: Fields, result: Fields | null): RecordedCall {
 
 function putOf(fields: Fields): RecordedStep & { readonly op: 'put' } {
   const lease = optional(fields['lease'], (value) => text(value, 'lease'));
-  const put = { op: 'put', key: text(fields['key'], 'key'), value: text(fields['value'], 'value') } as const;
+  const put = {
+    op: 'put',
+    key: text(fields['key'], 'key'),
+    value: text(fields['value'], 'value'),
+  } as const;
   return lease === null ? put : { ...put, lease };
 }
 
-function createTransactionAction(fields: Fields, result: Fields | null): RecordedCall & { readonly op: 'txn' } {
+function createTransactionAction(
+  fields: Fields,
+  result: Fields | null,
+): RecordedCall & { readonly op: 'txn' } {
   const steps = (name: string): readonly RecordedStep[] => listOf(fields[name], name).map(stepOf);
   const compare = listOf(fields['compare'], 'compare').map(parseComparison);
   const success = steps('success');
@@ -155,7 +187,9 @@ function createTransactionAction(fields: Fields, result: Fields | null): Recorde
   const { length } = succeeded ? success : failure;
   const results = parseResults(result);
   if (results.length !== length)
-    throw new Error(`"result.results" must have one element for each of the ${length} steps that ran`);
+    throw new Error(
+      `"result.results" must have one element for each of the ${length} steps that ran`,
+    );
   return { op: 'txn', compare, success, failure, result: { succeeded, results } };
 }
 
@@ -185,13 +219,19 @@ function listOf(value: unknown, name: string): readonly Fields[] {
   return value.map((each) => object(each, `an element of "${name}"`));
 }
 
-function casAnswerOf(result: Fields): { readonly swapped: boolean; readonly current?: string | null } {
+function casAnswerOf(result: Fields): {
+  readonly swapped: boolean;
+  readonly current?: string | null;
+} {
   const swapped = flag(result['swapped'], 'result.swapped');
-  return result['current'] === undefined ? { swapped } : { swapped, current: textOrNull(result['current'], 'result.current') };
+  return result['current'] === undefined
+    ? { swapped }
+    : { swapped, current: textOrNull(result['current'], 'result.current') };
 }
 
 function parseRange(fields: Fields): RecordedRangeQuery {
-  const option = (name: string): boolean => optional(fields[name], (value) => flag(value, name)) ?? false;
+  const option = (name: string): boolean =>
+    optional(fields[name], (value) => flag(value, name)) ?? false;
   return {
     start: optional(fields['start'], (value) => text(value, 'start')) ?? '',
     end: optional(fields['end'], (value) => text(value, 'end')),
@@ -215,11 +255,15 @@ function rangeAnswerOf(result: Fields): RecordedRangeResult {
 
 function parseRow(row: unknown): RecordedRangeRow {
   const fields = object(row, 'a row of "result.kvs"');
-  return { key: text(fields['key'], 'key'), value: optional(fields['value'], (value) => text(value, 'value')) ?? '' };
+  return {
+    key: text(fields['key'], 'key'),
+    value: optional(fields['value'], (value) => text(value, 'value')) ?? '',
+  };
 }
 
 function object(value: unknown, what: string): Fields {
-  if (typeof value !== 'object' || value === null || Array.isArray(value)) throw new Error(`${what} must be an object`);
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw new Error(`${what} must be an object`);
   return Object.fromEntries(Object.entries(value));
 }
 

@@ -1,6 +1,6 @@
 /**
- * The sequential rules by which the checker verifies single-key operations. They share no code with the store, so that one bug
- * cannot hide in both.
+ * The sequential rules by which the checker verifies single-key operations. They share no code with
+ * the store, so that one bug cannot hide in both.
  */
 import type { KeyGroup } from './groups.ts';
 import type { RecordedOperation } from './history.ts';
@@ -21,7 +21,10 @@ const CAS_REFUSED = 7;
 const RANGE = 8;
 const IMPOSSIBLE = 9;
 
-/** Numbers the values of each key; different keys never share a number. Number s means that slot s is absent. */
+/**
+ * Numbers the values of each key; different keys never share a number. Number s means that slot s
+ * is absent.
+ */
 export class ValueIds {
   readonly #numbers: Map<string, number>[];
   readonly #texts: (string | null)[];
@@ -79,7 +82,10 @@ export class SingleKeyOperationColumns {
     return kind === GET || kind === NOT_DELETED || kind === CAS_REFUSED || kind === RANGE;
   }
 
-  /** The value that the key had before the operation, as its response proves it; null if it proves none. */
+  /**
+   * The value that the key had before the operation, as its response proves it; null if it proves
+   * none.
+   */
   valueSeen(operation: number): number | null {
     const kind = this.kindOf(operation);
     if (kind === CAS_SWAPPED) return this.#expected[operation] ?? null;
@@ -88,7 +94,9 @@ export class SingleKeyOperationColumns {
     return kind === GET || (kind === CAS_REFUSED && value !== UNREPORTED_VALUE) ? value : null;
   }
 
-  /** Whether the result of a recorded operation could depend on its key having `value` before it. */
+  /**
+   * Whether the result of a recorded operation could depend on its key having `value` before it.
+   */
   mayNotice(operation: number, value: number): boolean {
     switch (this.kindOf(operation)) {
       case DELETED:
@@ -97,7 +105,9 @@ export class SingleKeyOperationColumns {
         return value === this.#expected[operation];
       case CAS_REFUSED: {
         const reported = this.#values[operation] ?? UNREPORTED_VALUE;
-        return reported === UNREPORTED_VALUE ? value !== this.#expected[operation] : reported === value;
+        return reported === UNREPORTED_VALUE
+          ? value !== this.#expected[operation]
+          : reported === value;
       }
       default:
         return this.valueSeen(operation) === value;
@@ -107,10 +117,15 @@ export class SingleKeyOperationColumns {
   valueWritten(operation: number): number | null {
     const kind = this.kindOf(operation);
     if (kind === DELETE || kind === DELETED) return this.slotOf(operation);
-    return kind === PUT || kind === CAS_UNKNOWN || kind === CAS_SWAPPED ? (this.#values[operation] ?? null) : null;
+    return kind === PUT || kind === CAS_UNKNOWN || kind === CAS_SWAPPED
+      ? (this.#values[operation] ?? null)
+      : null;
   }
 
-  /** Returns the key's value after the operation, or NO_TRANSITION if the response contradicts `current`. */
+  /**
+   * Returns the key's value after the operation, or NO_TRANSITION if the response contradicts
+   * `current`.
+   */
   step(current: number, operation: number): number {
     const value = this.#values[operation] ?? UNREPORTED_VALUE;
     const expected = this.#expected[operation] ?? UNREPORTED_VALUE;
@@ -131,7 +146,9 @@ export class SingleKeyOperationColumns {
       case CAS_SWAPPED:
         return current === expected ? value : NO_TRANSITION;
       case CAS_REFUSED:
-        return current !== expected && (value === UNREPORTED_VALUE || current === value) ? current : NO_TRANSITION;
+        return current !== expected && (value === UNREPORTED_VALUE || current === value)
+          ? current
+          : NO_TRANSITION;
       default:
         return NO_TRANSITION;
     }
@@ -141,10 +158,12 @@ export class SingleKeyOperationColumns {
     this.#kinds[at] = kindOf(operation);
     const slot = this.slotOf(at);
     if (operation.op === 'put') this.#values[at] = values.numberOf(slot, operation.value);
-    if (operation.op === 'get') this.#values[at] = values.numberOf(slot, operation.result?.value ?? null);
+    if (operation.op === 'get')
+      this.#values[at] = values.numberOf(slot, operation.result?.value ?? null);
     if (operation.op !== 'cas') return;
     const { result } = operation;
-    const current = result?.current === undefined ? UNREPORTED_VALUE : values.numberOf(slot, result.current);
+    const current =
+      result?.current === undefined ? UNREPORTED_VALUE : values.numberOf(slot, result.current);
     this.#expected[at] = values.numberOf(slot, operation.expect);
     this.#values[at] = result?.swapped === false ? current : values.numberOf(slot, operation.value);
   }

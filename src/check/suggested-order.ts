@@ -1,7 +1,8 @@
 /**
- * Tries one order of a key group's operations before the linearizability search: that of the reported revisions. Each step must
- * satisfy the same rules as in the search, so a wrong revision only costs time. Writes of unknown outcome have no revision. One
- * pass puts each before its first reader, and if that fails, a small search looks for their places.
+ * Tries one order of a key group's operations before the linearizability search: that of the
+ * reported revisions. Each step must satisfy the same rules as in the search, so a wrong revision
+ * only costs time. Writes of unknown outcome have no revision. One pass puts each before its first
+ * reader, and if that fails, a small search looks for their places.
  */
 import { bisect } from '../base/numbers.ts';
 import type { KeyGroup } from './groups.ts';
@@ -10,12 +11,18 @@ import { createSequentialKvModel } from './kv-model.ts';
 import { LinearizationSearch } from './linearization-search.ts';
 import { NO_TRANSITION, type SequentialKvModel } from './model.ts';
 
-/** With more writes of unknown outcome, revision order is not tried: each write may have to be compared with each. */
+/**
+ * With more writes of unknown outcome, revision order is not tried: each write may have to be
+ * compared with each.
+ */
 const MAX_UNANSWERED = 2_000;
 /** The histories of a torture test need about three. */
 const STATES_PER_OPERATION = 20;
 
-/** Whether the order of revisions explains all responses. False proves nothing, since another order may. */
+/**
+ * Whether the order of revisions explains all responses. False proves nothing, since another order
+ * may.
+ */
 export function isLinearizableByRevision(group: KeyGroup): boolean {
   const { operations } = group;
   /** Indexes of the key group's operations whose response has a revision. */
@@ -30,27 +37,41 @@ export function isLinearizableByRevision(group: KeyGroup): boolean {
   const model = createSequentialKvModel(group);
   const revisionOf = (at: number): number => operations[at]?.revision ?? 0;
   // In the tried order, reads at a revision come after the write that created it.
-  answered.sort((a, b) => revisionOf(a) - revisionOf(b) || Number(model.isRead(a)) - Number(model.isRead(b)) || a - b);
+  answered.sort(
+    (a, b) =>
+      revisionOf(a) - revisionOf(b) || Number(model.isRead(a)) - Number(model.isRead(b)) || a - b,
+  );
   const order = new SuggestedOrder(group, model, unanswered);
   if (answered.every((at) => order.place(at) || operations[at]?.outcome === 'unknown')) return true;
   const ordered = answered.flatMap((at) => operations[at] ?? []).filter(hasReturned);
   return unanswered.length > 0 && searchAroundOrder(group, ordered);
 }
 
-const hasReturned = (operation: RecordedOperation): boolean => latestEffectMicros(operation) !== Number.POSITIVE_INFINITY;
+const hasReturned = (operation: RecordedOperation): boolean =>
+  latestEffectMicros(operation) !== Number.POSITIVE_INFINITY;
 
-/** Gives the operations of `ordered` times that do not overlap, so that only the others can move. */
+/**
+ * Gives the operations of `ordered` times that do not overlap, so that only the others can move.
+ */
 function searchAroundOrder(group: KeyGroup, ordered: readonly RecordedOperation[]): boolean {
   // The latest time at which each can take effect: neither it nor a later one has returned yet.
   const latest = ordered.map(latestEffectMicros);
-  for (let at = latest.length - 2; at >= 0; at -= 1) latest[at] = Math.min(latest[at] ?? 0, latest[at + 1] ?? 0);
+  for (let at = latest.length - 2; at >= 0; at -= 1)
+    latest[at] = Math.min(latest[at] ?? 0, latest[at + 1] ?? 0);
   if (ordered.some(({ call }, at) => call > (latest[at] ?? 0))) return false;
-  const firstPlace = (call: number): number => bisect(0, latest.length, (at) => (latest[at] ?? 0) < call);
+  const firstPlace = (call: number): number =>
+    bisect(0, latest.length, (at) => (latest[at] ?? 0) < call);
   const operations = [
     ...ordered.map((operation, at) => ({ ...operation, call: 3 * at + 1, return: 3 * at + 2 })),
-    ...group.operations.filter((each) => !hasReturned(each)).map((each) => ({ ...each, call: 3 * firstPlace(each.call) })),
+    ...group.operations
+      .filter((each) => !hasReturned(each))
+      .map((each) => ({ ...each, call: 3 * firstPlace(each.call) })),
   ].sort((a, b) => a.call - b.call);
-  return new LinearizationSearch({ ...group, operations }).run(STATES_PER_OPERATION * operations.length) === 'linearizable';
+  return (
+    new LinearizationSearch({ ...group, operations }).run(
+      STATES_PER_OPERATION * operations.length,
+    ) === 'linearizable'
+  );
 }
 
 class SuggestedOrder {
@@ -59,7 +80,10 @@ class SuggestedOrder {
   /** Writes of unknown outcome that are not yet in the tried order, by index in call order. */
   readonly #unanswered: Set<number>;
   #state: number;
-  /** Latest call time of all operations in the tried order. An operation that returned before it cannot come next. */
+  /**
+   * Latest call time of all operations in the tried order. An operation that returned before it
+   * cannot come next.
+   */
   #latestCall = Number.NEGATIVE_INFINITY;
 
   constructor({ operations }: KeyGroup, model: SequentialKvModel, unanswered: readonly number[]) {
@@ -69,35 +93,57 @@ class SuggestedOrder {
     this.#unanswered = new Set(unanswered);
   }
 
-  /** Appends an operation, after the writes of unknown outcome that it observed. False if its response does not match. */
+  /**
+   * Appends an operation, after the writes of unknown outcome that it observed. False if its
+   * response does not match.
+   */
   place(at: number): boolean {
     if (this.#placeNext(at)) return true;
     const seen = this.#model.valuesSeen(at);
     for (const writer of this.#unanswered) {
-      if (this.#isMissing(writer, at, seen) && this.#unanswered.delete(writer) && !this.place(writer)) return false;
+      if (
+        this.#isMissing(writer, at, seen) &&
+        this.#unanswered.delete(writer) &&
+        !this.place(writer)
+      )
+        return false;
     }
     return this.#placeNext(at);
   }
 
-  /** Whether `viewer` may have observed a value of `writer` that the state lacks. Then `writer` must be placed first. */
+  /**
+   * Whether `viewer` may have observed a value of `writer` that the state lacks. Then `writer` must
+   * be placed first.
+   */
   #isMissing(writer: number, viewer: number, seen: readonly number[]): boolean {
-    const missing = this.#model.valuesWritten(writer).filter((value) => !this.#model.holds(this.#state, value));
+    const missing = this.#model
+      .valuesWritten(writer)
+      .filter((value) => !this.#model.holds(this.#state, value));
     if (missing.length === 0) return false;
     if (seen.length > 0) return missing.some((value) => seen.includes(value));
     return this.#model.mayNotice(viewer, writer) && this.#next(viewer) === NO_TRANSITION;
   }
 
-  /** The next state, or NO_TRANSITION, also for a write of unknown outcome that changes nothing and so explains nothing. */
+  /**
+   * The next state, or NO_TRANSITION, also for a write of unknown outcome that changes nothing and
+   * so explains nothing.
+   */
   #next(at: number): number {
     const next = this.#model.step(this.#state, at);
-    const isUnanswered = latestEffectMicros(this.#operations[at] as RecordedOperation) === Number.POSITIVE_INFINITY;
+    const isUnanswered =
+      latestEffectMicros(this.#operations[at] as RecordedOperation) === Number.POSITIVE_INFINITY;
     return isUnanswered && next === this.#state ? NO_TRANSITION : next;
   }
 
   #placeNext(at: number): boolean {
     const operation = this.#operations[at];
     const next = this.#next(at);
-    if (operation === undefined || next === NO_TRANSITION || latestEffectMicros(operation) < this.#latestCall) return false;
+    if (
+      operation === undefined ||
+      next === NO_TRANSITION ||
+      latestEffectMicros(operation) < this.#latestCall
+    )
+      return false;
     this.#state = next;
     this.#latestCall = Math.max(this.#latestCall, operation.call);
     return true;

@@ -1,8 +1,16 @@
-/** Draws a linearizability violation as a standalone HTML page: no scripts, no external resources, all text escaped. */
+/**
+ * Draws a linearizability violation as a standalone HTML page: no scripts, no external resources,
+ * all text escaped.
+ */
 import { escapeForTerminal } from '../base/safe.ts';
 import type { LinearizabilityReport } from './linearizability-checker.ts';
 import { describeCall, describeOperation, formatModelState } from './operation-description.ts';
-import { labelBars, layoutTimeline, type TimelineBar, type TimelineLayout } from './timeline-layout.ts';
+import {
+  labelBars,
+  layoutTimeline,
+  type TimelineBar,
+  type TimelineLayout,
+} from './timeline-layout.ts';
 
 const MAX_COLUMNS = 400;
 const MAX_BARS = 300;
@@ -26,7 +34,10 @@ export interface TimelineHtmlOptions {
   readonly lines: readonly string[];
 }
 
-export function renderTimelineHtml(report: LinearizabilityReport, { title, lines }: TimelineHtmlOptions): string {
+export function renderTimelineHtml(
+  report: LinearizabilityReport,
+  { title, lines }: TimelineHtmlOptions,
+): string {
   return `<!doctype html>
 <html lang="en">
 <head>
@@ -50,13 +61,16 @@ ${report.violations.length === 0 ? '' : renderChart(report)}</body>
 function renderChart(report: LinearizabilityReport): string {
   const layout = layoutTimeline(report, MAX_COLUMNS, MAX_BARS);
   const marks = labelBars(layout.bars);
-  const violations = report.violations.map(({ rule, text }) => `<li>${escapeHtml(rule)}: ${escapeHtml(text)}</li>`).join('\n');
+  const violations = report.violations
+    .map(({ rule, text }) => `<li>${escapeHtml(rule)}: ${escapeHtml(text)}</li>`)
+    .join('\n');
   const { culprit } = report;
   const order =
     culprit === null
       ? ''
       : `The longest valid order has ${culprit.order.placed.length} of ${culprit.group.operations.length} operations; then ${formatModelState(layout.state)}. `;
-  const hidden = layout.hidden > 0 ? `${layout.hidden} more operations on the same keys are not shown. ` : '';
+  const hidden =
+    layout.hidden > 0 ? `${layout.hidden} more operations on the same keys are not shown. ` : '';
   return `<h2>What is wrong</h2>
 <ol>
 ${violations}
@@ -100,16 +114,28 @@ function tooltip({ operation }: TimelineBar): string {
 
 function tableRow({ operation, isViolating }: TimelineBar, mark: string): string {
   const times = `${operation.call} to ${operation.return ?? '?'} µs`;
-  const cells = [mark, operation.process, describeCall(operation), times].map((text) => `<td>${escapeHtml(text)}</td>`);
+  const cells = [mark, operation.process, describeCall(operation), times].map(
+    (text) => `<td>${escapeHtml(text)}</td>`,
+  );
   return `<tr${isViolating ? ' class="guilty"' : ''}>${cells.join('')}</tr>`;
 }
 
-const ENTITIES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;', "'": '&#39;' };
+const ENTITIES: Readonly<Record<string, string>> = {
+  '&': '&amp;',
+  '<': '&lt;',
+  '>': '&gt;',
+  '"': '&quot;',
+  "'": '&#39;',
+};
 
-/** Escapes text for an HTML page and makes control characters visible; only line breaks are kept. */
+/**
+ * Escapes text for an HTML page and makes control characters visible; only line breaks are kept.
+ */
 function escapeHtml(text: string): string {
   return text
     .split('\n')
-    .map((line) => escapeForTerminal(line).replace(/[&<>"']/g, (character) => ENTITIES[character] ?? ''))
+    .map((line) =>
+      escapeForTerminal(line).replace(/[&<>"']/g, (character) => ENTITIES[character] ?? ''),
+    )
     .join('\n');
 }

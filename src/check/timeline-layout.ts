@@ -1,6 +1,6 @@
 /**
- * Lays out the timeline of a linearizability violation: which operations appear, in which rows and columns. The
- * terminal and the HTML drawing use it.
+ * Lays out the timeline of a linearizability violation: which operations appear, in which rows and
+ * columns. The terminal and the HTML drawing use it.
  */
 
 import { latestEffectMicros, type RecordedOperation } from './history.ts';
@@ -11,10 +11,16 @@ import { isSingleKeyOperation, keysTouchedByOperation } from './transactions.ts'
 export interface TimelineBar {
   readonly operation: RecordedOperation;
   readonly lane: number;
-  /** First column of the operation's bar in the timeline. `to` is the last one; null if the operation has no known end. */
+  /**
+   * First column of the operation's bar in the timeline. `to` is the last one; null if the
+   * operation has no known end.
+   */
   readonly from: number;
   readonly to: number | null;
-  /** Position of the operation in the longest valid order, from 1; null if that order does not contain it. */
+  /**
+   * Position of the operation in the longest valid order, from 1; null if that order does not
+   * contain it.
+   */
   readonly place: number | null;
   /** Whether the operation is part of the contradiction that the timeline shows. */
   readonly isViolating: boolean;
@@ -33,18 +39,26 @@ export interface TimelineLayout {
 }
 
 /**
- * Lays out the timeline of a linearizability violation, with at most `maxBars` operations. It selects first those of the
- * contradiction, then unplaced operations, then the end of the valid order. Operations that would need more than `maxColumns`
- * columns are omitted, except those of the contradiction. If the contradiction concerns single keys, only operations on these
- * keys appear. All calls up to the next return share a column, and so do all returns up to the next call, since their order does
- * not matter.
+ * Lays out the timeline of a linearizability violation, with at most `maxBars` operations. It
+ * selects first those of the contradiction, then unplaced operations, then the end of the valid
+ * order. Operations that would need more than `maxColumns` columns are omitted, except those of the
+ * contradiction. If the contradiction concerns single keys, only operations on these keys appear.
+ * All calls up to the next return share a column, and so do all returns up to the next call, since
+ * their order does not matter.
  */
-export function layoutTimeline(report: LinearizabilityReport, maxColumns: number, maxBars: number): TimelineLayout {
+export function layoutTimeline(
+  report: LinearizabilityReport,
+  maxColumns: number,
+  maxBars: number,
+): TimelineLayout {
   const violating = violatingOperations(report);
   const places = positionsOf(report);
   const keys = keysOf(violating);
-  const concerned = (operation: RecordedOperation): boolean => keys === null || touchesKeys(operation, keys);
-  const others = [...unordered(report, violating), ...[...places.keys()].reverse()].filter(concerned);
+  const concerned = (operation: RecordedOperation): boolean =>
+    keys === null || touchesKeys(operation, keys);
+  const others = [...unordered(report, violating), ...[...places.keys()].reverse()].filter(
+    concerned,
+  );
   const wanted = [...new Set([...violating, ...others])];
   const shown: RecordedOperation[] = [];
   for (const operation of wanted) {
@@ -71,19 +85,30 @@ export function layoutTimeline(report: LinearizabilityReport, maxColumns: number
   };
 }
 
-/** Null if an operation acts on several keys: the timeline then shows all operations of the group. */
+/**
+ * Null if an operation acts on several keys: the timeline then shows all operations of the group.
+ */
 function keysOf(violating: readonly RecordedOperation[]): ReadonlySet<string> | null {
-  const keys = violating.flatMap((operation) => (isSingleKeyOperation(operation) ? [operation.key] : []));
+  const keys = violating.flatMap((operation) =>
+    isSingleKeyOperation(operation) ? [operation.key] : [],
+  );
   return keys.length === violating.length ? new Set(keys) : null;
 }
 
 function touchesKeys(operation: RecordedOperation, keys: ReadonlySet<string>): boolean {
-  if (operation.op !== 'range') return keysTouchedByOperation(operation, new Map()).some((key) => keys.has(key));
+  if (operation.op !== 'range')
+    return keysTouchedByOperation(operation, new Map()).some((key) => keys.has(key));
   return [...keys].some((key) => isKeyInRecordedRange(key, operation.range));
 }
 
-/** The operation at which the longest valid order ends, and those that a violated rule names with it. */
-function violatingOperations({ violations, culprit }: LinearizabilityReport): readonly RecordedOperation[] {
+/**
+ * The operation at which the longest valid order ends, and those that a violated rule names with
+ * it.
+ */
+function violatingOperations({
+  violations,
+  culprit,
+}: LinearizabilityReport): readonly RecordedOperation[] {
   const blocked = culprit?.order.blocked ?? null;
   const operation = blocked === null ? undefined : culprit?.group.operations[blocked];
   if (operation === undefined) return violations[0]?.operations ?? [];
@@ -101,15 +126,24 @@ function positionsOf({ culprit }: LinearizabilityReport): ReadonlyMap<RecordedOp
   );
 }
 
-/** Successful operations that are not in the longest valid order and overlap the operations of the contradiction in time. */
-function unordered({ culprit }: LinearizabilityReport, violating: readonly RecordedOperation[]): readonly RecordedOperation[] {
+/**
+ * Successful operations that are not in the longest valid order and overlap the operations of the
+ * contradiction in time.
+ */
+function unordered(
+  { culprit }: LinearizabilityReport,
+  violating: readonly RecordedOperation[],
+): readonly RecordedOperation[] {
   if (culprit === null) return [];
   const placed = new Set(culprit.order.placed);
   const from = Math.min(...violating.map(({ call }) => call));
   const to = Math.max(...violating.map((operation) => operation.return ?? operation.call));
   return culprit.group.operations.filter(
     (operation, at) =>
-      !placed.has(at) && operation.call <= to && latestEffectMicros(operation) >= from && operation.outcome === 'ok',
+      !placed.has(at) &&
+      operation.call <= to &&
+      latestEffectMicros(operation) >= from &&
+      operation.outcome === 'ok',
   );
 }
 
@@ -117,11 +151,14 @@ function countShown(
   { culprit, violations }: LinearizabilityReport,
   concerned: (operation: RecordedOperation) => boolean,
 ): number {
-  return culprit === null ? (violations[0]?.operations.length ?? 0) : culprit.group.operations.filter(concerned).length;
+  return culprit === null
+    ? (violations[0]?.operations.length ?? 0)
+    : culprit.group.operations.filter(concerned).length;
 }
 
 function byPosition(a: TimelineBar, b: TimelineBar): number {
-  if (a.place !== null || b.place !== null) return (a.place ?? Number.MAX_VALUE) - (b.place ?? Number.MAX_VALUE);
+  if (a.place !== null || b.place !== null)
+    return (a.place ?? Number.MAX_VALUE) - (b.place ?? Number.MAX_VALUE);
   return Number(b.isViolating) - Number(a.isViolating) || a.operation.call - b.operation.call;
 }
 
@@ -135,7 +172,9 @@ function columnsOf(operations: readonly RecordedOperation[]): Columns {
   const events = operations.flatMap((operation) => {
     const end = latestEffectMicros(operation);
     const call = { time: operation.call, isReturn: false, operation };
-    return end === Number.POSITIVE_INFINITY ? [call] : [call, { time: end, isReturn: true, operation }];
+    return end === Number.POSITIVE_INFINITY
+      ? [call]
+      : [call, { time: end, isReturn: true, operation }];
   });
   events.sort((a, b) => a.time - b.time || Number(a.isReturn) - Number(b.isReturn));
   const from = new Map<RecordedOperation, number>();
@@ -154,18 +193,25 @@ function lanesOf(operations: readonly RecordedOperation[]): {
 } {
   const lanes: { name: string; busyUntil: number; operations: RecordedOperation[] }[] = [];
   for (const operation of [...operations].sort((a, b) => a.call - b.call)) {
-    const free = lanes.find(({ name, busyUntil }) => name === operation.process && busyUntil < operation.call);
+    const free = lanes.find(
+      ({ name, busyUntil }) => name === operation.process && busyUntil < operation.call,
+    );
     const lane = free ?? { name: operation.process, busyUntil: 0, operations: [] };
     if (free === undefined) lanes.push(lane);
     lane.busyUntil = latestEffectMicros(operation);
     lane.operations.push(operation);
   }
   lanes.sort((a, b) => Number(a.name > b.name) - Number(a.name < b.name));
-  const of = new Map(lanes.flatMap((lane, at) => lane.operations.map((operation) => [operation, at] as const)));
+  const of = new Map(
+    lanes.flatMap((lane, at) => lane.operations.map((operation) => [operation, at] as const)),
+  );
   return { names: lanes.map(({ name }) => name), of };
 }
 
-/** Labels the bars of the timeline: operations of the valid order with their position in it, the others with letters. */
+/**
+ * Labels the bars of the timeline: operations of the valid order with their position in it, the
+ * others with letters.
+ */
 export function labelBars(bars: readonly TimelineBar[]): readonly string[] {
   let letters = 0;
   return bars.map(({ place }) => {
@@ -175,7 +221,9 @@ export function labelBars(bars: readonly TimelineBar[]): readonly string[] {
   });
 }
 
-/** Converts a number from 1 to letters, as labels of timeline bars: A to Z, then AA to AZ and so on. */
+/**
+ * Converts a number from 1 to letters, as labels of timeline bars: A to Z, then AA to AZ and so on.
+ */
 function letterOf(number: number): string {
   const last = String.fromCharCode(65 + ((number - 1) % 26));
   return number <= 26 ? last : letterOf(Math.floor((number - 1) / 26)) + last;

@@ -1,10 +1,16 @@
 /**
- * The linearizability search's model for histories with transactions and leases. It converts every operation to comparisons and
- * two lists of steps. It is slower than the models of kv-model.ts, which handle all other histories.
+ * The linearizability search's model for histories with transactions and leases. It converts every
+ * operation to comparisons and two lists of steps. It is slower than the models of kv-model.ts,
+ * which handle all other histories.
  */
 import { assert } from '../base/assert.ts';
 import type { KeyGroup } from './groups.ts';
-import type { RecordedComparison, RecordedOperation, RecordedStep, RecordedStepResult } from './history.ts';
+import type {
+  RecordedComparison,
+  RecordedOperation,
+  RecordedStep,
+  RecordedStepResult,
+} from './history.ts';
 import { NO_TRANSITION, NumberedModelStates, type SequentialKvModel } from './model.ts';
 import { UNREPORTED_VALUE, ValueIds } from './point-operations.ts';
 import {
@@ -19,14 +25,21 @@ import { findLeaseKeys } from './transactions.ts';
 interface Step {
   readonly op: RecordedStep['op'];
   readonly slot: number;
-  /** Value that a put in a recorded transaction writes, or that a get returned, as an integer of the model. */
+  /**
+   * Value that a put in a recorded transaction writes, or that a get returned, as an integer of the
+   * model.
+   */
   readonly value: number;
   readonly lease: number;
   readonly deleted: boolean | null;
 }
 
 interface Program {
-  readonly compares: readonly { readonly slot: number; readonly value: number; readonly equal: boolean }[];
+  readonly compares: readonly {
+    readonly slot: number;
+    readonly value: number;
+    readonly equal: boolean;
+  }[];
   readonly success: readonly Step[];
   readonly failure: readonly Step[];
   /** Whether the comparisons of the recorded transaction held; null if its outcome is unknown. */
@@ -39,9 +52,15 @@ interface Revocation {
   readonly deleted: number | null;
 }
 
-/** What a recorded operation observes and writes. It tells the linearizability search which orders it need not try. */
+/**
+ * What a recorded operation observes and writes. It tells the linearizability search which orders
+ * it need not try.
+ */
 interface Footprint {
-  /** The value required of each observed slot; ANY_VALUE if the response depends on it in another way. */
+  /**
+   * The value required of each observed slot; ANY_VALUE if the response depends on it in another
+   * way.
+   */
   readonly observed: ReadonlyMap<number, number>;
   readonly written: readonly number[];
   readonly writtenSlots: ReadonlySet<number>;
@@ -57,12 +76,18 @@ export class TransactionModel implements SequentialKvModel {
   readonly #keys: readonly string[];
   readonly #slotOf: ReadonlyMap<string, number>;
   readonly #values: ValueIds;
-  /** Integers that represent leases in the model's states; negative, so that they cannot be confused with values. */
+  /**
+   * Integers that represent leases in the model's states; negative, so that they cannot be confused
+   * with values.
+   */
   readonly #leases = new Map<string, number>();
   readonly #leaseKeys: ReadonlyMap<string, readonly string[]>;
   readonly #operations: readonly (Program | Revocation | RangeConstraint)[];
   readonly #footprints: readonly Footprint[];
-  /** Numbered states of the linearizability search's model. Each state lists the values of all keys, followed by their leases. */
+  /**
+   * Numbered states of the linearizability search's model. Each state lists the values of all keys,
+   * followed by their leases.
+   */
   readonly #states = new NumberedModelStates();
   readonly #steps = new Map<number, number>();
 
@@ -73,7 +98,9 @@ export class TransactionModel implements SequentialKvModel {
     this.#leaseKeys = findLeaseKeys(operations);
     this.#operations = operations.map((operation) => this.#compile(operation));
     this.#footprints = this.#operations.map(footprintOf);
-    this.initial = this.#states.numberOf(Int32Array.from([...keys.keys(), ...keys.map(() => NO_LEASE)]));
+    this.initial = this.#states.numberOf(
+      Int32Array.from([...keys.keys(), ...keys.map(() => NO_LEASE)]),
+    );
   }
 
   get values(): number {
@@ -98,7 +125,8 @@ export class TransactionModel implements SequentialKvModel {
     const compiled = this.#operations[operation];
     if (compiled !== undefined && 'reported' in compiled) return valuesReadByRange(compiled);
     // An operation with an unknown outcome has no response that proves a value.
-    if (compiled === undefined || !('compares' in compiled) || compiled.succeeded === null) return [];
+    if (compiled === undefined || !('compares' in compiled) || compiled.succeeded === null)
+      return [];
     return [...this.#footprint(operation).observed.values()].filter((value) => value !== ANY_VALUE);
   }
 
@@ -118,9 +146,10 @@ export class TransactionModel implements SequentialKvModel {
   }
 
   /**
-   * Whether the result of operation `viewer` could depend on operation `writer`. If `writer` touches one key, this is so only if
-   * `viewer` may require the written value. If `writer` touches several keys, one shared key is enough: after a change by
-   * `viewer`, `writer` would read or leave other values.
+   * Whether the result of operation `viewer` could depend on operation `writer`. If `writer`
+   * touches one key, this is so only if `viewer` may require the written value. If `writer` touches
+   * several keys, one shared key is enough: after a change by `viewer`, `writer` would read or
+   * leave other values.
    */
   mayNotice(viewer: number, writer: number): boolean {
     const { observed, written, writtenSlots } = this.#footprint(writer);
@@ -144,12 +173,16 @@ export class TransactionModel implements SequentialKvModel {
 
   #needs(operation: number, slot: number, value: number): boolean {
     const compiled = this.#operations[operation];
-    if (compiled !== undefined && 'reported' in compiled) return canRangeObserve(compiled, slot, value);
+    if (compiled !== undefined && 'reported' in compiled)
+      return canRangeObserve(compiled, slot, value);
     const needed = this.#footprint(operation).observed.get(slot);
     return needed === ANY_VALUE || needed === value;
   }
 
-  /** Returns the keys' values and leases after the operation; null if the operation's recorded response contradicts `state`. */
+  /**
+   * Returns the keys' values and leases after the operation; null if the operation's recorded
+   * response contradicts `state`.
+   */
   #apply(state: Int32Array, operation: number): Int32Array | null {
     const compiled = this.#operations[operation];
     assert(compiled !== undefined, 'an operation is one of the group');
@@ -157,7 +190,10 @@ export class TransactionModel implements SequentialKvModel {
     return 'compares' in compiled ? this.#transact(state, compiled) : this.#revoke(state, compiled);
   }
 
-  #transact(state: Int32Array, { compares, failure, succeeded, success }: Program): Int32Array | null {
+  #transact(
+    state: Int32Array,
+    { compares, failure, succeeded, success }: Program,
+  ): Int32Array | null {
     const holds = compares.every(({ equal, slot, value }) => (state[slot] === value) === equal);
     if (succeeded !== null && succeeded !== holds) return null;
     const next = state.slice();
@@ -187,7 +223,10 @@ export class TransactionModel implements SequentialKvModel {
   #compile(operation: RecordedOperation): Program | Revocation | RangeConstraint {
     const { op, outcome } = operation;
     const isKnown = outcome === 'ok';
-    const program = (steps: readonly RecordedStep[], results: readonly RecordedStepResult[] = []): Program => ({
+    const program = (
+      steps: readonly RecordedStep[],
+      results: readonly RecordedStepResult[] = [],
+    ): Program => ({
       compares: [],
       success: this.#stepsOf(steps, results),
       failure: NO_STEPS,
@@ -198,7 +237,11 @@ export class TransactionModel implements SequentialKvModel {
         return createRangeConstraint(operation, this.#keys, this.#slotOf, this.#values);
       case 'revoke': {
         const slots = (this.#leaseKeys.get(operation.lease) ?? []).map((key) => this.#slot(key));
-        return { lease: this.#leaseNumber(operation.lease), slots, deleted: operation.result?.deleted ?? null };
+        return {
+          lease: this.#leaseNumber(operation.lease),
+          slots,
+          deleted: operation.result?.deleted ?? null,
+        };
       }
       case 'put':
         return program([operation]);
@@ -211,7 +254,8 @@ export class TransactionModel implements SequentialKvModel {
       case 'cas': {
         const { expect, key, result, value } = operation;
         const reported = result?.current === undefined ? {} : { value: result.current };
-        // The response to a successful compare-and-swap reports the new value as the current one, so the get follows the put.
+        // The response to a successful compare-and-swap reports the new value as the current one,
+        // so the get follows the put.
         const success: RecordedStep[] = [
           { op: 'put', key, value },
           { op: 'get', key },
@@ -240,12 +284,17 @@ export class TransactionModel implements SequentialKvModel {
     return { slot, value: this.#values.numberOf(slot, value), equal };
   }
 
-  #stepsOf(steps: readonly RecordedStep[], results: readonly RecordedStepResult[]): readonly Step[] {
+  #stepsOf(
+    steps: readonly RecordedStep[],
+    results: readonly RecordedStepResult[],
+  ): readonly Step[] {
     return steps.map((step, index) => {
       const slot = this.#slot(step.key);
       const reported = step.op === 'put' ? step.value : results[index]?.value;
-      const value = reported === undefined ? UNREPORTED_VALUE : this.#values.numberOf(slot, reported);
-      const lease = step.op === 'put' && step.lease !== undefined ? this.#leaseNumber(step.lease) : NO_LEASE;
+      const value =
+        reported === undefined ? UNREPORTED_VALUE : this.#values.numberOf(slot, reported);
+      const lease =
+        step.op === 'put' && step.lease !== undefined ? this.#leaseNumber(step.lease) : NO_LEASE;
       return { op: step.op, slot, value, lease, deleted: results[index]?.deleted ?? null };
     });
   }
@@ -268,11 +317,13 @@ export class TransactionModel implements SequentialKvModel {
 }
 
 function footprintOf(compiled: Program | Revocation | RangeConstraint): Footprint {
-  if ('reported' in compiled) return { observed: new Map(), written: [], writtenSlots: new Set(), isRead: true };
+  if ('reported' in compiled)
+    return { observed: new Map(), written: [], writtenSlots: new Set(), isRead: true };
   if ('compares' in compiled) return footprintOfProgram(compiled);
   const { slots } = compiled;
   const observed = new Map(slots.map((slot) => [slot, ANY_VALUE]));
-  if (compiled.deleted === 0) return { observed, written: [], writtenSlots: new Set(), isRead: true };
+  if (compiled.deleted === 0)
+    return { observed, written: [], writtenSlots: new Set(), isRead: true };
   return { observed, written: slots, writtenSlots: new Set(slots), isRead: false };
 }
 
@@ -280,12 +331,15 @@ function footprintOfProgram({ compares, failure, succeeded, success }: Program):
   const reportedBranch = succeeded ? success : failure;
   const steps = succeeded === null ? [...success, ...failure] : reportedBranch;
   const observed = new Map<number, number>();
-  // If the transaction requires an exact value of a key, this replaces a weaker requirement on the same key.
+  // If the transaction requires an exact value of a key, this replaces a weaker requirement on the
+  // same key.
   const observe = (slot: number, value: number): void => {
     if ((observed.get(slot) ?? ANY_VALUE) === ANY_VALUE) observed.set(slot, value);
   };
-  const needsSuccess = succeeded === true || (succeeded === null && failure.every(({ op }) => op === 'get'));
-  for (const { equal, slot, value } of compares) observe(slot, equal && needsSuccess ? value : ANY_VALUE);
+  const needsSuccess =
+    succeeded === true || (succeeded === null && failure.every(({ op }) => op === 'get'));
+  for (const { equal, slot, value } of compares)
+    observe(slot, equal && needsSuccess ? value : ANY_VALUE);
   const writtenSlots = new Set<number>();
   const written: number[] = [];
   for (const step of steps) {
@@ -299,8 +353,14 @@ function footprintOfProgram({ compares, failure, succeeded, success }: Program):
   return { observed, written, writtenSlots, isRead: succeeded !== null && writtenSlots.size === 0 };
 }
 
-/** What a step's result says about its key before the transaction, or null. `isOverwritten`: an earlier step wrote the key. */
-function valueRequiredBy({ deleted, op, slot, value }: Step, isOverwritten: boolean): number | null {
+/**
+ * What a step's result says about its key before the transaction, or null. `isOverwritten`: an
+ * earlier step wrote the key.
+ */
+function valueRequiredBy(
+  { deleted, op, slot, value }: Step,
+  isOverwritten: boolean,
+): number | null {
   switch (op) {
     case 'put':
       return null;

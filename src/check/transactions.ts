@@ -1,4 +1,7 @@
-/** Reads and writes of recorded operations on several keys: transactions, and the end of a lease with its keys. */
+/**
+ * Reads and writes of recorded operations on several keys: transactions, and the end of a lease
+ * with its keys.
+ */
 import { type RecordedOperation, type RecordedStep, writtenValue } from './history.ts';
 
 /** A write that a recorded operation may have made. `value` null: it deletes the key. */
@@ -9,9 +12,14 @@ export interface PossibleWrite {
 }
 
 type Transaction = RecordedOperation & { readonly op: 'txn' };
-export type SingleKeyOperation = Exclude<RecordedOperation, { readonly op: 'range' | 'txn' | 'revoke' }>;
+export type SingleKeyOperation = Exclude<
+  RecordedOperation,
+  { readonly op: 'range' | 'txn' | 'revoke' }
+>;
 
-export function isSingleKeyOperation(operation: RecordedOperation): operation is SingleKeyOperation {
+export function isSingleKeyOperation(
+  operation: RecordedOperation,
+): operation is SingleKeyOperation {
   const { op } = operation;
   return op !== 'range' && op !== 'txn' && op !== 'revoke';
 }
@@ -22,8 +30,12 @@ export function possibleSteps({ failure, result, success }: Transaction): readon
   return result.succeeded ? success : failure;
 }
 
-/** Finds all keys that the operations of a history put with each lease. Failed puts do not count. */
-export function findLeaseKeys(history: readonly RecordedOperation[]): ReadonlyMap<string, readonly string[]> {
+/**
+ * Finds all keys that the operations of a history put with each lease. Failed puts do not count.
+ */
+export function findLeaseKeys(
+  history: readonly RecordedOperation[],
+): ReadonlyMap<string, readonly string[]> {
   const found = new Map<string, Set<string>>();
   const add = ({ key, lease }: { readonly key: string; readonly lease?: string }): void => {
     if (lease === undefined) return;
@@ -33,14 +45,18 @@ export function findLeaseKeys(history: readonly RecordedOperation[]): ReadonlyMa
   for (const operation of history) {
     if (operation.outcome === 'failed') continue;
     if (operation.op === 'put') add(operation);
-    else if (operation.op === 'txn') for (const step of possibleSteps(operation)) if (step.op === 'put') add(step);
+    else if (operation.op === 'txn')
+      for (const step of possibleSteps(operation)) if (step.op === 'put') add(step);
   }
   return new Map([...found].map(([lease, keys]) => [lease, [...keys]]));
 }
 
 export type KeysOfLeases = ReturnType<typeof findLeaseKeys>;
 
-export function possibleWrites(operation: RecordedOperation, leases: KeysOfLeases): readonly PossibleWrite[] {
+export function possibleWrites(
+  operation: RecordedOperation,
+  leases: KeysOfLeases,
+): readonly PossibleWrite[] {
   switch (operation.op) {
     case 'range':
       return [];
@@ -50,7 +66,11 @@ export function possibleWrites(operation: RecordedOperation, leases: KeysOfLease
       return possibleSteps(operation).flatMap((step): readonly PossibleWrite[] => {
         if (step.op === 'get') return [];
         return [
-          { key: step.key, value: step.op === 'put' ? step.value : null, lease: (step.op === 'put' && step.lease) || null },
+          {
+            key: step.key,
+            value: step.op === 'put' ? step.value : null,
+            lease: (step.op === 'put' && step.lease) || null,
+          },
         ];
       });
     default: {
@@ -61,8 +81,14 @@ export function possibleWrites(operation: RecordedOperation, leases: KeysOfLease
   }
 }
 
-/** Keys that a recorded operation names, or that were put with the lease it revokes. Empty for a range read. */
-export function keysTouchedByOperation(operation: RecordedOperation, leases: KeysOfLeases): readonly string[] {
+/**
+ * Keys that a recorded operation names, or that were put with the lease it revokes. Empty for a
+ * range read.
+ */
+export function keysTouchedByOperation(
+  operation: RecordedOperation,
+  leases: KeysOfLeases,
+): readonly string[] {
   if (operation.op === 'range') return [];
   if (operation.op === 'revoke') return leases.get(operation.lease) ?? [];
   if (operation.op !== 'txn') return [operation.key];
@@ -76,7 +102,9 @@ export function hasOperationChangedStore(operation: RecordedOperation): boolean 
     case 'range':
       return false;
     case 'revoke':
-      return operation.result === null || operation.result.deleted === null ? null : operation.result.deleted > 0;
+      return operation.result === null || operation.result.deleted === null
+        ? null
+        : operation.result.deleted > 0;
     case 'txn': {
       const { result } = operation;
       if (result === null) return null;
@@ -92,8 +120,13 @@ export function hasOperationChangedStore(operation: RecordedOperation): boolean 
   }
 }
 
-/** Values before the transaction, as proven by comparisons that held and by reads of keys that it did not write. */
-export function valuesSeenByTransaction(operation: Transaction): readonly (readonly [key: string, value: string | null])[] {
+/**
+ * Values before the transaction, as proven by comparisons that held and by reads of keys that it
+ * did not write.
+ */
+export function valuesSeenByTransaction(
+  operation: Transaction,
+): readonly (readonly [key: string, value: string | null])[] {
   const { compare, result } = operation;
   if (result === null) return [];
   const equal = result.succeeded ? compare.filter((each) => each.equal) : [];

@@ -1,20 +1,29 @@
 /**
- * Tracks, for each value, how many operations that the linearizability search has not placed must still observe it, and how many
- * could still write it. The search uses this to never overwrite a value permanently that an operation must still observe. With
- * unique values this leaves few orders to try.
+ * Tracks, for each value, how many operations that the linearizability search has not placed must
+ * still observe it, and how many could still write it. The search uses this to never overwrite a
+ * value permanently that an operation must still observe. With unique values this leaves few orders
+ * to try.
  */
 import type { SequentialKvModel } from './model.ts';
 
 export class UnlinearizedOperations {
-  /** The values that operation i observed are those from `#seenFrom[i]` up to `#seenFrom[i + 1]`. */
+  /**
+   * The values that operation i observed are those from `#seenFrom[i]` up to `#seenFrom[i + 1]`.
+   */
   readonly #seen: Int32Array;
   readonly #seenFrom: Int32Array;
   /** The same for the values that it may write, with `#writtenFrom`. */
   readonly #written: Int32Array;
   readonly #writtenFrom: Int32Array;
-  /** For each value, the number of operations that observed it and that the linearizability search has not placed. */
+  /**
+   * For each value, the number of operations that observed it and that the linearizability search
+   * has not placed.
+   */
   readonly #viewers: Int32Array;
-  /** For each value, the number of operations that may write it and that the linearizability search has not placed. */
+  /**
+   * For each value, the number of operations that may write it and that the linearizability search
+   * has not placed.
+   */
   readonly #writers: Int32Array;
 
   constructor(model: SequentialKvModel, operations: number) {
@@ -37,11 +46,15 @@ export class UnlinearizedOperations {
     this.#count(operation, 1);
   }
 
-  /** Whether an unplaced operation must still observe `value`, but never could once `operation` has replaced it. */
+  /**
+   * Whether an unplaced operation must still observe `value`, but never could once `operation` has
+   * replaced it.
+   */
   wouldStrandReader(value: number, operation: number): boolean {
     if (this.#writers[value] !== 0) return false;
     const from = this.#seenFrom[operation] ?? 0;
-    const itself = from < (this.#seenFrom[operation + 1] ?? 0) && this.#seen[from] === value ? 1 : 0;
+    const itself =
+      from < (this.#seenFrom[operation + 1] ?? 0) && this.#seen[from] === value ? 1 : 0;
     return (this.#viewers[value] ?? 0) > itself;
   }
 

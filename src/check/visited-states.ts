@@ -1,27 +1,43 @@
 /**
- * The cache of configurations that the linearizability search has visited. A configuration is the set of placed
- * operations and the resulting state (Lowe 2017, "Testing for linearizability"). Configurations are found by hash and
- * compared bit by bit: a search that trusts the hash alone could reject a correct store.
+ * The cache of configurations that the linearizability search has visited. A configuration is the
+ * set of placed operations and the resulting state (Lowe 2017, "Testing for linearizability").
+ * Configurations are found by hash and compared bit by bit: a search that trusts the hash alone
+ * could reject a correct store.
  */
 import { assert } from '../base/assert.ts';
 import type { LinearizedOperationSet } from './linearized-operation-set.ts';
 
 const FIRST_SLOTS = 1_024;
 const FIRST_WORDS = 16_384;
-/** Maximum size of the linearizability search's cache, in 4-byte words: 256 MB. A search that needs more gives up. */
+/**
+ * Maximum size of the linearizability search's cache, in 4-byte words: 256 MB. A search that needs
+ * more gives up.
+ */
 const MAX_WORDS = 67_108_864;
-/** Words in front of the bit set in each record of the linearizability search's cache: offset after the record, hash, state. */
+/**
+ * Words in front of the bit set in each record of the linearizability search's cache: offset after
+ * the record, hash, state.
+ */
 const HEADER_WORDS = 3;
 
 export class VisitedStates {
-  /** Hash table of the visited search states: offsets of their records in the pool. 0 is an empty slot. */
+  /**
+   * Hash table of the visited search states: offsets of their records in the pool. 0 is an empty
+   * slot.
+   */
   #slots = new Int32Array(FIRST_SLOTS);
   #pool = new Int32Array(FIRST_WORDS);
-  /** The end of the last record in the pool. Offset 0 stays unused, since it marks an empty hash slot. */
+  /**
+   * The end of the last record in the pool. Offset 0 stays unused, since it marks an empty hash
+   * slot.
+   */
   #end = 1;
   #count = 0;
 
-  /** Whether the cache of visited search states has no space for another record with a bit set of `size` words. */
+  /**
+   * Whether the cache of visited search states has no space for another record with a bit set of
+   * `size` words.
+   */
   isFull(size: number): boolean {
     return this.#end + HEADER_WORDS + size > MAX_WORDS;
   }
@@ -34,8 +50,8 @@ export class VisitedStates {
   add(placed: Pick<LinearizedOperationSet, 'hash' | 'size' | 'write'>, state: number): boolean {
     const hash = mix(placed.hash ^ Math.imul(state + 1, 0x9e3779b1));
     this.#reserve(HEADER_WORDS + placed.size);
-    // The new record is written after the last one, so that it can be compared with the others. It is kept only if no equal
-    // record exists.
+    // The new record is written after the last one, so that it can be compared with the others. It
+    // is kept only if no equal record exists.
     const at = this.#end;
     const end = placed.write(this.#pool, at + HEADER_WORDS);
     this.#pool[at] = end;
@@ -57,14 +73,17 @@ export class VisitedStates {
   #isSame(at: number, end: number, other: number): boolean {
     const pool = this.#pool;
     if (pool[other + 1] !== pool[at + 1] || (pool[other] ?? 0) - other !== end - at) return false;
-    for (let word = 2; at + word < end; word += 1) if (pool[at + word] !== pool[other + word]) return false;
+    for (let word = 2; at + word < end; word += 1)
+      if (pool[at + word] !== pool[other + word]) return false;
     return true;
   }
 
   #reserve(words: number): void {
     if (this.#end + words <= this.#pool.length) return;
     assert(this.#end + words <= MAX_WORDS, 'a full cache takes nothing more');
-    const larger = new Int32Array(Math.min(MAX_WORDS, Math.max(this.#pool.length * 2, this.#end + words)));
+    const larger = new Int32Array(
+      Math.min(MAX_WORDS, Math.max(this.#pool.length * 2, this.#end + words)),
+    );
     larger.set(this.#pool.subarray(0, this.#end));
     this.#pool = larger;
   }
@@ -81,7 +100,10 @@ export class VisitedStates {
   }
 }
 
-/** Spreads a hash with the finalizer of MurmurHash3: every bit of the input affects every bit of the result. */
+/**
+ * Spreads a hash with the finalizer of MurmurHash3: every bit of the input affects every bit of the
+ * result.
+ */
 function mix(value: number): number {
   let mixed = value;
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b);

@@ -1,6 +1,6 @@
 /**
- * Finds command-line arguments that are not valid UTF-8. Node replaces their invalid bytes, so two different keys could become
- * one. Loaded only when an argument has the replacement character.
+ * Finds command-line arguments that are not valid UTF-8. Node replaces their invalid bytes, so two
+ * different keys could become one. Loaded only when an argument has the replacement character.
  */
 
 import { isUtf8 } from 'node:buffer';
@@ -19,7 +19,10 @@ export function invalidUtf8ArgumentError(): UsageError | null {
   });
 }
 
-/** The first command-line argument that is not valid UTF-8, with its invalid bytes as escapes; null if there is none. */
+/**
+ * The first command-line argument that is not valid UTF-8, with its invalid bytes as escapes; null
+ * if there is none.
+ */
 function findInvalidArgument(env: Readonly<Record<string, string | undefined>>): string | null {
   // If a launcher has started this process, only the launcher has the original bytes.
   const owner = env[LAUNCHER_VARIABLE] === String(process.ppid) ? String(process.ppid) : 'self';
@@ -36,5 +39,8 @@ function findInvalidArgument(env: Readonly<Record<string, string | undefined>>):
 function escapeBytes(bytes: Buffer): string {
   return bytes
     .toString('latin1')
-    .replace(/[^\x20-\x7e]/g, (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`);
+    .replace(
+      /[^\x20-\x7e]/g,
+      (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`,
+    );
 }

@@ -1,4 +1,7 @@
-/** Explains a command line that commander has refused, and suggests the word that the user probably meant. */
+/**
+ * Explains a command line that commander has refused, and suggests the word that the user probably
+ * meant.
+ */
 
 import { formatLine } from '../base/text/advised-line.ts';
 import { didYouMean, suggestSimilarWords } from '../base/text/suggest.ts';
@@ -6,17 +9,32 @@ import { UsageError, withNextStep } from '../base/usage-error.ts';
 import { type AdviceTarget, formatCommand } from '../ops/commands/advised-command.ts';
 import { argvName, type CommandSpec } from '../ops/commands/command.ts';
 import { type GivenFlag, listFlags } from '../ops/commands/flag.ts';
-import { acceptsWords, adviseOnArgumentAsFlag, commandLineWordsFromArgv, describeUse } from '../ops/commands/parse-arguments.ts';
+import {
+  acceptsWords,
+  adviseOnArgumentAsFlag,
+  commandLineWordsFromArgv,
+  describeUse,
+} from '../ops/commands/parse-arguments.ts';
 import { COMMAND_REGISTRY, findCommand, rejectCliOnlyCommand } from '../ops/commands/registry.ts';
 import { answerArgumentGuess, answerCommandGuess } from '../ops/shell/guesses.ts';
-import { type ArgvPosition, FAULT_SPECS, findFlag, flagsOf, readArgvPosition, TOP_LEVEL_SPECS } from './argv-position.ts';
+import {
+  type ArgvPosition,
+  FAULT_SPECS,
+  findFlag,
+  flagsOf,
+  readArgvPosition,
+  TOP_LEVEL_SPECS,
+} from './argv-position.ts';
 import { typedClusterFlags } from './global-flags.ts';
 import { argvExamples, HELP_TOPICS, listManualPages } from './help.ts';
 
 const FAULT_NAMES = FAULT_SPECS.map((spec) => argvName(spec).replace('fault ', ''));
 const COMMAND_NAMES = [...TOP_LEVEL_SPECS.map(({ name }) => name), 'fault', 'help'];
 
-/** The flags here that a flag of another tool may stand for. The first one that the command has is suggested. */
+/**
+ * The flags here that a flag of another tool may stand for. The first one that the command has is
+ * suggested.
+ */
 const FOREIGN_FLAGS: ReadonlyMap<string, readonly string[]> = new Map(
   (
     [
@@ -53,9 +71,13 @@ export function argvTargetOf(given: readonly GivenFlag[]): AdviceTarget {
   return { surface: 'argv', commands: COMMAND_REGISTRY, clusterFlags: typedClusterFlags(given) };
 }
 
-const adviseHelp = (command: string | undefined): string => `see raftkv-tui ${command === undefined ? '' : `${command} `}--help`;
+const adviseHelp = (command: string | undefined): string =>
+  `see raftkv-tui ${command === undefined ? '' : `${command} `}--help`;
 
-/** `message` is commander's. Throws, instead of returning, for a command that works only in the shell or the console. */
+/**
+ * `message` is commander's. Throws, instead of returning, for a command that works only in the
+ * shell or the console.
+ */
 export function explainArgvMistake(message: string, argv: readonly string[]): UsageError {
   const position = readArgvPosition(argv);
   const { spec, words } = position;
@@ -63,10 +85,16 @@ export function explainArgvMistake(message: string, argv: readonly string[]): Us
   const advice = adviseOnOneNode(message, position);
   if (advice !== null) return new UsageError(message, { next: advice });
   if (message.startsWith('unknown command')) return unknownCommandError(position, argv);
-  if (spec === null && first === 'fault' && second !== undefined) return unknownFaultError(second, position.given);
-  const help = adviseHelp(spec === null ? COMMAND_NAMES.find((name) => name === first) : argvName(spec));
+  if (spec === null && first === 'fault' && second !== undefined)
+    return unknownFaultError(second, position.given);
+  const help = adviseHelp(
+    spec === null ? COMMAND_NAMES.find((name) => name === first) : argvName(spec),
+  );
   const option = /^unknown option '(-[^=']*)/.exec(message)?.[1];
-  if (option !== undefined) return misplacedOptionError(option, argv) ?? unknownOptionError(message, option, position, help);
+  if (option !== undefined)
+    return (
+      misplacedOptionError(option, argv) ?? unknownOptionError(message, option, position, help)
+    );
   if (spec === null || !/^(too many arguments|missing required argument)/.test(message))
     return new UsageError(message, { next: help });
   return wrongCountError(message, { ...position, spec });
@@ -79,12 +107,16 @@ function adviseOnOneNode(message: string, { spec, given }: ArgvPosition): string
   return `to ask one node, use at in the shell: ${formatCommand(argvTargetOf(given), 'sh -c', ['at NODE COMMAND'])}`;
 }
 
-/** Only global flags may come before the command. Null if the flag is not one of a command that follows it. */
+/**
+ * Only global flags may come before the command. Null if the flag is not one of a command that
+ * follows it.
+ */
 function misplacedOptionError(option: string, argv: readonly string[]): UsageError | null {
   const at = argv.findIndex((word) => word.replace(/=.*/s, '') === option);
   if (at < 0 || readArgvPosition(argv.slice(0, at)).words.length > 0) return null;
   // The word after the flag may be its value.
-  const spec = readArgvPosition(argv.slice(at + 1)).spec ?? readArgvPosition(argv.slice(at + 2)).spec;
+  const spec =
+    readArgvPosition(argv.slice(at + 1)).spec ?? readArgvPosition(argv.slice(at + 2)).spec;
   if (spec === null || findFlag(spec, option) === null) return null;
   return new UsageError(`${option} must follow the command`, {
     next: `write ${argvName(spec)} first, and ${adviseHelp(argvName(spec))}`,
@@ -97,20 +129,33 @@ function unknownOptionError(
   { spec, words, positional, given }: ArgvPosition,
   help: string,
 ): UsageError {
-  const flags = [...flagsOf(spec).map(({ name }) => name), 'help', ...(words.length === 0 ? ['version'] : [])];
+  const flags = [
+    ...flagsOf(spec).map(({ name }) => name),
+    'help',
+    ...(words.length === 0 ? ['version'] : []),
+  ];
   const name = option.replace(/^--?/, '');
   // `rm -rf KEY` is wrong in more than its flag.
   const other =
-    spec && (adviseOnArgumentAsFlag(spec, name) ?? (spec.name === 'rm' ? adviseOnGuess({ spec, positional, given }) : null));
+    spec &&
+    (adviseOnArgumentAsFlag(spec, name) ??
+      (spec.name === 'rm' ? adviseOnGuess({ spec, positional, given }) : null));
   if (other !== null) return new UsageError(message, { next: other });
   const foreign = FOREIGN_FLAGS.get(option)?.find((each) => flags.includes(each));
-  // A single letter is similar to too many flags, so it is compared only with those of the command itself.
+  // A single letter is similar to too many flags, so it is compared only with those of the command
+  // itself.
   const candidates =
-    name.length > 1 ? flags : flags.filter((each) => listFlags(spec?.flags ?? {}).some((own) => own.name === each));
-  const near = foreign === undefined ? didYouMean(name, candidates, '--') : `did you mean --${foreign}?`;
+    name.length > 1
+      ? flags
+      : flags.filter((each) => listFlags(spec?.flags ?? {}).some((own) => own.name === each));
+  const near =
+    foreign === undefined ? didYouMean(name, candidates, '--') : `did you mean --${foreign}?`;
   const mayBeValue = near === null || name.length === 1;
   return new UsageError(near === null ? message : `${message} (${near})`, {
-    next: mayBeValue && (spec?.params.length ?? 0) > 0 ? `${help}; put -- before a value that begins with -` : help,
+    next:
+      mayBeValue && (spec?.params.length ?? 0) > 0
+        ? `${help}; put -- before a value that begins with -`
+        : help,
   });
 }
 
@@ -118,9 +163,12 @@ export function wrongCountError(message: string, typed: TypedCommand): UsageErro
   const { spec, positional } = typed;
   const examples = argvExamples(spec).map((example) => `raftkv-tui ${example}`);
   const help = adviseHelp(argvName(spec));
-  const bareFlag = positional.find((word) => word === 'help' || flagsOf(spec).some(({ name }) => name === word));
+  const bareFlag = positional.find(
+    (word) => word === 'help' || flagsOf(spec).some(({ name }) => name === word),
+  );
   const isExcess = positional.length > spec.params.length;
-  const next = isExcess && bareFlag !== undefined ? `did you mean --${bareFlag}? Otherwise ${help}` : null;
+  const next =
+    isExcess && bareFlag !== undefined ? `did you mean --${bareFlag}? Otherwise ${help}` : null;
   return new UsageError(message, {
     details: describeUse({ summary: spec.summary, examples }),
     next: next ?? adviseOnGuess(typed) ?? adviseOnLastArgument(typed) ?? help,
@@ -157,7 +205,10 @@ export function completeRefusal(error: unknown, argv: readonly string[]): unknow
   return withNextStep(error, adviseHelp(spec === null ? undefined : argvName(spec)));
 }
 
-/** `help shell` names pages of the manual, but the user may be looking for the command `sh`. Empty for most pages. */
+/**
+ * `help shell` names pages of the manual, but the user may be looking for the command `sh`. Empty
+ * for most pages.
+ */
 export function adviseInsteadOfPage(name: string): string {
   const answer = answerCommandGuess(name, undefined, argvTargetOf([]));
   return answer === null ? '' : `${answer.charAt(0).toUpperCase()}${answer.slice(1)}\n`;
@@ -190,22 +241,37 @@ function unknownCommandError({ words, given }: ArgvPosition, argv: readonly stri
   const message = `unknown command '${name}'`;
   const fault = findCommand(name, FAULT_SPECS);
   if (fault !== null) {
-    const isIncomplete = words.length === 1 && fault.params.some(({ kind, required }) => required || kind === 'node-set');
-    const hasForeignFlag = argv.some((word) => word.startsWith('-') && findFlag(fault, word.replace(/=.*/s, '')) === null);
+    const isIncomplete =
+      words.length === 1 &&
+      fault.params.some(({ kind, required }) => required || kind === 'node-set');
+    const hasForeignFlag = argv.some(
+      (word) => word.startsWith('-') && findFlag(fault, word.replace(/=.*/s, '')) === null,
+    );
     const line = formatLine('argv', ['fault', ...argv]);
     const next = isIncomplete || hasForeignFlag ? `see raftkv-tui fault ${name} --help` : line;
     if (fault.name !== 'undo') return new UsageError(message, { next });
     const revert = formatCommand(argvTargetOf(given), 'revert KEY');
-    return new UsageError(message, { next: `to end a fault: ${next}; to take back a change to a key: ${revert}` });
+    return new UsageError(message, {
+      next: `to end a fault: ${next}; to take back a change to a key: ${revert}`,
+    });
   }
   const other = findCommand(name, COMMAND_REGISTRY);
   // `words` lacks the command's own flags, without which the line would do something else.
   const hasOwnFlag = argv.some(
-    (word) => word.startsWith('-') && word !== '--' && !words.includes(word) && findFlag(null, word.replace(/=.*/s, '')) === null,
+    (word) =>
+      word.startsWith('-') &&
+      word !== '--' &&
+      !words.includes(word) &&
+      findFlag(null, word.replace(/=.*/s, '')) === null,
   );
   const args = commandLineWordsFromArgv(words.slice(1)).map((word) => ({ ...word, quoted: true }));
   const isComplete = other !== null && !hasOwnFlag && acceptsWords(other, args);
-  rejectCliOnlyCommand(argvTargetOf(given), name, isComplete ? name : 'help', isComplete ? words.slice(1) : [name]);
+  rejectCliOnlyCommand(
+    argvTargetOf(given),
+    name,
+    isComplete ? name : 'help',
+    isComplete ? words.slice(1) : [name],
+  );
   if (HELP_TOPICS.has(name) || listManualPages().has(name))
     return new UsageError(message, { next: `see raftkv-tui help ${name}` });
   const near = suggestSimilarWords(name, [...COMMAND_NAMES, ...FAULT_NAMES]).map(withFaultWord);
@@ -213,4 +279,5 @@ function unknownCommandError({ words, given }: ArgvPosition, argv: readonly stri
   return new UsageError(message + suggestion, { next: 'see raftkv-tui --help' });
 }
 
-const withFaultWord = (name: string): string => (COMMAND_NAMES.includes(name) ? name : `fault ${name}`);
+const withFaultWord = (name: string): string =>
+  COMMAND_NAMES.includes(name) ? name : `fault ${name}`;

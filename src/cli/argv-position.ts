@@ -1,4 +1,7 @@
-/** Reads a command line that is unfinished or wrong, which commander cannot do. Completion and suggestions use it. */
+/**
+ * Reads a command line that is unfinished or wrong, which commander cannot do. Completion and
+ * suggestions use it.
+ */
 
 import type { CommandSpec } from '../ops/commands/command.ts';
 import { flag, type GivenFlag, listFlags, type NamedFlag } from '../ops/commands/flag.ts';
@@ -44,13 +47,23 @@ export function readArgvPosition(argv: readonly string[]): ArgvPosition {
       else given.push({ key: found.key, text: value ?? '' });
     }
   }
-  return { spec: commandOf(words), words, positional: words.slice(words[0] === 'fault' ? 2 : 1), given, openFlag, flagsEnded };
+  return {
+    spec: commandOf(words),
+    words,
+    positional: words.slice(words[0] === 'fault' ? 2 : 1),
+    given,
+    openFlag,
+    flagsEnded,
+  };
 }
 
 /** Commander adds this flag to every command. */
 const HELP_FLAG = listFlags({ help: { ...flag.switch('print the help'), short: 'h' } });
 
-/** Commander takes any word for the value of a flag, so the values are settled first. Throws a UsageError. */
+/**
+ * Commander takes any word for the value of a flag, so the values are settled first. Throws a
+ * UsageError.
+ */
 export function settleArgv(argv: readonly string[]): readonly string[] {
   const flags = [...flagsOf(readArgvPosition(argv).spec), ...HELP_FLAG];
   return settleFlagValues(flags, commandLineWordsFromArgv(argv), 'argv').map(({ text }) => text);
@@ -65,7 +78,11 @@ export function flagsOf(spec: CommandSpec | null): readonly NamedFlag[] {
 
 /** `typed` includes the dashes. */
 export function findFlag(spec: CommandSpec | null, typed: string): NamedFlag | null {
-  return flagsOf(spec).find(({ name, short }) => typed === `--${name}` || (short !== undefined && typed === `-${short}`)) ?? null;
+  return (
+    flagsOf(spec).find(
+      ({ name, short }) => typed === `--${name}` || (short !== undefined && typed === `-${short}`),
+    ) ?? null
+  );
 }
 
 function commandOf([first = '', second = '']: readonly string[]): CommandSpec | null {

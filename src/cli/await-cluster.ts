@@ -1,4 +1,7 @@
-/** Opens the cluster for a command whose `--deadline` also covers the time in which no node runs, such as during a reboot. */
+/**
+ * Opens the cluster for a command whose `--deadline` also covers the time in which no node runs,
+ * such as during a reboot.
+ */
 
 import { NoAnswerError } from '../base/cluster-error.ts';
 import { pause } from '../base/wait.ts';
@@ -10,7 +13,10 @@ const RETRY_MS = 250;
 /** Waiting does not help with a wrong token or certificate. */
 const TEMPORARY_CAUSES: readonly ConnectFailureCause[] = ['not-listening', 'no-such-host', 'other'];
 
-/** Repeats `open` until a node runs. After the deadline, the last attempt decides. `leftMs` is what remains for the command. */
+/**
+ * Repeats `open` until a node runs. After the deadline, the last attempt decides. `leftMs` is what
+ * remains for the command.
+ */
 export async function awaitCluster(
   open: () => Promise<ClusterDriver>,
   deadlineMs: number,

@@ -1,4 +1,7 @@
-/** The entry point of `raftkv-tui/client`, the client library for other programs. The console uses the same client. */
+/**
+ * The entry point of `raftkv-tui/client`, the client library for other programs. The console uses
+ * the same client.
+ */
 
 import { bytesToText, textToBytes } from '../base/byte-text.ts';
 import { ClusterError } from '../base/cluster-error.ts';
@@ -42,7 +45,12 @@ export type {
   Written,
 } from '../client/kv-client.ts';
 export type { ClaimOptions, LockOptions, OwnedName } from '../client/lock/locks.ts';
-export type { ElectionWinner, Leadership, LeadOptions, NameElection } from '../client/lock/name-election.ts';
+export type {
+  ElectionWinner,
+  Leadership,
+  LeadOptions,
+  NameElection,
+} from '../client/lock/name-election.ts';
 export type { Mirror, MirrorOptions } from '../client/recipes/mirror.ts';
 export type { KeyUpdate, Updated, UpdateOptions } from '../client/recipes/updater.ts';
 export type {
@@ -58,29 +66,43 @@ export type { KvValueInput } from '../client/values.ts';
 export type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
 export type { HistoryResult } from '../store/kv/key-history.ts';
 export type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../store/replica/status.ts';
-export { bytesToText, ClaimTimeoutError, ClusterError, hasRetry, LeaseLostError, RpcError, textToBytes };
+export {
+  bytesToText,
+  ClaimTimeoutError,
+  ClusterError,
+  hasRetry,
+  LeaseLostError,
+  RpcError,
+  textToBytes,
+};
 
 /**
- * Options of a client for a cluster on this machine: all client options except endpoints and token, which `RaftKvClient.local`
- * finds itself.
+ * Options of a client for a cluster on this machine: all client options except endpoints and token,
+ * which `RaftKvClient.local` finds itself.
  */
 export interface LocalClientOptions extends Omit<ClientOptions, 'endpoints' | 'token'> {
   /**
-   * The folder that holds the clusters of this machine. Default: `$RAFTKV_HOME`, the home in the preferences, or the data folder
-   * of the platform.
+   * The folder that holds the clusters of this machine. Default: `$RAFTKV_HOME`, the home in the
+   * preferences, or the data folder of the platform.
    */
   readonly home?: string;
   /** Name of the cluster to connect to. Default: the cluster in the preferences, or `default`. */
   readonly cluster?: string;
 }
 
-/** Options for iterating over keys. All pages are read at one revision; `deadlineMs` applies to each page. */
+/**
+ * Options for iterating over keys. All pages are read at one revision; `deadlineMs` applies to each
+ * page.
+ */
 export interface KeyIterationOptions extends Omit<ReadOptions, 'consistency' | 'diverged'> {
   /** `linearizable` (the default) or `lease`. */
   readonly consistency?: 'linearizable' | 'lease';
 }
 
-/** A client for one cluster. Connections are opened by the first call, and closed by `end` or `close`. */
+/**
+ * A client for one cluster. Connections are opened by the first call, and closed by `end` or
+ * `close`.
+ */
 export class RaftKvClient extends ClusterClient {
   /** Opens no connection yet. Throws a TypeError for invalid options. */
   constructor(options: ClientOptions) {
@@ -90,29 +112,40 @@ export class RaftKvClient extends ClusterClient {
   }
 
   /**
-   * A client for a cluster on this machine, found as the command line finds it, with the client token of that cluster.
-   * @throws ClusterError when there is no such cluster or none of its nodes runs; the message names the next step
+   * A client for a cluster on this machine, found as the command line finds it, with the client
+   * token of that cluster.
+   * @throws ClusterError when there is no such cluster or none of its nodes runs; the message names
+   * the next step
    */
   static async local(options: LocalClientOptions = {}): Promise<RaftKvClient> {
     const { home, cluster, ...rest } = options;
     const { dir, file } = await findCluster(whichCluster(home, cluster));
     const nodes = await findMemberProcesses(dir, file);
     if (nodes.every(({ state }) => state === 'down')) {
-      throw new ClusterError(`No node of '${file.name}' runs. Start it with: ${cliCommandForCluster(dir, 'start')}`);
+      throw new ClusterError(
+        `No node of '${file.name}' runs. Start it with: ${cliCommandForCluster(dir, 'start')}`,
+      );
     }
     const found = await loadClientOptions(dir, file, 'client');
     // A program that retries after NO_QUORUM must not do so forever once the cluster is gone.
     const dial: NodeDialer = (request) =>
-      found.dial(request).catch((error: unknown) => Promise.reject(error instanceof RpcError ? refuseIfGone(error) : error));
+      found
+        .dial(request)
+        .catch((error: unknown) =>
+          Promise.reject(error instanceof RpcError ? refuseIfGone(error) : error),
+        );
     return new RaftKvClient({ ...found, dial, ...rest });
   }
 
   /**
-   * Iterates over all keys with a prefix, in the order of their UTF-8 bytes, as they were at one revision: writes that happen
-   * meanwhile are not seen. Without a prefix, over all keys.
+   * Iterates over all keys with a prefix, in the order of their UTF-8 bytes, as they were at one
+   * revision: writes that happen meanwhile are not seen. Without a prefix, over all keys.
    * @throws RpcError COMPACTED when the nodes compact that revision before the iteration ends
    */
-  async *entries(prefix = '', options: KeyIterationOptions = {}): AsyncGenerator<KeyValue, void, undefined> {
+  async *entries(
+    prefix = '',
+    options: KeyIterationOptions = {},
+  ): AsyncGenerator<KeyValue, void, undefined> {
     for await (const { kvs } of readRangePages(this, { prefix }, options)) yield* kvs;
   }
 }
@@ -120,14 +153,25 @@ export class RaftKvClient extends ClusterClient {
 checkCalls(RaftKvClient, { local: LOCAL_SIGNATURE });
 checkCalls(RaftKvClient.prototype, CLIENT_SIGNATURES);
 
-/** Selects the cluster for a client in the same order as the command line: argument, environment, preferences, default. */
-function whichCluster(home: string | undefined, cluster: string | undefined): { readonly home?: string; readonly name?: string } {
+/**
+ * Selects the cluster for a client in the same order as the command line: argument, environment,
+ * preferences, default.
+ */
+function whichCluster(
+  home: string | undefined,
+  cluster: string | undefined,
+): { readonly home?: string; readonly name?: string } {
   const settings = readUserSettings(process.env);
   const givenHome = home ?? (process.env['RAFTKV_HOME'] || undefined);
   if (settings.problem !== undefined && (givenHome === undefined || cluster === undefined)) {
-    throw new ClusterError(`${settings.problem}. Correct the line, or give both options: home and cluster.`);
+    throw new ClusterError(
+      `${settings.problem}. Correct the line, or give both options: home and cluster.`,
+    );
   }
   const chosenHome = givenHome ?? settings.home;
   const name = cluster ?? settings.cluster;
-  return { ...(chosenHome === undefined ? {} : { home: chosenHome }), ...(name === undefined ? {} : { name }) };
+  return {
+    ...(chosenHome === undefined ? {} : { home: chosenHome }),
+    ...(name === undefined ? {} : { name }),
+  };
 }

@@ -1,4 +1,7 @@
-/** Chooses the folder for compiled code. That code runs with this user's rights, so no other user may be able to change it. */
+/**
+ * Chooses the folder for compiled code. That code runs with this user's rights, so no other user
+ * may be able to change it.
+ */
 const { mkdirSync, realpathSync, statSync } = process.getBuiltinModule('node:fs');
 const { homedir } = process.getBuiltinModule('node:os');
 const { dirname, join, sep } = process.getBuiltinModule('node:path');
@@ -8,10 +11,16 @@ const WRITABLE_BY_OTHERS = 0o022;
 /** In a folder with this bit, such as /tmp, only the owner of an entry can rename or remove it. */
 const STICKY = 0o1000;
 const ROOT_UID = 0;
-/** Windows reports neither owners nor modes, but the user's profile is private. Importing base/ here would slow every start. */
+/**
+ * Windows reports neither owners nor modes, but the user's profile is private. Importing base/ here
+ * would slow every start.
+ */
 const HAS_OWNERS = process.getuid !== undefined;
 
-/** Creates the folder `names` below `base`, and returns its real path. Null if `base` is missing or the folder is not private. */
+/**
+ * Creates the folder `names` below `base`, and returns its real path. Null if `base` is missing or
+ * the folder is not private.
+ */
 export function openCodeCache(base: string, names: readonly string[]): string | null {
   try {
     let dir = realpathSync.native(base);
@@ -21,7 +30,9 @@ export function openCodeCache(base: string, names: readonly string[]): string | 
       dir = realpathSync.native(join(dir, name));
     }
     // No other user can enter the folder, so the modes of its files do not matter.
-    return isProtected(dir) && (!HAS_OWNERS || (statSync(dir).mode & GROUP_OR_OTHERS) === 0) ? dir : null;
+    return isProtected(dir) && (!HAS_OWNERS || (statSync(dir).mode & GROUP_OR_OTHERS) === 0)
+      ? dir
+      : null;
   } catch {
     // Without a cache, the program only starts more slowly.
     return null;

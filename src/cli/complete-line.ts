@@ -1,4 +1,7 @@
-/** Completes a command line for the scripts of completion.ts. It reads local files only, and never connects to a cluster. */
+/**
+ * Completes a command line for the scripts of completion.ts. It reads local files only, and never
+ * connects to a cluster.
+ */
 
 import { escapeForTerminal } from '../base/safe.ts';
 import { isPath } from '../ops/cluster/files/home.ts';
@@ -8,7 +11,13 @@ import { paramAt } from '../ops/commands/parse-arguments.ts';
 import { splitUnfinished } from '../ops/shell/completion.ts';
 import type { CompletionCandidate } from '../ops/shell/key-completion.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../ops/terminal/io.ts';
-import { FAULT_SPECS, findFlag, flagsOf, readArgvPosition, TOP_LEVEL_SPECS } from './argv-position.ts';
+import {
+  FAULT_SPECS,
+  findFlag,
+  flagsOf,
+  readArgvPosition,
+  TOP_LEVEL_SPECS,
+} from './argv-position.ts';
 import { type CompletionContext, listValues, type ValueSlot } from './completion-values.ts';
 import { FAULT_SUMMARY, HELP_SUMMARY, HELP_TOPICS, listManualPages } from './help.ts';
 
@@ -20,7 +29,9 @@ export async function runCompleteLineCommand({ io, args }: CliCommandInvocation)
   const lines =
     completion === FILES
       ? [FILES]
-      : completion.map(({ text, summary }) => `${escapeForTerminal(text)}\t${escapeForTerminal(summary)}`.trimEnd());
+      : completion.map(({ text, summary }) =>
+          `${escapeForTerminal(text)}\t${escapeForTerminal(summary)}`.trimEnd(),
+        );
   await writeWithBackpressure(io.out, lines.map((line) => `${line}\n`).join(''));
   return 0;
 }
@@ -45,15 +56,25 @@ const flagSlot = (flag: NamedFlag): ValueSlot => ({ ...flag, name: `--${flag.nam
 async function completeFlag(typed: string, context: CompletionContext): Promise<Completion> {
   const [name = '', value] = typed.split(/=(.*)/s);
   if (value === undefined) {
-    const flags = flagsOf(context.spec).map((flag) => ({ text: `--${flag.name}`, summary: flag.summary }));
-    return startingWith(typed, [...flags, { text: '--help', summary: 'show the options and examples' }]);
+    const flags = flagsOf(context.spec).map((flag) => ({
+      text: `--${flag.name}`,
+      summary: flag.summary,
+    }));
+    return startingWith(typed, [
+      ...flags,
+      { text: '--help', summary: 'show the options and examples' },
+    ]);
   }
   const flag = findFlag(context.spec, name);
   const values = flag === null ? [] : await completeValue(flagSlot(flag), value, context);
   return values === FILES ? FILES : withHead(`${name}=`, values);
 }
 
-async function completeValue(slot: ValueSlot, typed: string, context: CompletionContext): Promise<Completion> {
+async function completeValue(
+  slot: ValueSlot,
+  typed: string,
+  context: CompletionContext,
+): Promise<Completion> {
   const { values, isList = false, acceptsPath = false } = await listValues(slot, context);
   if (acceptsPath && isPath(typed)) return FILES;
   // Only the last name of a list such as `n1,n2` is completed, also after a `!`.
@@ -77,18 +98,29 @@ function listNames(words: readonly string[]): readonly CompletionCandidate[] {
       return FAULT_SPECS.map(named);
     case 'help': {
       const topics = [...HELP_TOPICS].map(([text, { title }]) => ({ text, summary: title }));
-      const pages = [...listManualPages().keys()].map((text) => ({ text, summary: 'A page of the manual' }));
-      return [...commands, ...topics, ...pages].filter(({ text }, at, all) => all.findIndex((each) => each.text === text) === at);
+      const pages = [...listManualPages().keys()].map((text) => ({
+        text,
+        summary: 'A page of the manual',
+      }));
+      return [...commands, ...topics, ...pages].filter(
+        ({ text }, at, all) => all.findIndex((each) => each.text === text) === at,
+      );
     }
     default:
       return [];
   }
 }
 
-function startingWith(typed: string, candidates: readonly CompletionCandidate[]): readonly CompletionCandidate[] {
+function startingWith(
+  typed: string,
+  candidates: readonly CompletionCandidate[],
+): readonly CompletionCandidate[] {
   return candidates.filter(({ text }) => text.startsWith(typed));
 }
 
-function withHead(head: string, candidates: readonly CompletionCandidate[]): readonly CompletionCandidate[] {
+function withHead(
+  head: string,
+  candidates: readonly CompletionCandidate[],
+): readonly CompletionCandidate[] {
   return candidates.map(({ text, summary }) => ({ text: head + text, summary }));
 }

@@ -1,4 +1,7 @@
-/** Lists the values that completion offers for a parameter or a flag. Each list loads its modules when it is needed. */
+/**
+ * Lists the values that completion offers for a parameter or a flag. Each list loads its modules
+ * when it is needed.
+ */
 
 import { listClusterNames } from '../ops/cluster/files/directory.ts';
 import { findCluster, resolveClustersHome } from '../ops/cluster/files/find-cluster.ts';
@@ -34,11 +37,17 @@ type Source = (context: CompletionContext) => Promise<Offer>;
 const paths: Source = async () => ({ values: [], acceptsPath: true });
 const members: Source = async (context) => ({ values: await listNodes(context) });
 
-/** The values that a spec cannot list, because they belong to a higher layer or depend on other words. */
+/**
+ * The values that a spec cannot list, because they belong to a higher layer or depend on other
+ * words.
+ */
 export const VALUE_SOURCES: ReadonlyMap<string, Source> = new Map<string, Source>([
   ['attach targets', async (context) => ({ values: await listClusters(context) })],
   ['backup --from', members],
-  ['member node', async (context) => (context.positional[0] === 'add' ? { values: [] } : members(context))],
+  [
+    'member node',
+    async (context) => (context.positional[0] === 'add' ? { values: [] } : members(context)),
+  ],
   ['sync node', members],
   ['recover node', paths],
   ['lock command', paths],
@@ -54,7 +63,10 @@ export const VALUE_SOURCES: ReadonlyMap<string, Source> = new Map<string, Source
   ['config value', listConfigWords],
 ]);
 
-export async function listValues({ name, kind, choices, extraChoices }: ValueSlot, context: CompletionContext): Promise<Offer> {
+export async function listValues(
+  { name, kind, choices, extraChoices }: ValueSlot,
+  context: CompletionContext,
+): Promise<Offer> {
   if (name === '--cluster') return { values: await listClusters(context), acceptsPath: true };
   const source = VALUE_SOURCES.get(`${context.spec?.name} ${name}`);
   if (source !== undefined) return source(context);
@@ -64,20 +76,30 @@ export async function listValues({ name, kind, choices, extraChoices }: ValueSlo
   // Nodes can be selected only in the console.
   const keywords = described(NODE_SELECTOR_KEYWORDS).filter(({ text }) => text !== 'selected');
   const layouts = kind === 'groups' ? described(PARTITION_LAYOUT_KEYWORDS) : [];
-  return { values: [...(await listNodes(context)), ...keywords, ...layouts, ...words], isList: true };
+  return {
+    values: [...(await listNodes(context)), ...keywords, ...layouts, ...words],
+    isList: true,
+  };
 }
 
-const plain = (words: readonly string[]): readonly CompletionCandidate[] => words.map((text) => ({ text, summary: '' }));
+const plain = (words: readonly string[]): readonly CompletionCandidate[] =>
+  words.map((text) => ({ text, summary: '' }));
 
 const described = (words: Iterable<readonly [string, string]>): readonly CompletionCandidate[] =>
   [...words].map(([text, summary]) => ({ text, summary }));
 
-function selectedCluster({ given, env }: CompletionContext): { readonly home: string; readonly name: string } {
-  const flagValue = (key: string): string | undefined => given.findLast((each) => each.key === key)?.text;
+function selectedCluster({ given, env }: CompletionContext): {
+  readonly home: string;
+  readonly name: string;
+} {
+  const flagValue = (key: string): string | undefined =>
+    given.findLast((each) => each.key === key)?.text;
   const settings = readUserSettings(env);
   // The shell has not expanded `~` yet.
   return {
-    home: expandHome(resolveClustersHome({ home: flagValue('home') ?? env['RAFTKV_HOME'] ?? settings.home })),
+    home: expandHome(
+      resolveClustersHome({ home: flagValue('home') ?? env['RAFTKV_HOME'] ?? settings.home }),
+    ),
     name: expandHome(flagValue('cluster') ?? settings.cluster ?? 'default'),
   };
 }
@@ -88,7 +110,8 @@ async function listClusters(context: CompletionContext): Promise<readonly Comple
 
 /** Empty for a cluster that is remote, missing or damaged: the command itself explains that. */
 async function listNodes(context: CompletionContext): Promise<readonly CompletionCandidate[]> {
-  if (context.given.some(({ key }) => key === 'url' || key === 'endpoints' || key === 'engine')) return [];
+  if (context.given.some(({ key }) => key === 'url' || key === 'endpoints' || key === 'engine'))
+    return [];
   const cluster = selectedCluster(context);
   const { readConnectionConfig } = await import('../ops/cluster/files/operator-folder.ts');
   try {
@@ -104,12 +127,20 @@ async function listNodes(context: CompletionContext): Promise<readonly Completio
 async function listLessons(): Promise<Offer> {
   const { LESSONS } = await import('../lab/lesson/lessons.ts');
   const { EXERCISES } = await import('../lab/commands/scenario-files.ts');
-  return { values: [...described(LESSONS.map(({ name, title }) => [name, title.en])), ...plain([...EXERCISES, 'ls'])] };
+  return {
+    values: [
+      ...described(LESSONS.map(({ name, title }) => [name, title.en])),
+      ...plain([...EXERCISES, 'ls']),
+    ],
+  };
 }
 
 async function listScenarios(command: 'debug' | 'scenario'): Promise<Offer> {
   const { EXERCISES, shippedNames } = await import('../lab/commands/scenario-files.ts');
-  return { values: plain([...shippedNames(), ...(command === 'debug' ? EXERCISES : ['ls'])]), acceptsPath: true };
+  return {
+    values: plain([...shippedNames(), ...(command === 'debug' ? EXERCISES : ['ls'])]),
+    acceptsPath: true,
+  };
 }
 
 async function listTortureFaults(): Promise<Offer> {
@@ -132,11 +163,15 @@ async function listConfigWords(context: CompletionContext): Promise<Offer> {
     ...plain(REBINDABLE_ACTIONS.map((action) => `keys.${action}`)),
   ];
   const before = context.positional.join(' ');
-  if (before === '') return { values: [...plain(CONFIG_ACTIONS), ...names.slice(0, schemas.length)] };
+  if (before === '')
+    return { values: [...plain(CONFIG_ACTIONS), ...names.slice(0, schemas.length)] };
   if (['get', 'set', 'unset'].includes(before)) return { values: names };
-  const [name, schema] = schemas.find(([each]) => before === each || before === `set ${each}`) ?? [];
+  const [name, schema] =
+    schemas.find(([each]) => before === each || before === `set ${each}`) ?? [];
   if (schema === undefined) return { values: [] };
   if ('enum' in schema) return { values: plain(schema.enum) };
   if (schema.type === 'boolean') return { values: plain(['true', 'false']) };
-  return name === 'home' ? paths(context) : { values: await listClusters(context), isList: name === 'read-only' };
+  return name === 'home'
+    ? paths(context)
+    : { values: await listClusters(context), isList: name === 'read-only' };
 }

@@ -1,8 +1,9 @@
 /**
- * Prints the completion scripts for bash, zsh and fish. A script knows no commands: at each Tab it passes the line to the hidden
- * command `complete-line`, so it stays correct after an upgrade.
+ * Prints the completion scripts for bash, zsh and fish. A script knows no commands: at each Tab it
+ * passes the line to the hidden command `complete-line`, so it stays correct after an upgrade.
  *
- * That command prints one candidate on each line, with a tab before its summary. If it prints `:files`, the shell completes a path.
+ * That command prints one candidate on each line, with a tab before its summary. If it prints
+ * `:files`, the shell completes a path.
  */
 
 import { basename, dirname, isAbsolute } from 'node:path';
@@ -71,7 +72,13 @@ function formatProgram(program: string): string {
 
 export async function runCompletionCommand({ io, args }: CliCommandInvocation): Promise<number> {
   const program = findOwnCommand(io.env);
-  const scripts = formatScripts(formatProgram(program), [...new Set(['raftkv-tui', basename(program)])].map(quoteForScript));
-  await writeWithBackpressure(io.out, scripts[parseChoice(args[0] ?? '', 'the shell', COMPLETION_SHELLS)]);
+  const scripts = formatScripts(
+    formatProgram(program),
+    [...new Set(['raftkv-tui', basename(program)])].map(quoteForScript),
+  );
+  await writeWithBackpressure(
+    io.out,
+    scripts[parseChoice(args[0] ?? '', 'the shell', COMPLETION_SHELLS)],
+  );
   return 0;
 }

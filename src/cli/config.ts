@@ -49,8 +49,12 @@ export async function runConfigCommand(invocation: CliCommandInvocation): Promis
       await showKeys(invocation, values);
       return 0;
     case 'get': {
-      const found = isKeyName(name) ? chosenKeys(values).get(actionOf(name)) : values[settingName(name)];
-      await printLinesOrJson(io, globals, found === undefined ? [] : [String(found)], { value: found ?? null });
+      const found = isKeyName(name)
+        ? chosenKeys(values).get(actionOf(name))
+        : values[settingName(name)];
+      await printLinesOrJson(io, globals, found === undefined ? [] : [String(found)], {
+        value: found ?? null,
+      });
       return found === undefined ? 3 : 0;
     }
     case 'set': {
@@ -65,12 +69,17 @@ export async function runConfigCommand(invocation: CliCommandInvocation): Promis
       return 0;
     default:
       throw new UsageError(`unknown action "${action}" for config`, {
-        next: didYouMean(action, [...CONFIG_ACTIONS, ...Object.keys(USER_SETTING_SCHEMAS)]) ?? 'get, set, unset, path or keys',
+        next:
+          didYouMean(action, [...CONFIG_ACTIONS, ...Object.keys(USER_SETTING_SCHEMAS)]) ??
+          'get, set, unset, path or keys',
       });
   }
 }
 
-/** Adds the omitted verb: `config theme` is `config get theme`, and `config theme light` is `config set theme light`. */
+/**
+ * Adds the omitted verb: `config theme` is `config get theme`, and `config theme light` is
+ * `config set theme light`.
+ */
 function withVerb(args: readonly string[]): readonly string[] {
   const [first = '', ...rest] = args;
   if (!isName(first) && !isKeyName(first)) return args;
@@ -80,12 +89,23 @@ function withVerb(args: readonly string[]): readonly string[] {
 async function show({ io, globals }: CliCommandInvocation, values: Values): Promise<void> {
   const names = Object.keys(USER_SETTING_SCHEMAS).filter(isName);
   const lines = alignTextColumns([
-    ...names.map((each) => [each, String(values[each] ?? '(not set)'), USER_SETTING_SCHEMAS[each].summary]),
-    ['keys.ACTION', '', 'keys of the console, as in config keys.undo z,Ctrl-X; config keys lists them all'],
+    ...names.map((each) => [
+      each,
+      String(values[each] ?? '(not set)'),
+      USER_SETTING_SCHEMAS[each].summary,
+    ]),
+    [
+      'keys.ACTION',
+      '',
+      'keys of the console, as in config keys.undo z,Ctrl-X; config keys lists them all',
+    ],
   ]);
   const keys = [...chosenKeys(values)].map(([action, keys]) => `keys.${action} ${keys}`);
   const json = Object.fromEntries(names.map((each) => [each, values[each] ?? null]));
-  await printLinesOrJson(io, globals, [...lines, ...keys], { ...json, keys: Object.fromEntries(chosenKeys(values)) });
+  await printLinesOrJson(io, globals, [...lines, ...keys], {
+    ...json,
+    keys: Object.fromEntries(chosenKeys(values)),
+  });
 }
 
 async function showKeys({ io, globals }: CliCommandInvocation, values: Values): Promise<void> {
@@ -102,7 +122,8 @@ async function showKeys({ io, globals }: CliCommandInvocation, values: Values): 
 const KEYS = 'keys.';
 const isKeyName = (name: string | undefined): name is string => name?.startsWith(KEYS) === true;
 
-const chosenKeys = (values: Values): ReadonlyMap<string, string> => keyBindingsFromSetting(values['keys']);
+const chosenKeys = (values: Values): ReadonlyMap<string, string> =>
+  keyBindingsFromSetting(values['keys']);
 
 function actionOf(name: string): string {
   const action = name.slice(KEYS.length);
@@ -113,9 +134,16 @@ function actionOf(name: string): string {
 }
 
 /** Binds keys to a console action. Returns a note for each action that has lost its default key. */
-function setKeys(env: Environment, values: Values, action: string, text: string | undefined): readonly string[] {
+function setKeys(
+  env: Environment,
+  values: Values,
+  action: string,
+  text: string | undefined,
+): readonly string[] {
   if (text === undefined)
-    throw new UsageError(`config set keys.${action} needs keys`, { next: 'z, Ctrl-X, or several with commas; none' });
+    throw new UsageError(`config set keys.${action} needs keys`, {
+      next: 'z, Ctrl-X, or several with commas; none',
+    });
   try {
     const notes = checkChoice(chosenKeys(values), action, text);
     write(env, `keys.${action}`, text);
@@ -128,15 +156,21 @@ function setKeys(env: Environment, values: Values, action: string, text: string 
 
 /** Creates the folder if the file is missing. */
 function openStore(env: Environment): Conf<Values> {
-  const rules = Object.entries(USER_SETTING_SCHEMAS).map(([name, { summary: _, ...rule }]) => [name, rule] as const);
-  const schema = { ...Object.fromEntries(rules), keys: { type: 'object', additionalProperties: { type: 'string' } } } as const;
+  const rules = Object.entries(USER_SETTING_SCHEMAS).map(
+    ([name, { summary: _, ...rule }]) => [name, rule] as const,
+  );
+  const schema = {
+    ...Object.fromEntries(rules),
+    keys: { type: 'object', additionalProperties: { type: 'string' } },
+  } as const;
   return new Conf<Values>({
     projectName: 'raftkv-tui',
     cwd: userConfigDir(env),
     configName: CLI_CONFIG_FILE_BASENAME,
     configFileMode: 0o600,
     schema,
-    // `conf` passes the file decoded as UTF-8, which it may not be. A power failure can leave it empty.
+    // `conf` passes the file decoded as UTF-8, which it may not be. A power failure can leave it
+    // empty.
     deserialize: () => JSON.parse(readPreferenceFile(userSettingsPath(env)).trim() || '{}'),
   });
 }
@@ -150,7 +184,8 @@ function write(env: Environment, name: string, value: string | boolean | null): 
     const code = systemErrorCodeOf(error);
     if (!code) throw error;
     const message = `${userSettingsPath(env)} cannot be written: ${describeWriteError(error)}.`;
-    // Scripts may rely on the released exit codes: 1 if a file is in the place of the folder, and otherwise 2.
+    // Scripts may rely on the released exit codes: 1 if a file is in the place of the folder, and
+    // otherwise 2.
     if (code === 'ENOTDIR') throw new ClusterError(message);
     throw new UsageError(message, { next: 'make its folder writable, and run the command again' });
   }
@@ -162,7 +197,8 @@ function readValues(env: Environment): Values {
   const text = readPreferenceFile(path);
   if (text.trim() === '') return {};
   const problem =
-    findJsonFileProblem(path, text) ?? (/^\s*[^\s{]/.test(text) ? `${path}:1: the settings must be a JSON object` : null);
+    findJsonFileProblem(path, text) ??
+    (/^\s*[^\s{]/.test(text) ? `${path}:1: the settings must be a JSON object` : null);
   if (problem !== null) throw configError(problem);
   try {
     return openStore(env).store;
@@ -186,7 +222,10 @@ async function set(
   name: Name,
   value: string | undefined,
 ): Promise<readonly string[]> {
-  if (value === undefined) throw new UsageError(`config set ${name} needs a value`, { next: USER_SETTING_SCHEMAS[name].summary });
+  if (value === undefined)
+    throw new UsageError(`config set ${name} needs a value`, {
+      next: USER_SETTING_SCHEMAS[name].summary,
+    });
   const wantsSwitch = USER_SETTING_SCHEMAS[name].type === 'boolean';
   if (wantsSwitch && value !== 'true' && value !== 'false') {
     throw new UsageError(`${name} cannot be "${value}"`, { next: 'true or false' });
@@ -207,7 +246,9 @@ function settingName(name: string | undefined): Name {
   const known = Object.keys(USER_SETTING_SCHEMAS);
   if (name === undefined) throw new UsageError('which setting?', { next: known.join(', ') });
   if (isName(name)) return name;
-  throw new UsageError(`there is no setting "${name}"`, { next: didYouMean(name, known) ?? known.join(', ') });
+  throw new UsageError(`there is no setting "${name}"`, {
+    next: didYouMean(name, known) ?? known.join(', '),
+  });
 }
 
 function isName(name: string): name is Name {

@@ -33,7 +33,10 @@ export interface ParsedArgv {
   readonly given: readonly GivenFlag[];
 }
 
-export async function dispatch(io: CliIo, { spec, word, positional, given }: ParsedArgv): Promise<number> {
+export async function dispatch(
+  io: CliIo,
+  { spec, word, positional, given }: ParsedArgv,
+): Promise<number> {
   const globals = globalsOf(given, io, spec, positional);
   const isRemote = given.some(({ key }) => key === spec.remoteFlag);
   assertSupportsCluster(isRemote ? { ...spec, cluster: 'any' } : spec, globals);
@@ -41,11 +44,20 @@ export async function dispatch(io: CliIo, { spec, word, positional, given }: Par
   if (missing !== null) throw wrongCountError(missing, { spec, positional, given });
   warnOfUnverifiedTls(io, globals);
   const args = bindArguments(spec, positional, given);
-  const invocation = { io, globals, args: positional, flags: args.flags, flagWords: toWords(spec, given) };
+  const invocation = {
+    io,
+    globals,
+    args: positional,
+    flags: args.flags,
+    flagWords: toWords(spec, given),
+  };
   warnOfOverriddenFlags(spec, args, invocation);
   const program = PROGRAM_COMMANDS.find((each) => each === spec);
-  if (program === undefined) return (await import('./one-shot.ts')).runOneShot(spec, args, invocation, word);
-  const run = (await LOADERS[program.name]()) as (invocation: CliCommandInvocation) => Promise<number>;
+  if (program === undefined)
+    return (await import('./one-shot.ts')).runOneShot(spec, args, invocation, word);
+  const run = (await LOADERS[program.name]()) as (
+    invocation: CliCommandInvocation,
+  ) => Promise<number>;
   if (effectOf(spec, args) === 'reads') return run(invocation);
   const { admitProgram } = await import('../ops/commands/gate.ts');
   const { readOnlyReasonOf } = await import('../ops/terminal/write-access.ts');
@@ -54,23 +66,38 @@ export async function dispatch(io: CliIo, { spec, word, positional, given }: Par
   return run({ ...invocation, io: { ...io, open } });
 }
 
-/** `--quiet` does not hide the warning. The flag is refused for this store, whose certificates are always verified. */
+/**
+ * `--quiet` does not hide the warning. The flag is refused for this store, whose certificates are
+ * always verified.
+ */
 function warnOfUnverifiedTls({ env, err }: CliIo, { etcd, urls }: GlobalCliOptions): void {
   if (etcd?.skipsVerification === true && !urls.some(isEtcdUrl))
     throw new UsageError('--insecure-skip-tls-verify works only with the endpoints of etcd', {
       next: 'add --endpoints HOST:PORT; for this store, give --ca FILE',
     });
   if (skipsTlsVerification(etcd, env) && urls.some((url) => url.startsWith('https:')))
-    err.write("warning: etcd's certificates are not verified, so an impostor could read your password and data\n");
+    err.write(
+      "warning: etcd's certificates are not verified, so an impostor could read your password and data\n",
+    );
 }
 
-function warnOfOverriddenFlags(spec: CommandSpec, { flags }: CommandArgs, invocation: CliCommandInvocation): void {
+function warnOfOverriddenFlags(
+  spec: CommandSpec,
+  { flags }: CommandArgs,
+  invocation: CliCommandInvocation,
+): void {
   const changed = listFlags(spec.flags).filter(({ key, absent }) => flags[key] !== absent);
   for (const winner of changed) {
-    const names = changed.filter(({ key }) => spec.overrides?.[winner.key]?.includes(key)).map(({ name }) => name);
+    const names = changed
+      .filter(({ key }) => spec.overrides?.[winner.key]?.includes(key))
+      .map(({ name }) => name);
     if (names.length === 0) continue;
     const ignored = `${joinWithConjunction(names.map((name) => `--${name}`))} ${names.length === 1 ? 'has' : 'have'} no effect`;
-    const line = repeatLine(argvName(spec), invocation, Object.fromEntries(names.map((name) => [name, null])));
+    const line = repeatLine(
+      argvName(spec),
+      invocation,
+      Object.fromEntries(names.map((name) => [name, null])),
+    );
     invocation.io.err.write(
       `warning: ${escapeForTerminal(`${ignored} together with --${winner.name}. This line does the same: ${line}`)}\n`,
     );
@@ -82,12 +109,21 @@ function toWords(spec: CommandSpec, given: readonly GivenFlag[]): readonly strin
   return given.flatMap(({ key, text }) =>
     flags
       .filter((each) => each.key === key)
-      .map(({ kind, name }) => `--${name}${kind === null ? '' : `=${quoteForUserShell(printableValueOf({ key, text }))}`}`),
+      .map(
+        ({ kind, name }) =>
+          `--${name}${kind === null ? '' : `=${quoteForUserShell(printableValueOf({ key, text }))}`}`,
+      ),
   );
 }
 
-/** The name of the cluster whose files a command changes without a driver; null if there is none. */
-async function clusterOnDisk(spec: CommandSpec, args: CommandArgs, selected: string): Promise<string | null> {
+/**
+ * The name of the cluster whose files a command changes without a driver; null if there is none.
+ */
+async function clusterOnDisk(
+  spec: CommandSpec,
+  args: CommandArgs,
+  selected: string,
+): Promise<string | null> {
   const nodePath = spec.nodePath?.(args) ?? null;
   if (nodePath !== null) {
     const { readNodeConfigFromFolder } = await import('../ops/cluster/recovery/recover-cluster.ts');
@@ -109,7 +145,8 @@ function globalsOf(
 ): GlobalCliOptions {
   const flags = parseFlags(GLOBAL_FLAGS, given);
   const settings = readUserSettings(env);
-  if (settings.warning !== undefined && spec.cluster !== 'none') err.write(`warning: ${escapeForTerminal(settings.warning)}\n`);
+  if (settings.warning !== undefined && spec.cluster !== 'none')
+    err.write(`warning: ${escapeForTerminal(settings.warning)}\n`);
   const home = flags.home ?? env['RAFTKV_HOME'] ?? null;
   const json = flags.json || flags.writeOut === 'json';
   const login = {
@@ -136,7 +173,10 @@ function globalsOf(
     unclear: flags.cluster !== null && home !== null ? null : (settings.problem ?? null),
     home: home ?? settings.home ?? null,
     cluster: flags.cluster ?? settings.cluster ?? 'default',
-    urls: flags.tokenFile === null ? completeEtcdUrls(usesEnvironment ? readEtcdEndpoints(env) : urls, login, env) : urls,
+    urls:
+      flags.tokenFile === null
+        ? completeEtcdUrls(usesEnvironment ? readEtcdEndpoints(env) : urls, login, env)
+        : urls,
     tokenFile: flags.tokenFile,
     ...login,
     json,
@@ -169,9 +209,12 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): vo
     spec.cluster !== 'any' &&
     !(spec.cluster === 'folder' && (urls.length === 0 || spec.acceptsUrl === true))
   ) {
-    throw new UsageError(`${argvName(spec)} cannot be used with ${remote}: it works only on this machine`, {
-      next: suggestAlternative(spec),
-    });
+    throw new UsageError(
+      `${argvName(spec)} cannot be used with ${remote}: it works only on this machine`,
+      {
+        next: suggestAlternative(spec),
+      },
+    );
   }
   if (urls.length > 0) return;
   if (tokenFile !== null || caFile !== null) {
@@ -180,5 +223,7 @@ function assertSupportsCluster(spec: CommandSpec, globals: GlobalCliOptions): vo
     });
   }
   if (unclear != null && spec.cluster !== 'none')
-    throw new UsageError(unclear, { next: 'correct the line, or give both --home DIR and --cluster NAME' });
+    throw new UsageError(unclear, {
+      next: 'correct the line, or give both --home DIR and --cluster NAME',
+    });
 }

@@ -1,4 +1,7 @@
-/** Translates command lines of redis-cli and etcdctl. Loaded only for a line that this program does not understand. */
+/**
+ * Translates command lines of redis-cli and etcdctl. Loaded only for a line that this program does
+ * not understand.
+ */
 
 import { USER_SHELL } from '../base/text/user-shell.ts';
 import { UsageError } from '../base/usage-error.ts';
@@ -14,14 +17,16 @@ import { GLOBAL_FLAGS } from './global-flags.ts';
 const globalWords = (takesValue: boolean): readonly string[] =>
   listFlags(GLOBAL_FLAGS)
     .filter(({ kind }) => (kind !== null) === takesValue)
-    .flatMap(({ name, short }) => (short === undefined ? [`--${name}`] : [`--${name}`, `-${short}`]));
+    .flatMap(({ name, short }) =>
+      short === undefined ? [`--${name}`] : [`--${name}`, `-${short}`],
+    );
 const GLOBALS_WITH_VALUE = globalWords(true);
 const BARE_GLOBALS = globalWords(false);
 const SKIP_VERIFY = '--insecure-skip-tls-verify';
 
 /**
- * Translates a redis-cli or etcdctl command line into one of this program. Null if it belongs to neither tool. Throws a
- * UsageError for a command without an equivalent, or with two meanings.
+ * Translates a redis-cli or etcdctl command line into one of this program. Null if it belongs to
+ * neither tool. Throws a UsageError for a command without an equivalent, or with two meanings.
  */
 export function translateRedisEtcdArgv(argv: readonly string[]): readonly string[] | null {
   const target = argvTargetOf(readArgvPosition(argv).given);
@@ -31,7 +36,8 @@ export function translateRedisEtcdArgv(argv: readonly string[]): readonly string
     });
   // A command line that contains `--` is never translated from redis-cli or etcdctl.
   if (argv.includes('--')) return null;
-  if (argv.includes(`${SKIP_VERIFY}=true`)) return argv.map((text) => (text === `${SKIP_VERIFY}=true` ? SKIP_VERIFY : text));
+  if (argv.includes(`${SKIP_VERIFY}=true`))
+    return argv.map((text) => (text === `${SKIP_VERIFY}=true` ? SKIP_VERIFY : text));
   const globals: string[] = [];
   const typed: string[] = [];
   for (let i = 0; i < argv.length; i += 1) {
@@ -40,7 +46,11 @@ export function translateRedisEtcdArgv(argv: readonly string[]): readonly string
     if (GLOBALS_WITH_VALUE.includes(text) && value !== undefined && !value.startsWith('-')) {
       globals.push(text, value);
       i += 1;
-    } else if (BARE_GLOBALS.includes(text) || GLOBALS_WITH_VALUE.some((name) => text.startsWith(`${name}=`))) globals.push(text);
+    } else if (
+      BARE_GLOBALS.includes(text) ||
+      GLOBALS_WITH_VALUE.some((name) => text.startsWith(`${name}=`))
+    )
+      globals.push(text);
     else typed.push(text);
   }
   const words = commandLineWordsFromArgv(withCommandFirst(typed));
@@ -55,6 +65,7 @@ export function translateRedisEtcdArgv(argv: readonly string[]): readonly string
 /** etcdctl also takes its timeouts before the command. */
 function withCommandFirst(typed: readonly string[]): readonly string[] {
   let at = 0;
-  while (/^--(command|dial)-timeout(=|$)/.test(typed[at] ?? '')) at += typed[at]?.includes('=') ? 1 : 2;
+  while (/^--(command|dial)-timeout(=|$)/.test(typed[at] ?? ''))
+    at += typed[at]?.includes('=') ? 1 : 2;
   return [...typed.slice(at), ...typed.slice(0, at)];
 }

@@ -1,6 +1,7 @@
 /**
- * The steps that install.sh gives to the executable. With Node, it runs scripts that do the same (install-script.ts). The script
- * and the executable may come from different releases, so a step keeps its name, its arguments and its output.
+ * The steps that install.sh gives to the executable. With Node, it runs scripts that do the same
+ * (install-script.ts). The script and the executable may come from different releases, so a step
+ * keeps its name, its arguments and its output.
  */
 import { readFileSync } from 'node:fs';
 import { text } from 'node:stream/consumers';
@@ -25,7 +26,8 @@ const readConfig = (path: string): { readonly id: string; readonly clusterId: st
 
 export async function runInstallStepCommand({ io, args }: CliCommandInvocation): Promise<number> {
   const [step = '', argument = ''] = args;
-  const print = (line: string): Promise<number> => writeWithBackpressure(io.out, `${line}\n`).then(() => 0);
+  const print = (line: string): Promise<number> =>
+    writeWithBackpressure(io.out, `${line}\n`).then(() => 0);
   switch (parseChoice(step, 'the step', STEPS)) {
     case 'is-executable':
       return isExecutable() ? 0 : 1;

@@ -1,9 +1,14 @@
-/** Loads the implementation of a command when it runs, so that no command waits for the modules of others. */
+/**
+ * Loads the implementation of a command when it runs, so that no command waits for the modules of
+ * others.
+ */
 import type { ProgramFlags } from '../ops/commands/program-commands.ts';
 import type { CliCommandInvocation } from '../ops/terminal/io.ts';
 
 type Loaders = {
-  readonly [Name in keyof ProgramFlags]: () => Promise<(invocation: CliCommandInvocation<Name>) => Promise<number>>;
+  readonly [Name in keyof ProgramFlags]: () => Promise<
+    (invocation: CliCommandInvocation<Name>) => Promise<number>
+  >;
 };
 
 export const LOADERS: Loaders = {

@@ -1,17 +1,25 @@
-/** The entry point of the program. Exits with the command's exit code after all output was written. */
+/**
+ * The entry point of the program. Exits with the command's exit code after all output was written.
+ */
 
 import { overrideVariable } from '../base/caller-environment.ts';
 import { isExecutable, isSource } from '../base/package-files.ts';
 import { openCodeCache } from './code-cache.ts';
 import { LOADERS } from './loaders.ts';
-import { runNodeFromBundle, runOneShotFromBundle, runProgramFromBundle, runProxyFromBundle } from './script-bundle.ts';
+import {
+  runNodeFromBundle,
+  runOneShotFromBundle,
+  runProgramFromBundle,
+  runProxyFromBundle,
+} from './script-bundle.ts';
 
 // An import statement would read every export of these modules, which loads further ones.
 const { enableCompileCache } = process.getBuiltinModule('node:module');
 const { homedir } = process.getBuiltinModule('node:os');
 const { isAbsolute } = process.getBuiltinModule('node:path');
 
-// The user of a container or service may have no home folder. `homedir()` then throws, also in packages that call it as they load.
+// The user of a container or service may have no home folder. `homedir()` then throws, also in
+// packages that call it as they load.
 if (!hasHome()) overrideVariable('HOME', '/nonexistent');
 
 const CACHE_DIR = findCacheDir();
@@ -25,12 +33,19 @@ if (isExecutable() && process.env['NODE_OPTIONS']?.includes('--import')) {
 await exit(await run(process.argv.slice(2)));
 
 async function run(argv: readonly string[]): Promise<number> {
-  // Ignores failed writes to standard error: an error event without a listener would crash the process.
+  // Ignores failed writes to standard error: an error event without a listener would crash the
+  // process.
   process.stderr.on('error', () => {});
   const [command, flag, file, last] = argv;
   const isNewCluster = last === '--new-cluster';
-  // Fast path for the command line with which `start` launches each node: it skips building the table of all commands.
-  if (command === 'node' && flag === '--config' && file !== undefined && argv.length === (isNewCluster ? 4 : 3)) {
+  // Fast path for the command line with which `start` launches each node: it skips building the
+  // table of all commands.
+  if (
+    command === 'node' &&
+    flag === '--config' &&
+    file !== undefined &&
+    argv.length === (isNewCluster ? 4 : 3)
+  ) {
     if (!isSource()) return runNodeFromBundle(file, { isNewCluster }, CACHE_DIR);
     enableCache();
     return (await import('../store/node/main.ts')).runNodeUntilSignal(file, { isNewCluster });
@@ -43,7 +58,8 @@ async function run(argv: readonly string[]): Promise<number> {
   }
   if (process.pid === 1) process.once('SIGINT', exitUnlessHandled);
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    // EPIPE: the program that read this output, such as `head`, has closed the pipe. That is not an error.
+    // EPIPE: the program that read this output, such as `head`, has closed the pipe. That is not an
+    // error.
     if (error.code === 'EPIPE') process.exit(0);
     process.stderr.write(`raftkv-tui: cannot write standard output: ${error.message}\n`);
     process.exit(1);
@@ -52,12 +68,16 @@ async function run(argv: readonly string[]): Promise<number> {
     enableCache();
     return (await import('./run-process.ts')).runProcess(argv);
   }
-  const runWholeProgram = async (): Promise<never> => exit(await runProgramFromBundle(argv, CACHE_DIR));
+  const runWholeProgram = async (): Promise<never> =>
+    exit(await runProgramFromBundle(argv, CACHE_DIR));
   if (Object.hasOwn(LOADERS, command ?? '')) return runWholeProgram();
   return runOneShotFromBundle(argv, CACHE_DIR, runWholeProgram);
 }
 
-/** The kernel does not end the first process of a container at Ctrl-C, so a command without a handler would continue. */
+/**
+ * The kernel does not end the first process of a container at Ctrl-C, so a command without a
+ * handler would continue.
+ */
 function exitUnlessHandled(): void {
   if (process.listenerCount('SIGINT') === 0) process.exit(130);
 }
@@ -74,7 +94,9 @@ function findCacheDir(): string | null {
   const { NODE_DISABLE_COMPILE_CACHE, XDG_CACHE_HOME = '' } = process.env;
   if (NODE_DISABLE_COMPILE_CACHE) return null;
   const names = ['raftkv-tui', 'compiled'];
-  return isAbsolute(XDG_CACHE_HOME) ? openCodeCache(XDG_CACHE_HOME, names) : openCodeCache(homedir(), ['.cache', ...names]);
+  return isAbsolute(XDG_CACHE_HOME)
+    ? openCodeCache(XDG_CACHE_HOME, names)
+    : openCodeCache(homedir(), ['.cache', ...names]);
 }
 
 function enableCache(): void {

@@ -1,12 +1,19 @@
 import { UsageError } from '../base/usage-error.ts';
 import type { CliCommandInvocation } from '../ops/terminal/io.ts';
 
-export async function runNodeServerCommand(invocation: CliCommandInvocation<'node'>): Promise<number> {
+export async function runNodeServerCommand(
+  invocation: CliCommandInvocation<'node'>,
+): Promise<number> {
   const { flags } = invocation;
-  if (flags.config === null) throw new UsageError('node needs --config FILE', { next: 'see raftkv-tui node --help' });
-  if (flags.check) return (await import('../ops/manage/check-node.ts')).runNodeCheck(invocation, flags.config);
+  if (flags.config === null)
+    throw new UsageError('node needs --config FILE', { next: 'see raftkv-tui node --help' });
+  if (flags.check)
+    return (await import('../ops/manage/check-node.ts')).runNodeCheck(invocation, flags.config);
   const { runNodeUntilSignal } = await import('../store/node/main.ts');
-  return runNodeUntilSignal(flags.config, { acceptLoss: flags.acceptDataLoss, isNewCluster: flags.newCluster });
+  return runNodeUntilSignal(flags.config, {
+    acceptLoss: flags.acceptDataLoss,
+    isNewCluster: flags.newCluster,
+  });
 }
 
 export async function runGuardCommand({ flags }: CliCommandInvocation<'guard'>): Promise<number> {

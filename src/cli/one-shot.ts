@@ -1,9 +1,17 @@
-/** Runs one command of the console from the command line: `put`, `get`, `fault kill leader`, `status`. */
+/**
+ * Runs one command of the console from the command line: `put`, `get`, `fault kill leader`,
+ * `status`.
+ */
 
 import { NoAnswerError } from '../base/cluster-error.ts';
 import { escapeForTerminal } from '../base/safe.ts';
 import { type ClusterDriver, isMembershipChangeAction } from '../ops/cluster/driver.ts';
-import type { CommandArgs, CommandContext, CommandResult, CommandSpec } from '../ops/commands/command.ts';
+import type {
+  CommandArgs,
+  CommandContext,
+  CommandResult,
+  CommandSpec,
+} from '../ops/commands/command.ts';
 import { commandResultFromError } from '../ops/commands/failure.ts';
 import { refreshFor } from '../ops/commands/fresh-status.ts';
 import { withFullWidthAdvice } from '../ops/commands/full-width.ts';
@@ -40,7 +48,11 @@ export async function runOneShot(
     return printCommandResult(io, globals, { ...commandResultFromError(opened, false), exit: 4 });
   const { args, driver } = opened;
   const print = (result: CommandResult): Promise<number> =>
-    printCommandResult(io, globals, withFullWidthAdvice(result, [spec.name, ...invocation.args, ...invocation.flagWords]));
+    printCommandResult(
+      io,
+      globals,
+      withFullWidthAdvice(result, [spec.name, ...invocation.args, ...invocation.flagWords]),
+    );
   const interrupt = installInterruptHandler();
   try {
     if (spec.group === 'keys and values') refuseStopped(driver);
@@ -61,12 +73,19 @@ export async function runOneShot(
         interrupt.done();
         return runExternalProgram(command, options);
       },
-      ...(canPromptUser(io) && { confirm: (lines, consequence) => askToConfirm(io, lines, consequence, interrupt.signal) }),
-      ...(asks && { confirmUnsaved: (question) => askToConfirm(io, [], question, interrupt.signal) }),
+      ...(canPromptUser(io) && {
+        confirm: (lines, consequence) => askToConfirm(io, lines, consequence, interrupt.signal),
+      }),
+      ...(asks && {
+        confirmUnsaved: (question) => askToConfirm(io, [], question, interrupt.signal),
+      }),
     };
     const prepared = prepareCommand(spec, args, context);
     const question = asks ? await prepared.question('argv') : null;
-    if (question !== null && !(await confirm(io, question, driver.status().name, interrupt.signal))) {
+    if (
+      question !== null &&
+      !(await confirm(io, question, driver.status().name, interrupt.signal))
+    ) {
       io.err.write('nothing was done\n');
       return 1;
     }
@@ -77,7 +96,10 @@ export async function runOneShot(
     // Only the leader knows whether the name of a new member was used before.
     const isAdd = prepared.action?.type === 'add-member';
     if (!isAdd) announce();
-    const answer = withNotice(await prepared.run(), differenceNotice(commandLineWordsFromArgv([word, ...invocation.args])));
+    const answer = withNotice(
+      await prepared.run(),
+      differenceNotice(commandLineWordsFromArgv([word, ...invocation.args])),
+    );
     if (isAdd && answer.exit === 0) announce();
     const result = await applyOutputFormat(answer, globals.table === true ? 'table' : 'simple');
     if (interrupt.signal.aborted && !globals.json) io.err.write('interrupted\n');
@@ -99,7 +121,8 @@ async function openCluster(
   const open = (): Promise<ClusterDriver> =>
     io.open(globals, { watch: spec.watches === true, mayBeSilent: spec.diagnoses === true });
   const { deadline, try: mustNotWait } = args.flags;
-  if (spec.waitsForNodes !== true || typeof deadline !== 'number' || mustNotWait === true) return { driver: await open(), args };
+  if (spec.waitsForNodes !== true || typeof deadline !== 'number' || mustNotWait === true)
+    return { driver: await open(), args };
   const { driver, leftMs } = await awaitCluster(open, deadline, (cause) => {
     if (!globals.quiet && !globals.json)
       io.err.write(`Waiting for the cluster until the deadline. ${escapeForTerminal(cause)}\n`);
@@ -118,9 +141,14 @@ function askToConfirm(
 }
 
 /** Reads the last value if it is `-`, and the statements of a `txn` that has none. */
-async function withStandardInput(spec: CommandSpec, args: CommandArgs, io: CliIo): Promise<CommandArgs> {
+async function withStandardInput(
+  spec: CommandSpec,
+  args: CommandArgs,
+  io: CliIo,
+): Promise<CommandArgs> {
   const { values, rest } = args;
-  if (spec.name === 'txn' && (rest.length === 0 || rest.join() === '-')) return { ...args, rest: await readStdinTransaction(io) };
+  if (spec.name === 'txn' && (rest.length === 0 || rest.join() === '-'))
+    return { ...args, rest: await readStdinTransaction(io) };
   const last = spec.params[values.size - 1];
   if (last?.kind !== 'value' || values.get(last.name) !== '-') return args;
   return { ...args, values: new Map(values).set(last.name, await readStdinValue(io.input)) };

@@ -1,4 +1,7 @@
-/** Parses the command line with commander, which also prints the help. The commands come from the registry. */
+/**
+ * Parses the command line with commander, which also prints the help. The commands come from the
+ * registry.
+ */
 
 import { Command, CommanderError, Help, Option } from 'commander';
 import { escapeForTerminal } from '../base/safe.ts';
@@ -10,7 +13,13 @@ import { type Flags, type GivenFlag, listFlags } from '../ops/commands/flag.ts';
 import { findCommand, listAvailableCommands } from '../ops/commands/registry.ts';
 import type { CliIo } from '../ops/terminal/io.ts';
 import { printCommandError } from '../ops/terminal/print.ts';
-import { adviseInsteadOfPage, completeRefusal, explainArgvMistake, unknownFaultError, unknownHelpError } from './argv-mistake.ts';
+import {
+  adviseInsteadOfPage,
+  completeRefusal,
+  explainArgvMistake,
+  unknownFaultError,
+  unknownHelpError,
+} from './argv-mistake.ts';
 import { settleArgv } from './argv-position.ts';
 import type { ParsedArgv } from './dispatch.ts';
 import { GLOBAL_FLAGS } from './global-flags.ts';
@@ -34,8 +43,15 @@ interface HelpOutput {
 const SPECS = listAvailableCommands('argv', null);
 const GLOBALS = listFlags(GLOBAL_FLAGS);
 
-/** Resolves with the exit code, and never rejects. `isTranslated`: it was typed as for redis-cli or etcdctl. */
-export async function runCli(argv: readonly string[], io: CliIo, isTranslated = false): Promise<number> {
+/**
+ * Resolves with the exit code, and never rejects. `isTranslated`: it was typed as for redis-cli or
+ * etcdctl.
+ */
+export async function runCli(
+  argv: readonly string[],
+  io: CliIo,
+  isTranslated = false,
+): Promise<number> {
   try {
     refuseRedisConnection(argv);
     const parsed = parseArgv(argv, io);
@@ -45,8 +61,10 @@ export async function runCli(argv: readonly string[], io: CliIo, isTranslated = 
     return await (await import('./dispatch.ts')).dispatch(io, parsed);
   } catch (error) {
     if (error instanceof CommanderError && error.exitCode === 0) return 0;
-    const json = argv.includes('--json') || /^(.* )?(-w|--write-out)[ =]?json( .*)?$/.test(argv.join(' '));
-    const refuse = (cause: unknown): Promise<number> => printCommandError(io, { json, color: false }, cause, argv);
+    const json =
+      argv.includes('--json') || /^(.* )?(-w|--write-out)[ =]?json( .*)?$/.test(argv.join(' '));
+    const refuse = (cause: unknown): Promise<number> =>
+      printCommandError(io, { json, color: false }, cause, argv);
     if (!(error instanceof CommanderError)) return refuse(completeRefusal(error, argv));
     try {
       const own = isTranslated ? null : await translate(argv);
@@ -64,23 +82,43 @@ async function translate(argv: readonly string[]): Promise<readonly string[] | n
 
 /** `-h HOST get KEY` would print the help and succeed. */
 function refuseRedisConnection([first = '', ...rest]: readonly string[]): void {
-  if (!/^-[hpanu]$/.test(first) || rest.length < 2 || findCommand(rest[0] ?? '', SPECS) !== null || rest[0] === 'fault') return;
+  if (
+    !/^-[hpanu]$/.test(first) ||
+    rest.length < 2 ||
+    findCommand(rest[0] ?? '', SPECS) !== null ||
+    rest[0] === 'fault'
+  )
+    return;
   throw new UsageError(`${first} ${first === '-h' ? 'HOST ' : ''}is an option of redis-cli`, {
     next: 'choose a cluster with --cluster NAME, or with --url ws://HOST:PORT --token-file FILE',
   });
 }
 
 /** `lock NAME make --quiet` is accepted as by etcdctl, but the flag does not reach the program. */
-function warnOfTakenFlags({ spec, word, positional }: ParsedArgv, argv: readonly string[], io: CliIo): void {
-  const program = positional[spec.params.findIndex(({ name, rest }) => name === 'command' && rest === true)];
+function warnOfTakenFlags(
+  { spec, word, positional }: ParsedArgv,
+  argv: readonly string[],
+  io: CliIo,
+): void {
+  const program =
+    positional[spec.params.findIndex(({ name, rest }) => name === 'command' && rest === true)];
   if (program === undefined || argv.includes('--')) return;
   const taken = argv.slice(argv.lastIndexOf(program)).find((each) => /^--?[a-z]/.test(each));
   if (taken === undefined) return;
-  io.err.write(`${escapeForTerminal(`${taken} is read by ${word}, not by ${program}: put -- before the program`)}\n`);
+  io.err.write(
+    `${escapeForTerminal(`${taken} is read by ${word}, not by ${program}: put -- before the program`)}\n`,
+  );
 }
 
-/** With an empty variable, `lock NAME -- $JOB` and `lock $NAME -- ./job` run nothing, and hold a lock for ever. */
-function warnOfMissingProgram({ spec, word, positional }: ParsedArgv, argv: readonly string[], io: CliIo): void {
+/**
+ * With an empty variable, `lock NAME -- $JOB` and `lock $NAME -- ./job` run nothing, and hold a
+ * lock for ever.
+ */
+function warnOfMissingProgram(
+  { spec, word, positional }: ParsedArgv,
+  argv: readonly string[],
+  io: CliIo,
+): void {
   if (!['lock', 'claim'].includes(spec.name) || !argv.includes('--')) return;
   const lacksOnlyProgram = positional.length === spec.params.length - 1;
   // `lock -- -NAME` needs the separator for its name.
@@ -88,7 +126,9 @@ function warnOfMissingProgram({ spec, word, positional }: ParsedArgv, argv: read
   if (!lacksOnlyProgram || needsSeparator) return;
 
   const problem = `${word} has no program to run, so it will hold '${positional[0]}' until it is stopped`;
-  io.err.write(`warning: ${escapeForTerminal(problem)}; check for an empty variable, or leave out --\n`);
+  io.err.write(
+    `warning: ${escapeForTerminal(problem)}; check for an empty variable, or leave out --\n`,
+  );
 }
 
 /** Null if it has printed the help instead. Throws a CommanderError or a UsageError. */
@@ -101,7 +141,11 @@ export function parseArgv(typed: readonly string[], io: HelpOutput): ParsedArgv 
     .enablePositionalOptions()
     .exitOverride()
     .showSuggestionAfterError(false)
-    .configureOutput({ writeOut: (text) => io.out.write(text), writeErr: () => {}, outputError: () => {} })
+    .configureOutput({
+      writeOut: (text) => io.out.write(text),
+      writeErr: () => {},
+      outputError: () => {},
+    })
     .configureHelp({ formatHelp });
   addFlags(program, {}, given);
   const add = (parent: Command, spec: CommandSpec): void => {
@@ -110,13 +154,22 @@ export function parseArgv(typed: readonly string[], io: HelpOutput): ParsedArgv 
     });
     addFlags(command, spec.flags, given, spec.examples);
   };
-  const { faults = [], others = [] } = Object.groupBy(SPECS, ({ group }) => (group === 'faults' ? group : 'others'));
+  const { faults = [], others = [] } = Object.groupBy(SPECS, ({ group }) =>
+    group === 'faults' ? group : 'others',
+  );
   // Describing all commands takes longer than most of them run.
   const named = findCommand(argv[0] ?? '', others);
   for (const spec of named === null ? others : [named]) add(program, spec);
   if (named === null) {
     const fault = program.command('fault').description(FAULT_SUMMARY);
-    fault.addHelpText('after', examplesText(['fault kill leader --for 10s', 'fault partition n1,n2 / n3,n4,n5', 'fault heal']));
+    fault.addHelpText(
+      'after',
+      examplesText([
+        'fault kill leader --for 10s',
+        'fault partition n1,n2 / n3,n4,n5',
+        'fault heal',
+      ]),
+    );
     fault.action(() => fault.outputHelp());
     addFlags(fault, {}, given);
     for (const spec of faults) add(fault, spec);
@@ -128,16 +181,30 @@ export function parseArgv(typed: readonly string[], io: HelpOutput): ParsedArgv 
 }
 
 function formatHelp(command: Command, help: Help): string {
-  return command.parent === null ? formatOverview() : Help.prototype.formatHelp.call(help, command, help);
+  return command.parent === null
+    ? formatOverview()
+    : Help.prototype.formatHelp.call(help, command, help);
 }
 
 function addHelpCommand(program: Command, io: HelpOutput): Command {
   return program
     .command('help')
     .description(HELP_SUMMARY)
-    .argument('[name...]', `a command, a page of the manual, or a topic: ${[...HELP_TOPICS.keys()].join(', ')}`)
+    .argument(
+      '[name...]',
+      `a command, a page of the manual, or a topic: ${[...HELP_TOPICS.keys()].join(', ')}`,
+    )
     .option('--all', 'list all commands and global options')
-    .addHelpText('after', examplesText(['help put', 'help fault kill', 'help recovery', 'help troubleshooting', 'help --all']))
+    .addHelpText(
+      'after',
+      examplesText([
+        'help put',
+        'help fault kill',
+        'help recovery',
+        'help troubleshooting',
+        'help --all',
+      ]),
+    )
     .action(([name, subcommand]: readonly string[], { all }: { readonly all?: true }) => {
       if (all) io.out.write(formatTopics(HELP_TOPICS.values(), SPECS));
       else if (name === undefined) program.outputHelp();
@@ -145,16 +212,24 @@ function addHelpCommand(program: Command, io: HelpOutput): Command {
     });
 }
 
-function printHelpOn(program: Command, name: string, subcommand: string | undefined, io: HelpOutput): void {
+function printHelpOn(
+  program: Command,
+  name: string,
+  subcommand: string | undefined,
+  io: HelpOutput,
+): void {
   const find = (parent: Command | undefined, word: string | undefined): Command | undefined =>
-    parent?.commands.find((each) => [each.name(), ...each.aliases()].some((known) => known === word));
+    parent?.commands.find((each) =>
+      [each.name(), ...each.aliases()].some((known) => known === word),
+    );
   const topic = HELP_TOPICS.get(name);
   const command = find(program, name) ?? find(find(program, 'fault'), name);
   if (topic !== undefined) io.out.write(formatTopics([topic], SPECS));
   else if (name === 'fault' && subcommand !== undefined && find(command, subcommand) === undefined)
     throw unknownFaultError(subcommand);
   else if (command !== undefined) (find(command, subcommand) ?? command).outputHelp();
-  else if (findManualPages(name).length > 0) io.out.write(adviseInsteadOfPage(name) + formatManualPages(findManualPages(name)));
+  else if (findManualPages(name).length > 0)
+    io.out.write(adviseInsteadOfPage(name) + formatManualPages(findManualPages(name)));
   else throw unknownHelpError(name);
 }
 
@@ -173,7 +248,10 @@ function addCommand(parent: Command, spec: CommandSpec): Command {
 export function paramHelp(param: CommandParamSpec): HelpRow {
   const word = param.rest === true ? `${param.name}...` : param.name;
   const isEnforced = param.required && param.replacedBy === undefined;
-  return { term: isEnforced ? `<${word}>` : `[${word}]`, summary: param.summary + describeStandardInput(param) };
+  return {
+    term: isEnforced ? `<${word}>` : `[${word}]`,
+    summary: param.summary + describeStandardInput(param),
+  };
 }
 
 function describeStandardInput({ kind, name }: CommandParamSpec): string {
@@ -181,8 +259,16 @@ function describeStandardInput({ kind, name }: CommandParamSpec): string {
   return name === 'statement' ? '; without any, they are read from standard input' : '';
 }
 
-/** Adds a command's own flags and the global ones, of which help lists those in `examples`. `given` collects them as text. */
-function addFlags(command: Command, own: Flags, given: GivenFlag[], examples: readonly string[] = []): void {
+/**
+ * Adds a command's own flags and the global ones, of which help lists those in `examples`. `given`
+ * collects them as text.
+ */
+function addFlags(
+  command: Command,
+  own: Flags,
+  given: GivenFlag[],
+  examples: readonly string[] = [],
+): void {
   const shown = examples.flatMap((line) => line.split(' '));
   const flags = [...listFlags(own), ...GLOBALS.filter(({ key }) => !(key in own))];
   for (const flag of flags) {
@@ -190,7 +276,9 @@ function addFlags(command: Command, own: Flags, given: GivenFlag[], examples: re
     if (isPromptOnly === true) continue;
     const { term, summary } = flagHelp(flag);
     const option = new Option(term, summary);
-    command.addOption(option.hideHelp(command.parent !== null && !(key in own) && !shown.includes(`--${name}`)));
+    command.addOption(
+      option.hideHelp(command.parent !== null && !(key in own) && !shown.includes(`--${name}`)),
+    );
     command.on(`option:${name}`, (text = '') => given.push({ key, text }));
   }
 }

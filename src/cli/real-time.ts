@@ -1,7 +1,7 @@
 /**
- * The timers and clocks of the published libraries: build/library.mjs puts them in place of the globals. Nodes run in real time,
- * so a client must not stop when a test fakes the time. They are read once, from the main context, since jest gives each test
- * file another one.
+ * The timers and clocks of the published libraries: build/library.mjs puts them in place of the
+ * globals. Nodes run in real time, so a client must not stop when a test fakes the time. They are
+ * read once, from the main context, since jest gives each test file another one.
  */
 import { scheduler } from 'node:timers/promises';
 import { runInNewContext, runInThisContext } from 'node:vm';
@@ -57,31 +57,48 @@ const closeSpare = (timer?: SpareTimer | null): void => timer?.close();
 
 /** For a library that is loaded while the time is already fake, as after a setup file of vitest. */
 const SPARE = {
-  setTimeout: (run: Callback, ms = 0, ...args: unknown[]) => new SpareTimer(() => run(...args), ms, false),
-  setInterval: (run: Callback, ms = 0, ...args: unknown[]) => new SpareTimer(() => run(...args), ms, true),
-  setImmediate: (run: Callback, ...args: unknown[]) => void scheduler.yield().then(() => run(...args)),
+  setTimeout: (run: Callback, ms = 0, ...args: unknown[]) =>
+    new SpareTimer(() => run(...args), ms, false),
+  setInterval: (run: Callback, ms = 0, ...args: unknown[]) =>
+    new SpareTimer(() => run(...args), ms, true),
+  setImmediate: (run: Callback, ...args: unknown[]) =>
+    void scheduler.yield().then(() => run(...args)),
   clearTimeout: closeSpare,
   clearInterval: closeSpare,
   queueMicrotask: (run: Callback) => void Promise.resolve().then(run),
 };
 
-const timers = [main.setTimeout, main.setInterval, main.setImmediate, main.queueMicrotask].some(isFake) ? SPARE : main;
+const timers = [main.setTimeout, main.setInterval, main.setImmediate, main.queueMicrotask].some(
+  isFake,
+)
+  ? SPARE
+  : main;
 
-export const { clearInterval, clearTimeout, queueMicrotask, setImmediate, setInterval, setTimeout } = timers as Record<
-  keyof typeof SPARE,
-  unknown
->;
+export const {
+  clearInterval,
+  clearTimeout,
+  queueMicrotask,
+  setImmediate,
+  setInterval,
+  setTimeout,
+} = timers as Record<keyof typeof SPARE, unknown>;
 export const { nextTick } = main.process;
 const realPerformance = process.getBuiltinModule('node:perf_hooks').performance;
-/** The method of the class, since sinon puts a fake one on the object. Bun has it only on the object. */
+/**
+ * The method of the class, since sinon puts a fake one on the object. Bun has it only on the
+ * object.
+ */
 const realNow: () => number = Object.getPrototypeOf(realPerformance).now ?? realPerformance.now;
 export const performance: { now(): number } = { now: realNow.bind(realPerformance) };
 // biome-ignore lint/suspicious/noShadowRestrictedNames: it takes the place of the global
 export const Date: DateConstructor = isFake(main.Date) ? runInNewContext('Date') : main.Date;
 
 /** Takes the place of `setTimeout` of node:timers/promises. */
-export const sleep = <T>(ms: number, value?: T, options?: { signal?: AbortSignal }): Promise<T | undefined> =>
-  wait(ms, options).then(() => value);
+export const sleep = <T>(
+  ms: number,
+  value?: T,
+  options?: { signal?: AbortSignal },
+): Promise<T | undefined> => wait(ms, options).then(() => value);
 
 /** Node's own sockets depend on `process.nextTick`, and a library cannot give them another one. */
 export const isNextTickFake = (): boolean => isFake(main.process.nextTick);

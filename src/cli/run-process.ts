@@ -9,5 +9,7 @@ export async function runProcess(argv: readonly string[]): Promise<number> {
   const refusal = argv.some((text) => text.includes('\ufffd'))
     ? (await import('./argument-bytes.ts')).invalidUtf8ArgumentError()
     : null;
-  return refusal === null ? runCli(argv, io) : printCommandError(io, { json: argv.includes('--json'), color: false }, refusal);
+  return refusal === null
+    ? runCli(argv, io)
+    : printCommandError(io, { json: argv.includes('--json'), color: false }, refusal);
 }

@@ -1,4 +1,7 @@
-/** Runs another program for a command, on the same terminal, and outlives all processes that it starts. */
+/**
+ * Runs another program for a command, on the same terminal, and outlives all processes that it
+ * starts.
+ */
 import { once } from 'node:events';
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
@@ -10,23 +13,47 @@ import { commandLineOf, trySignal } from '../ops/cluster/processes/process-table
 import { ProcessTree, type TreeMember } from '../ops/cluster/processes/process-tree.ts';
 import type { ExternalProgramOptions } from '../ops/commands/command.ts';
 
-/** Time between SIGTERM and SIGKILL. It is shorter after an abort, when the next holder of a lock may already work. */
+/**
+ * Time between SIGTERM and SIGKILL. It is shorter after an abort, when the next holder of a lock
+ * may already work.
+ */
 const GRACE_MS = 5_000;
 const ABORT_GRACE_MS = 2_000;
 const SCAN_MS = 500;
 const ENDING_SCAN_MS = 50;
 const MAX_NAMED = 10;
 
-/** The signals that end a process by default. Node ignores SIGPIPE and SIGXFSZ, and cannot handle faults such as SIGSEGV. */
+/**
+ * The signals that end a process by default. Node ignores SIGPIPE and SIGXFSZ, and cannot handle
+ * faults such as SIGSEGV.
+ */
 const FATAL: readonly NodeJS.Signals[] = [
-  ...(['SIGHUP', 'SIGINT', 'SIGQUIT', 'SIGTERM', 'SIGUSR1', 'SIGUSR2', 'SIGALRM', 'SIGVTALRM'] as const),
-  ...(['SIGPROF', 'SIGXCPU', 'SIGABRT', 'SIGTRAP', 'SIGSYS', 'SIGIO', 'SIGPWR', 'SIGSTKFLT'] as const),
+  ...([
+    'SIGHUP',
+    'SIGINT',
+    'SIGQUIT',
+    'SIGTERM',
+    'SIGUSR1',
+    'SIGUSR2',
+    'SIGALRM',
+    'SIGVTALRM',
+  ] as const),
+  ...([
+    'SIGPROF',
+    'SIGXCPU',
+    'SIGABRT',
+    'SIGTRAP',
+    'SIGSYS',
+    'SIGIO',
+    'SIGPWR',
+    'SIGSTKFLT',
+  ] as const),
 ];
 const KEYBOARD: readonly NodeJS.Signals[] = ['SIGINT', 'SIGQUIT'];
 
 /**
- * Resolves when the program and its processes have ended, with its exit code as a shell reports it: 128 plus the signal number
- * if a signal ended it. `signal` ends them all.
+ * Resolves when the program and its processes have ended, with its exit code as a shell reports it:
+ * 128 plus the signal number if a signal ended it. `signal` ends them all.
  */
 export async function runExternalProgram(
   [file = '', ...args]: readonly string[],
@@ -47,21 +74,28 @@ export async function runExternalProgram(
   }
 }
 
-async function start(file: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<ProcessTree> {
+async function start(
+  file: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv,
+): Promise<ProcessTree> {
   try {
     const tree = new ProcessTree(file, args, env);
     await once(tree.root, 'spawn');
     return tree;
   } catch (error) {
     const shell = file.includes(' ') ? "; for a line of shell code, write -- sh -c 'LINE'" : '';
-    const next = systemErrorCodeOf(error) === 'ENOENT' ? `there is no such program${shell}` : errorMessageOf(error);
+    const next =
+      systemErrorCodeOf(error) === 'ENOENT'
+        ? `there is no such program${shell}`
+        : errorMessageOf(error);
     throw new UsageError(`cannot run ${file}`, { next });
   }
 }
 
 /**
- * Passes signals on to a tree. The program decides what they mean: it may clean up, reload or ignore Ctrl-C. Once it has ended
- * after a signal, what is left of the tree is ended too.
+ * Passes signals on to a tree. The program decides what they mean: it may clean up, reload or
+ * ignore Ctrl-C. Once it has ended after a signal, what is left of the tree is ended too.
  */
 class Supervisor {
   readonly #abort: AbortSignal;
@@ -92,11 +126,14 @@ class Supervisor {
       const members = await tree.members();
       for (const name of this.#received.splice(0)) this.#forward(name, members);
       if (this.#abort.aborted) this.#end(members, ABORT_GRACE_MS);
-      else if (hasExited && (this.#isSignalled || tree.root.signalCode !== null)) this.#end(members, GRACE_MS);
+      else if (hasExited && (this.#isSignalled || tree.root.signalCode !== null))
+        this.#end(members, GRACE_MS);
       if (performance.now() >= this.#killAt) signalAll(members, 'SIGKILL');
       const isEnding = Number.isFinite(this.#killAt);
       // A program that ends by itself may leave daemons behind.
-      const awaited = members.filter(({ isDetached }) => isEnding || !(isDetached || this.#leavesBackground));
+      const awaited = members.filter(
+        ({ isDetached }) => isEnding || !(isDetached || this.#leavesBackground),
+      );
       if (hasExited && awaited.length === 0) return;
       if (hasExited && !isEnding) await this.#report(awaited);
       await pause(isEnding ? ENDING_SCAN_MS : SCAN_MS, this.#wake.signal);
@@ -105,7 +142,8 @@ class Supervisor {
 
   #forward(name: NodeJS.Signals, members: readonly TreeMember[]): void {
     this.#isSignalled ||= FATAL.includes(name);
-    if (KEYBOARD.includes(name) && isatty(0) && members.some(({ isForeground }) => isForeground)) return;
+    if (KEYBOARD.includes(name) && isatty(0) && members.some(({ isForeground }) => isForeground))
+      return;
     if (name !== 'SIGTERM') signalAll(members, name);
     else if (this.#hasSentTerm) this.#end(members, GRACE_MS);
     else this.#terminate(members);

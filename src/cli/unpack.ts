@@ -12,16 +12,25 @@ import { printLinesOrJson } from '../ops/terminal/print.ts';
 /** package.json does not list these. Only the executable has Node's licence. */
 const UNLISTED = ['package.json', 'README.md', 'LICENSE', 'LICENSE-node.txt'];
 
-export async function runUnpackCommand({ io, globals, args }: CliCommandInvocation): Promise<number> {
+export async function runUnpackCommand({
+  io,
+  globals,
+  args,
+}: CliCommandInvocation): Promise<number> {
   const folder = args[0] ?? defaultUnpackFolder();
-  const { files }: { readonly files: readonly string[] } = JSON.parse(readPackageFile('package.json'));
+  const { files }: { readonly files: readonly string[] } = JSON.parse(
+    readPackageFile('package.json'),
+  );
   const paths = [...files, ...UNLISTED].flatMap(listPackageFiles);
   await createFolder(folder);
   try {
     for (const path of paths) {
       await mkdir(dirname(join(folder, path)), { recursive: true });
       const mode = path.startsWith('bin/') ? 0o777 : 0o666;
-      await writeFile(join(folder, path), readPackageFile(path, 'latin1'), { encoding: 'latin1', mode });
+      await writeFile(join(folder, path), readPackageFile(path, 'latin1'), {
+        encoding: 'latin1',
+        mode,
+      });
     }
   } catch (error) {
     await removeFolder(folder);
@@ -42,7 +51,8 @@ async function createFolder(folder: string): Promise<void> {
     await mkdir(dirname(folder), { recursive: true });
     await mkdir(folder);
   } catch (error) {
-    if (systemErrorCodeOf(error) !== 'EEXIST') throw new UsageError(`cannot create ${folder}`, { next: errorMessageOf(error) });
+    if (systemErrorCodeOf(error) !== 'EEXIST')
+      throw new UsageError(`cannot create ${folder}`, { next: errorMessageOf(error) });
     throw new UsageError(`${folder} already exists, and unpack replaces nothing`, {
       next: 'name a new folder, as in: unpack FOLDER',
     });

@@ -1,8 +1,13 @@
 /**
- * Result types of the client's administration methods. Written out by hand: types inferred from schemas would add the schema
- * library to the published client types.
+ * Result types of the client's administration methods. Written out by hand: types inferred from
+ * schemas would add the schema library to the published client types.
  */
-import type { ClusterMember, CredentialFingerprint, MemberAddress, MembershipChangeReply } from '../store/net/api/service.ts';
+import type {
+  ClusterMember,
+  CredentialFingerprint,
+  MemberAddress,
+  MembershipChangeReply,
+} from '../store/net/api/service.ts';
 import type { NodeCheck } from '../store/replica/status.ts';
 
 export interface ListedMember extends MemberAddress {

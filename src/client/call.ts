@@ -1,10 +1,15 @@
 /**
- * Every request to a store is one `call(method, params)`, typed by `RPC_METHODS`. A cluster, etcd and the simulator implement
- * that function. Recording, write protection and time travel wrap it.
+ * Every request to a store is one `call(method, params)`, typed by `RPC_METHODS`. A cluster, etcd
+ * and the simulator implement that function. Recording, write protection and time travel wrap it.
  */
 
 import { z } from 'zod';
-import { RPC_METHODS, type RpcMethodName, type RpcMethodParamsInput, type RpcMethodResult } from '../store/wire/methods.ts';
+import {
+  RPC_METHODS,
+  type RpcMethodName,
+  type RpcMethodParamsInput,
+  type RpcMethodResult,
+} from '../store/wire/methods.ts';
 import type {
   CallOptions,
   NodeCallOptions,
@@ -18,8 +23,14 @@ import type {
 } from './kv-types.ts';
 import type { Runtime } from './runtime.ts';
 
-export interface RouteOptions extends NodeCallOptions, WriteOptions, Pick<ReadOptions, 'node' | 'readFrom'> {
-  /** A write that is not ordered and cannot be retried after an unknown outcome, so that it does not get in the way of the user's writes. */
+export interface RouteOptions
+  extends NodeCallOptions,
+    WriteOptions,
+    Pick<ReadOptions, 'node' | 'readFrom'> {
+  /**
+   * A write that is not ordered and cannot be retried after an unknown outcome, so that it does not
+   * get in the way of the user's writes.
+   */
   readonly isBackground?: boolean;
   /** A write of a call that began before `end()`, which therefore waits for it. */
   readonly isPending?: boolean;
@@ -30,7 +41,10 @@ export interface RouteOptions extends NodeCallOptions, WriteOptions, Pick<ReadOp
 }
 
 export interface RetryUnknownOptions extends CallOptions {
-  /** Retries the newest of several writes with an unknown outcome, and drops the others. The shell sets it. */
+  /**
+   * Retries the newest of several writes with an unknown outcome, and drops the others. The shell
+   * sets it.
+   */
   readonly takesNewest?: boolean;
 }
 
@@ -55,20 +69,30 @@ export interface Backend {
   readonly runtime?: Runtime;
   /** Absent if the store has no sessions. */
   readonly retryUnknown?: (options: RetryUnknownOptions) => Promise<RetriedWrite | null>;
-  /** Absent if the store has no batches. It does not pass through `call`, so a wrapper has it only if it passes it on. */
+  /**
+   * Absent if the store has no batches. It does not pass through `call`, so a wrapper has it only
+   * if it passes it on.
+   */
   readonly putBatch?: PutBatch | undefined;
 }
 
 export type CallTable = {
-  readonly [M in RpcMethodName]?: (params: RpcMethodParamsInput<M>, options: RouteOptions) => Promise<RpcMethodResult<M>>;
+  readonly [M in RpcMethodName]?: (
+    params: RpcMethodParamsInput<M>,
+    options: RouteOptions,
+  ) => Promise<RpcMethodResult<M>>;
 };
 
 /** Answers the methods of `table`, and passes all others to `rest`. */
 export function dispatch(table: CallTable, rest: Call): Call {
-  return async (method, params, options) => table[method]?.(params, options) ?? rest(method, params, options);
+  return async (method, params, options) =>
+    table[method]?.(params, options) ?? rest(method, params, options);
 }
 
-/** `write`: once, by the leader. `read`: as its consistency allows. `leader`: by the leader, repeatably. `node`: never forwarded. */
+/**
+ * `write`: once, by the leader. `read`: as its consistency allows. `leader`: by the leader,
+ * repeatably. `node`: never forwarded.
+ */
 export type Route = 'write' | 'read' | 'leader' | 'node';
 
 /** How a method is served. Its parameters decide, so a new method needs no code in the client. */
@@ -81,7 +105,13 @@ export function routeOf(method: RpcMethodName): Route {
 }
 
 export function isReadOnly(method: RpcMethodName): boolean {
-  if (method === 'lease.keepAlive' || method === 'session.open' || method === 'etcd.call' || method === 'kv.batch') return false;
+  if (
+    method === 'lease.keepAlive' ||
+    method === 'session.open' ||
+    method === 'etcd.call' ||
+    method === 'kv.batch'
+  )
+    return false;
   return RPC_METHODS[method].role === 'client' && routeOf(method) !== 'write';
 }
 

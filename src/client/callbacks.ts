@@ -1,4 +1,7 @@
-/** Runs a callback of the program without waiting for it. `onError` gets what it throws, also if it is async. */
+/**
+ * Runs a callback of the program without waiting for it. `onError` gets what it throws, also if it
+ * is async.
+ */
 export function runCallback(callback: () => unknown, onError: (error: unknown) => void): void {
   try {
     const result = callback();

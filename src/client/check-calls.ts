@@ -1,6 +1,7 @@
 /**
- * Checks the arguments of public methods before they run, since programs in JavaScript have no compiler that does. An argument
- * that a method would drop or misread is refused, and the error shows the right form of the call.
+ * Checks the arguments of public methods before they run, since programs in JavaScript have no
+ * compiler that does. An argument that a method would drop or misread is refused, and the error
+ * shows the right form of the call.
  */
 import { invalidInput, isRecord, tagOf } from './strict-input.ts';
 
@@ -16,17 +17,26 @@ export interface Signature {
   readonly rest?: Check;
 }
 
-/** Options that a call does not obey, by a pattern for their names in lower case without `_`, and what to do instead. */
+/**
+ * Options that a call does not obey, by a pattern for their names in lower case without `_`, and
+ * what to do instead.
+ */
 export type Advice = readonly [names: RegExp, instead: string];
 
 /** Replaces the named methods of `owner`, a prototype or a class, by checked ones. */
-export function checkCalls<T extends object>(owner: T, signatures: { readonly [Name in keyof T]?: Signature }): void {
+export function checkCalls<T extends object>(
+  owner: T,
+  signatures: { readonly [Name in keyof T]?: Signature },
+): void {
   for (const [name, signature] of Object.entries(signatures) as [string, Signature][]) {
     const method: (...args: unknown[]) => unknown = Reflect.get(owner, name) as never;
     function checked(this: T, ...given: unknown[]): unknown {
       // `keys.map(client.get, client)` also passes the index and the array.
       const isMapped =
-        given.length === 3 && Array.isArray(given[2]) && typeof given[1] === 'number' && given[2][given[1]] === given[0];
+        given.length === 3 &&
+        Array.isArray(given[2]) &&
+        typeof given[1] === 'number' &&
+        given[2][given[1]] === given[0];
       const args = isMapped ? [given[0]] : given;
       const problem = findProblem(signature, args);
       if (problem === null) return method.apply(this, args);
@@ -38,7 +48,10 @@ export function checkCalls<T extends object>(owner: T, signatures: { readonly [N
   }
 }
 
-export function findProblem({ usage, params, rest = absent }: Signature, args: readonly unknown[]): string | null {
+export function findProblem(
+  { usage, params, rest = absent }: Signature,
+  args: readonly unknown[],
+): string | null {
   for (let at = 0; at < Math.max(params.length, args.length); at += 1) {
     const problem = (params[at] ?? rest)(args[at]);
     if (problem !== null) return `${problem}. The call is: ${usage}`;
@@ -58,13 +71,19 @@ export function must(what: string, wanted: string, holds: (value: unknown) => bo
   return (value) => (holds(value) ? null : `${what} must be ${wanted}, not ${describe(value)}`);
 }
 
-export const text = (what: string): Check => must(what, 'a string', (value) => typeof value === 'string');
-export const number = (what: string): Check => must(what, 'a number', (value) => typeof value === 'number');
-export const boolean = (what: string): Check => must(what, 'true or false', (value) => typeof value === 'boolean');
-export const callback = (what: string): Check => must(what, 'a function', (value) => typeof value === 'function');
+export const text = (what: string): Check =>
+  must(what, 'a string', (value) => typeof value === 'string');
+export const number = (what: string): Check =>
+  must(what, 'a number', (value) => typeof value === 'number');
+export const boolean = (what: string): Check =>
+  must(what, 'true or false', (value) => typeof value === 'boolean');
+export const callback = (what: string): Check =>
+  must(what, 'a function', (value) => typeof value === 'function');
 
 export function oneOf(what: string, ...choices: readonly unknown[]): Check {
-  const listed = choices.map((choice) => (typeof choice === 'string' ? `'${choice}'` : choice)).join(' or ');
+  const listed = choices
+    .map((choice) => (typeof choice === 'string' ? `'${choice}'` : choice))
+    .join(' or ');
   return (value) => (choices.includes(value) ? null : `${what} must be ${listed}`);
 }
 
@@ -79,14 +98,24 @@ function absent(value: unknown): string | null {
   return typeof value === 'function' ? NO_CALLBACK : 'There are too many arguments';
 }
 
-/** For a method without parameters, which hooks of test runners and event listeners may call with their own arguments. */
+/**
+ * For a method without parameters, which hooks of test runners and event listeners may call with
+ * their own arguments.
+ */
 export function noCallback(value: unknown): string | null {
   // The context of a vitest test is a function with fields.
   return typeof value === 'function' && Object.keys(value).length === 0 ? NO_CALLBACK : null;
 }
 
-/** An object whose `fields` are checked if they are given. Other fields are tolerated, unless `advice` names them. */
-export function record(what: string, fields: Readonly<Record<string, Check>>, advice: readonly Advice[] = []): Check {
+/**
+ * An object whose `fields` are checked if they are given. Other fields are tolerated, unless
+ * `advice` names them.
+ */
+export function record(
+  what: string,
+  fields: Readonly<Record<string, Check>>,
+  advice: readonly Advice[] = [],
+): Check {
   const isObject = must(what, 'an object', isRecord);
   const known = new Map(Object.keys(fields).map((name) => [name.toLowerCase(), name]));
   return (value) => {
@@ -99,7 +128,9 @@ export function record(what: string, fields: Readonly<Record<string, Check>>, ad
         continue;
       }
       const plain = name.toLowerCase().replaceAll('_', '');
-      const instead = known.has(plain) ? `write ${known.get(plain)}` : advice.find(([names]) => names.test(plain))?.[1];
+      const instead = known.has(plain)
+        ? `write ${known.get(plain)}`
+        : advice.find(([names]) => names.test(plain))?.[1];
       if (instead !== undefined) return `${what} cannot have '${name}': ${instead}`;
     }
     return null;

@@ -1,7 +1,8 @@
 /**
- * The client of raftkv-tui clusters, exported to other programs by `cli/client-library.ts`. It finds the leader, follows
- * leadership changes and retries safely. Every call ends within its deadline with a result or with an RpcError whose `outcome`
- * is `definite` (nothing was or will be changed) or `unknown` (the write may have been applied, or may still be).
+ * The client of raftkv-tui clusters, exported to other programs by `cli/client-library.ts`. It
+ * finds the leader, follows leadership changes and retries safely. Every call ends within its
+ * deadline with a result or with an RpcError whose `outcome` is `definite` (nothing was or will be
+ * changed) or `unknown` (the write may have been applied, or may still be).
  */
 
 import type { LogIndex, NodeId } from '../base/brand.ts';
@@ -44,13 +45,25 @@ import { Watches } from './watch/watches.ts';
 import { ExactlyOnceWriter } from './write/exactly-once-writer.ts';
 
 export interface ClientOptions {
-  /** URLs of one or more nodes, `ws://` or `wss://`, with the node's id if known. Other members are discovered. */
+  /**
+   * URLs of one or more nodes, `ws://` or `wss://`, with the node's id if known. Other members are
+   * discovered.
+   */
   readonly endpoints: readonly (string | { readonly url: string; readonly id: string })[];
-  /** The bearer token: the contents of `client.token`, or of `admin.token` for the administration methods. */
+  /**
+   * The bearer token: the contents of `client.token`, or of `admin.token` for the administration
+   * methods.
+   */
   readonly token: string;
-  /** The name under which nodes list this client, and faults select it. The name of the token wins, if it has one. */
+  /**
+   * The name under which nodes list this client, and faults select it. The name of the token wins,
+   * if it has one.
+   */
   readonly clientName?: string;
-  /** The only cluster to use: `clusterId` of node.json. Default: the one on which the endpoints agree at the first call. */
+  /**
+   * The only cluster to use: `clusterId` of node.json. Default: the one on which the endpoints
+   * agree at the first call.
+   */
   readonly clusterId?: string | undefined;
   /** Default deadline of calls, in milliseconds. Default 5,000. */
   readonly defaultDeadlineMs?: number;
@@ -62,9 +75,15 @@ export interface ClientOptions {
   readonly dial?: NodeDialer;
   /** @internal The clock and randomness. Default: those of this process. */
   readonly runtime?: Runtime;
-  /** @internal For lessons, whose logs must match the Raft paper. A write is then not repeated once it may have been applied. */
+  /**
+   * @internal For lessons, whose logs must match the Raft paper. A write is then not repeated once
+   * it may have been applied.
+   */
   readonly opensNoSession?: boolean;
-  /** @internal How many writes may be unfinished. The simulator lowers it for nodes that keep fewer replies than real ones. */
+  /**
+   * @internal How many writes may be unfinished. The simulator lowers it for nodes that keep fewer
+   * replies than real ones.
+   */
   readonly sessionWindow?: number | undefined;
 }
 
@@ -74,7 +93,11 @@ interface Subscription {
 }
 
 interface TraceListener {
-  readonly onRecords: (records: readonly TraceRecord[], omitted: number, isComplete?: boolean) => void;
+  readonly onRecords: (
+    records: readonly TraceRecord[],
+    omitted: number,
+    isComplete?: boolean,
+  ) => void;
   readonly onEnd: () => void;
 }
 
@@ -82,8 +105,8 @@ const DIAL_TIMEOUT_MS = 2_000;
 const RELEASE_TIMEOUT_MS = 2_000;
 
 /**
- * Client of a cluster, with one connection per node for any number of concurrent calls. Writes carry a session and a sequence
- * number, so a retried write is applied at most once.
+ * Client of a cluster, with one connection per node for any number of concurrent calls. Writes
+ * carry a session and a sequence number, so a retried write is applied at most once.
  */
 export class ClusterClient extends KvClient {
   readonly #renewer = new LeaseRenewer(this);
@@ -102,8 +125,8 @@ export class ClusterClient extends KvClient {
   #ending: Promise<void> | null = null;
 
   /**
-   * Creates a client without opening a connection. Throws a TypeError if `endpoints` is empty or contains a URL that is not ws://
-   * or wss://.
+   * Creates a client without opening a connection. Throws a TypeError if `endpoints` is empty or
+   * contains a URL that is not ws:// or wss://.
    */
   constructor(options: ClientOptions) {
     super({
@@ -114,7 +137,8 @@ export class ClusterClient extends KvClient {
       runtime: options.runtime ?? REAL_RUNTIME,
       hasTransactions: true,
     });
-    if (options.endpoints.length === 0) throw new TypeError('a client needs the URL of at least one node');
+    if (options.endpoints.length === 0)
+      throw new TypeError('a client needs the URL of at least one node');
     const dial = withOneLife(options.dial ?? dialNode);
     this.#pool = new ConnectionPool({
       dial: options.clientName === undefined ? dial : withName(dial, options.clientName),
@@ -154,28 +178,35 @@ export class ClusterClient extends KvClient {
   }
 
   /**
-   * Grants a lease that this client renews in the background until the lease is revoked or the client is closed. Keys
-   * that are put with the lease are deleted when it ends.
+   * Grants a lease that this client renews in the background until the lease is revoked or the
+   * client is closed. Keys that are put with the lease are deleted when it ends.
    */
   async lease({ ttlMs, ...options }: { readonly ttlMs: number } & CallOptions): Promise<KeptLease> {
     return await this.#renewer.grant(ttlMs, options, this.#defaultDeadlineMs);
   }
 
   /**
-   * Changes a key based on its current value, exactly once. `change` gets the value, or null if there is none, and is called again
-   * whenever another write comes first. It returns the new value, null to delete the key, or undefined to leave it as it is.
+   * Changes a key based on its current value, exactly once. `change` gets the value, or null if
+   * there is none, and is called again whenever another write comes first. It returns the new
+   * value, null to delete the key, or undefined to leave it as it is.
    */
   update(key: string, change: KeyUpdate, options: UpdateOptions = {}): Promise<Updated> {
     if (this.#refusesWrites) return failInNextTurn(this.runtime.clock, closedError());
     return this.#updater.update(key, change, options);
   }
 
-  /** Reads the keys with a prefix into memory, and keeps that copy up to date through outages and compactions. */
+  /**
+   * Reads the keys with a prefix into memory, and keeps that copy up to date through outages and
+   * compactions.
+   */
   mirror(prefix: string, options: MirrorOptions = {}): Promise<Mirror> {
     return Mirror.open(this, prefix, options);
   }
 
-  /** Acquires the distributed lock `name`. Resolves once this process holds it; see `OwnedName.token` before you rely on it. */
+  /**
+   * Acquires the distributed lock `name`. Resolves once this process holds it; see
+   * `OwnedName.token` before you rely on it.
+   */
   lock(name: string, { owner = '', ...options }: LockOptions = {}): Promise<OwnedName> {
     return this.#locks.acquire(name, owner, options);
   }
@@ -185,12 +216,18 @@ export class ClusterClient extends KvClient {
     return this.#locks.tryAcquire(name, owner, options);
   }
 
-  /** A leader election among all processes that campaign for `name` through the store. It is unrelated to Raft elections. */
+  /**
+   * A leader election among all processes that campaign for `name` through the store. It is
+   * unrelated to Raft elections.
+   */
   election(name: string): NameElection {
     return new NameElection(this, this.#locks, name);
   }
 
-  #watch({ previous, ...query }: WatchQuery, options: WatchOptions): AsyncIterable<PutOrDeleteEvent> {
+  #watch(
+    { previous, ...query }: WatchQuery,
+    options: WatchOptions,
+  ): AsyncIterable<PutOrDeleteEvent> {
     const params = { ...query, ...(previous === undefined ? {} : { prevKv: previous }) };
     parseRpcParams('kv.watch', params);
     checkDuration('maxOutageMs', options.maxOutageMs ?? 0);
@@ -198,8 +235,8 @@ export class ClusterClient extends KvClient {
   }
 
   /**
-   * Returns the status of one node: role, term, log indexes and more. Rejects with NO_QUORUM when the node cannot be reached in
-   * time.
+   * Returns the status of one node: role, term, log indexes and more. Rejects with NO_QUORUM when
+   * the node cannot be reached in time.
    */
   async status(node: NodeId, options: NodeCallOptions = {}): Promise<MemberStatus> {
     return this.#call('node.status', {}, { ...options, node });
@@ -215,14 +252,28 @@ export class ClusterClient extends KvClient {
     return this.#writer.openSession(this.#deadline(options));
   }
 
-  /** Replaces the members that the client knows, after nodes joined, left or moved. Later calls use only the given nodes. */
+  /**
+   * Replaces the members that the client knows, after nodes joined, left or moved. Later calls use
+   * only the given nodes.
+   */
   replaceMembers(members: readonly { readonly id: string; readonly url: string }[]): void {
     this.#finder.replaceMembers(members);
   }
 
-  /** Rows of one node's Raft log from index `from` on, at most 256, including uncommitted entries. */
-  async logRows(node: NodeId, from: LogIndex, limit: number, options: NodeCallOptions = {}): Promise<readonly LogRow[]> {
-    const { rows } = await this.#call('node.log', { from, limit: Math.min(limit, 256) }, { ...options, node });
+  /**
+   * Rows of one node's Raft log from index `from` on, at most 256, including uncommitted entries.
+   */
+  async logRows(
+    node: NodeId,
+    from: LogIndex,
+    limit: number,
+    options: NodeCallOptions = {},
+  ): Promise<readonly LogRow[]> {
+    const { rows } = await this.#call(
+      'node.log',
+      { from, limit: Math.min(limit, 256) },
+      { ...options, node },
+    );
     return rows;
   }
 
@@ -232,12 +283,17 @@ export class ClusterClient extends KvClient {
     prefix: string,
     { separators, ...options }: NodeCallOptions & { readonly separators?: string | undefined } = {},
   ): Promise<PrefixUsageAnswer> {
-    return this.#call('kv.usage', { prefix, ...(separators !== undefined && { separators }) }, { ...options, node });
+    return this.#call(
+      'kv.usage',
+      { prefix, ...(separators !== undefined && { separators }) },
+      { ...options, node },
+    );
   }
 
   /**
-   * Subscribes to the events of one node; replaces an earlier subscription to it. `onEnd` is called once when the connection
-   * ends; the client does not reopen it. Resolves once the node has accepted.
+   * Subscribes to the events of one node; replaces an earlier subscription to it. `onEnd` is called
+   * once when the connection ends; the client does not reopen it. Resolves once the node has
+   * accepted.
    */
   async subscribe(
     node: NodeId,
@@ -247,19 +303,21 @@ export class ClusterClient extends KvClient {
   ): Promise<void> {
     const deadline = this.#deadline(options);
     const endpoint = await this.#finder.byId(node, deadline);
-    // The event listener is registered before the request, since the first event may arrive with the response.
+    // The event listener is registered before the request, since the first event may arrive with
+    // the response.
     if (endpoint !== null) this.#subscriptions.set(endpoint, listener);
     try {
       await this.#call('node.subscribe', { topics }, { ...options, node });
     } catch (error) {
-      if (endpoint !== null && this.#subscriptions.get(endpoint) === listener) this.#subscriptions.delete(endpoint);
+      if (endpoint !== null && this.#subscriptions.get(endpoint) === listener)
+        this.#subscriptions.delete(endpoint);
       throw error;
     }
   }
 
   /**
-   * Subscribes to the Raft messages of one node, as `subscribe` does to its events; needs the admin token. Resolves with the
-   * elections that the node has kept, if they are later than `after`.
+   * Subscribes to the Raft messages of one node, as `subscribe` does to its events; needs the admin
+   * token. Resolves with the elections that the node has kept, if they are later than `after`.
    */
   async trace(
     node: NodeId,
@@ -281,10 +339,19 @@ export class ClusterClient extends KvClient {
     options: NodeCallOptions = {},
   ): Promise<AdminRpcMethodResults[M]> {
     const changes = method !== 'cluster.members';
-    return (await this.#request(method, params, 'node', { ...options, node }, changes)) as AdminRpcMethodResults[M];
+    return (await this.#request(
+      method,
+      params,
+      'node',
+      { ...options, node },
+      changes,
+    )) as AdminRpcMethodResults[M];
   }
 
-  /** Releases the locks and closes all connections. Calls in flight reject with an error that says what is known of their outcome. */
+  /**
+   * Releases the locks and closes all connections. Calls in flight reject with an error that says
+   * what is known of their outcome.
+   */
   close(): void {
     this.#renewer.close();
     this.#sendRevocations(this.#locks.close());
@@ -295,8 +362,9 @@ export class ClusterClient extends KvClient {
   }
 
   /**
-   * Closes the client in order: stops the work of `lead()`, refuses new writes, waits for the pending ones, and revokes its locks
-   * and the leases of `lease()`. If that takes longer than the deadline, it closes the client all the same, and rejects.
+   * Closes the client in order: stops the work of `lead()`, refuses new writes, waits for the
+   * pending ones, and revokes its locks and the leases of `lease()`. If that takes longer than the
+   * deadline, it closes the client all the same, and rejects.
    */
   async end(options: CallOptions = {}): Promise<void> {
     this.#ending ??= this.#pool.closed ? Promise.resolve() : this.#end(options);
@@ -316,10 +384,16 @@ export class ClusterClient extends KvClient {
   async #end(options: CallOptions): Promise<void> {
     try {
       // Without a deadline of the caller, each pending write ends by its own.
-      const writing = this.#deadline({ ...options, deadlineMs: options.deadlineMs ?? Number.POSITIVE_INFINITY });
+      const writing = this.#deadline({
+        ...options,
+        deadlineMs: options.deadlineMs ?? Number.POSITIVE_INFINITY,
+      });
       const { leaderWork } = this.#locks;
       const stopped = leaderWork.stop(closedError());
-      if (leaderWork.isRunning && (await writing.within(stopped, this.#deadlineMs(options))) === TIMED_OUT) {
+      if (
+        leaderWork.isRunning &&
+        (await writing.within(stopped, this.#deadlineMs(options))) === TIMED_OUT
+      ) {
         throw new ClusterError('The client was closed before the work of lead() had returned.');
       }
       const idle = this.#updater.untilIdle().then(() => this.#writer.untilIdle());
@@ -329,32 +403,44 @@ export class ClusterClient extends KvClient {
       const deadlineMs = options.deadlineMs == null ? this.#defaultDeadlineMs : writing.remainingMs;
       const revoking: RouteOptions = { ...options, deadlineMs, isBackground: true };
       const leases = [...this.#locks.close(), ...this.#renewer.close()];
-      await Promise.all(leases.map((lease) => this.revokeLease(lease, revoking))).catch((cause: unknown) => {
-        const message = 'The client was closed before it could release its locks and leases, so they may stay until they expire.';
-        throw new ClusterError(message, { cause });
-      });
+      await Promise.all(leases.map((lease) => this.revokeLease(lease, revoking))).catch(
+        (cause: unknown) => {
+          const message =
+            'The client was closed before it could release its locks and leases, so they may stay until they expire.';
+          throw new ClusterError(message, { cause });
+        },
+      );
     } finally {
       this.close();
     }
   }
 
   /**
-   * Sends at once, without a session or a retry, since the process may exit next. The connection stays open for the responses:
-   * a busy node drops the waiting calls of a closed one.
+   * Sends at once, without a session or a retry, since the process may exit next. The connection
+   * stays open for the responses: a busy node drops the waiting calls of a closed one.
    */
   #sendRevocations(leases: readonly number[]): void {
     if (leases.length === 0) return;
-    const node = [this.#finder.target, ...this.#finder.endpoints].find((each) => each && this.#pool.current(each));
+    const node = [this.#finder.target, ...this.#finder.endpoints].find(
+      (each) => each && this.#pool.current(each),
+    );
     const connection = node && this.#pool.take(node);
     if (!connection) return;
-    const sent = leases.map((lease) => connection.request('lease.revoke', { lease, forward: true }, RELEASE_TIMEOUT_MS));
+    const sent = leases.map((lease) =>
+      connection.request('lease.revoke', { lease, forward: true }, RELEASE_TIMEOUT_MS),
+    );
     flushQueuedWebSocketFrames();
     void Promise.allSettled(sent).then(() => connection.close());
   }
 
-  #call<M extends RpcMethodName>(method: M, params: unknown, options: RouteOptions): Promise<RpcMethodResult<M>> {
+  #call<M extends RpcMethodName>(
+    method: M,
+    params: unknown,
+    options: RouteOptions,
+  ): Promise<RpcMethodResult<M>> {
     const route = routeOf(method);
-    if (route !== 'write') return this.#request(method, params as object, route, options, changesMembers(method));
+    if (route !== 'write')
+      return this.#request(method, params as object, route, options, changesMembers(method));
     if (this.#opensNoSession) return this.#request(method, params as object, route, options, true);
     const isNew = method !== 'lease.revoke' && options.isPending !== true;
     if (this.#refusesWrites && isNew) return failInNextTurn(this.runtime.clock, closedError());
@@ -369,7 +455,13 @@ export class ClusterClient extends KvClient {
     changes = false,
   ): Promise<RpcMethodResult<M>> {
     if (route !== 'node') parseRpcParams(method, params);
-    const call = { method, params, deadline: this.#deadline(options), changes, ...this.#target(route, params, options) };
+    const call = {
+      method,
+      params,
+      deadline: this.#deadline(options),
+      changes,
+      ...this.#target(route, params, options),
+    };
     try {
       return parseRpcResult(method, await this.#caller.run(call));
     } catch (error) {
@@ -384,7 +476,12 @@ export class ClusterClient extends KvClient {
     options: RouteOptions,
   ): Pick<ClientCall, 'to' | 'forward' | 'bare' | 'once' | 'isUnrepeatable'> {
     const { node, readFrom = this.#readFrom } = options;
-    if (route === 'node') return { to: node === undefined ? 'anyone' : { node }, bare: true, once: options.retry === false };
+    if (route === 'node')
+      return {
+        to: node === undefined ? 'anyone' : { node },
+        bare: true,
+        once: options.retry === false,
+      };
     if (route !== 'read') return { to: 'leader', isUnrepeatable: route === 'write' };
     const single = isStale(params) ? 'anyone' : 'leader';
     const somewhere = readFrom === 'any' ? 'each-in-turn' : single;
@@ -400,12 +497,17 @@ export class ClusterClient extends KvClient {
   }
 
   #deadline(options: CallOptions): ClientDeadline {
-    return new ClientDeadline(this.#deadlineMs(options), options.signal ?? null, this.runtime.clock);
+    return new ClientDeadline(
+      this.#deadlineMs(options),
+      options.signal ?? null,
+      this.runtime.clock,
+    );
   }
 
   #onNotification(endpoint: NodeEndpoint, method: string, params: unknown): void {
     if (method === 'node.leader') this.#finder.noteNews(endpoint);
-    if (method === 'kv.event') this.#watches.router.notice(endpoint, parseNotificationParams('kv.event', params));
+    if (method === 'kv.event')
+      this.#watches.router.notice(endpoint, parseNotificationParams('kv.event', params));
     if (method === 'trace.records') {
       const { records, omitted, isComplete } = parseNotificationParams(method, params);
       this.#traces.get(endpoint)?.onRecords(records, omitted, isComplete);
@@ -428,6 +530,7 @@ export class ClusterClient extends KvClient {
 function toEndpoint(given: string | { readonly url: string; readonly id: string }): NodeEndpoint {
   const { url, id } = typeof given === 'string' ? { url: given, id: null } : given;
   const { protocol } = new URL(url);
-  if (protocol !== 'ws:' && protocol !== 'wss:') throw new TypeError(`'${url}' is not a ws:// or wss:// URL`);
+  if (protocol !== 'ws:' && protocol !== 'wss:')
+    throw new TypeError(`'${url}' is not a ws:// or wss:// URL`);
   return { url, id };
 }

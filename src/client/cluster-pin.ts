@@ -1,11 +1,17 @@
-/** Keeps a client with one cluster. After `recover`, two may accept the same token (docs/decisions/0015-identity.md). */
+/**
+ * Keeps a client with one cluster. After `recover`, two may accept the same token
+ * (docs/decisions/0015-identity.md).
+ */
 import type { Clock } from '../base/clock.ts';
 import { RpcError } from '../base/errors.ts';
 import { unreachableNode } from '../store/net/connect.ts';
 import { classifyConnectFailure, describeReplacedNode } from '../store/net/connect-problem.ts';
 import type { NodeConnection } from './connection.ts';
 
-/** How long the first connection waits for the other endpoints. Later answers count when they arrive. */
+/**
+ * How long the first connection waits for the other endpoints. Later answers count when they
+ * arrive.
+ */
 const PROBE_WAIT_MS = 500;
 
 export interface ClusterPinOptions {
@@ -20,7 +26,10 @@ export class ClusterPin {
   readonly #options: ClusterPinOptions;
   #id: string | null;
   #probing: Promise<void> | null = null;
-  /** Connections to another cluster, by URL. They carry no calls, and stay open to show when that node stops. */
+  /**
+   * Connections to another cluster, by URL. They carry no calls, and stay open to show when that
+   * node stops.
+   */
   readonly #foreign = new Map<string, NodeConnection>();
   #isClosed = false;
 
@@ -39,7 +48,10 @@ export class ClusterPin {
     return null;
   }
 
-  /** Resolves if the client may use a new connection. Otherwise takes the connection over and rejects. */
+  /**
+   * Resolves if the client may use a new connection. Otherwise takes the connection over and
+   * rejects.
+   */
   async admit(url: string, connection: NodeConnection): Promise<void> {
     const { clusterId } = connection;
     if (clusterId === undefined) return;
@@ -66,7 +78,10 @@ export class ClusterPin {
     for (const connection of this.#foreign.values()) connection.close();
   }
 
-  /** A halted node of a replaced cluster is used only by a program that has named that cluster, or no other endpoint. */
+  /**
+   * A halted node of a replaced cluster is used only by a program that has named that cluster, or
+   * no other endpoint.
+   */
   #passesOver({ clusterId, isReplaced }: NodeConnection): boolean {
     if (isReplaced !== true) return false;
     return this.#id === null ? this.#options.urls.length > 1 : clusterId !== this.#id;
@@ -78,18 +93,24 @@ export class ClusterPin {
     const checkUrl = async (url: string): Promise<void> => {
       const connection = await this.#options.probe(url);
       if (connection.isReplaced === true) return connection.close();
-      if (connection.clusterId !== undefined) responses.push({ url, clusterId: connection.clusterId });
+      if (connection.clusterId !== undefined)
+        responses.push({ url, clusterId: connection.clusterId });
       this.#setAside(url, connection);
     };
     await new Promise<void>((resolve) => {
       const cancelTimer = this.#options.clock.after(PROBE_WAIT_MS, resolve);
-      void Promise.allSettled(this.#options.urls.filter((url) => url !== first).map(checkUrl)).then(() => {
-        cancelTimer();
-        resolve();
-      });
+      void Promise.allSettled(this.#options.urls.filter((url) => url !== first).map(checkUrl)).then(
+        () => {
+          cancelTimer();
+          resolve();
+        },
+      );
     });
     const mix = describeClusterMix(responses);
-    if (mix !== null) throw refuse(`${mix} Stop the nodes of the old one, or give only the endpoints of the right one.`);
+    if (mix !== null)
+      throw refuse(
+        `${mix} Stop the nodes of the old one, or give only the endpoints of the right one.`,
+      );
     this.#id = clusterId;
   }
 
@@ -102,20 +123,29 @@ export class ClusterPin {
 
   #mismatch(url: string, { clusterId }: NodeConnection): RpcError {
     const next = 'If the cluster was recovered since, open a new client; otherwise stop that node.';
-    return refuse(`${url} belongs to cluster ${clusterId}, this client to cluster ${this.#id}. ${next}`);
+    return refuse(
+      `${url} belongs to cluster ${clusterId}, this client to cluster ${this.#id}. ${next}`,
+    );
   }
 }
 
-const refuse = (detail: string): RpcError => new RpcError('FORBIDDEN', { detail, reason: 'other-cluster' });
+const refuse = (detail: string): RpcError =>
+  new RpcError('FORBIDDEN', { detail, reason: 'other-cluster' });
 
 /** The `reason` with which a dialer reports that the cluster does not exist any longer. */
 export const CLUSTER_GONE = 'cluster-gone';
 
-/** Turns a failure to connect that no retry can fix into a refusal. Other errors are returned unchanged. */
+/**
+ * Turns a failure to connect that no retry can fix into a refusal. Other errors are returned
+ * unchanged.
+ */
 export function refuseIfGone(error: RpcError): RpcError {
   if (error.data.reason === CLUSTER_GONE) return refuse(error.message);
-  if (error.kind !== 'NO_QUORUM' || classifyConnectFailure(error.message) !== 'untrusted') return error;
-  return refuse(`${error.message}. If the cluster was restored, open a new client with its ca.crt and token.`);
+  if (error.kind !== 'NO_QUORUM' || classifyConnectFailure(error.message) !== 'untrusted')
+    return error;
+  return refuse(
+    `${error.message}. If the cluster was restored, open a new client with its ca.crt and token.`,
+  );
 }
 
 export const isOtherCluster = (error: unknown): error is RpcError =>
@@ -127,6 +157,7 @@ export function describeClusterMix(
 ): string | null {
   const ids = [...new Set(nodes.flatMap(({ clusterId }) => clusterId ?? []))];
   if (ids.length < 2) return null;
-  const urlsOf = (id: string): string => nodes.flatMap(({ clusterId, url }) => (clusterId === id ? url : [])).join(', ');
+  const urlsOf = (id: string): string =>
+    nodes.flatMap(({ clusterId, url }) => (clusterId === id ? url : [])).join(', ');
   return `${ids.length} clusters answer: ${ids.map((id) => `${id} at ${urlsOf(id)}`).join('; ')}.`;
 }

@@ -29,7 +29,10 @@ export interface NodeConnectionPoolOptions {
 const CROWD_SHARE = 1 / 20;
 const CROWD_CONNECTIONS = 500;
 
-/** A handshake takes three round trips, so a node that did not finish one in time gets this many times as long for the next. */
+/**
+ * A handshake takes three round trips, so a node that did not finish one in time gets this many
+ * times as long for the next.
+ */
 const SLOW_DIAL_FACTOR = 3;
 
 export class ConnectionPool {
@@ -37,7 +40,10 @@ export class ConnectionPool {
   readonly #options: NodeConnectionPoolOptions;
   readonly #open = new Map<NodeEndpoint, NodeConnection>();
   readonly #dialling = new Map<NodeEndpoint, Promise<NodeConnection>>();
-  /** Connections that were reported as closed when their successor opened. Their sockets may close much later. */
+  /**
+   * Connections that were reported as closed when their successor opened. Their sockets may close
+   * much later.
+   */
   readonly #replaced = new WeakSet<NodeConnection>();
   readonly #slowToDial = new WeakSet<NodeEndpoint>();
   readonly #pin: ClusterPin;
@@ -60,7 +66,10 @@ export class ConnectionPool {
     return connection?.open && this.#pin.refusal === null ? connection : null;
   }
 
-  /** Concurrent callers share one attempt. Rejects with an RpcError of definite outcome, since nothing was sent. */
+  /**
+   * Concurrent callers share one attempt. Rejects with an RpcError of definite outcome, since
+   * nothing was sent.
+   */
   connect(endpoint: NodeEndpoint): Promise<NodeConnection> {
     if (this.#closed) return Promise.reject(closedError());
     const { refusal } = this.#pin;
@@ -75,14 +84,18 @@ export class ConnectionPool {
   }
 
   /**
-   * Stretches a timeout, or the longest pause between retries, for a crowded node. Thousands of clients that gave up and retried
-   * at the usual pace would keep it too busy to answer any of them.
+   * Stretches a timeout, or the longest pause between retries, for a crowded node. Thousands of
+   * clients that gave up and retried at the usual pace would keep it too busy to answer any of
+   * them.
    */
   stretch(ms: number): number {
     return Math.max(ms, Math.round(this.pollMs * CROWD_SHARE));
   }
 
-  /** Whether the node has so many clients that they should not all react to an event at the same moment. */
+  /**
+   * Whether the node has so many clients that they should not all react to an event at the same
+   * moment.
+   */
   get isCrowded(): boolean {
     return this.pollMs > CROWD_CONNECTIONS * LIMITS.pollPerConnectionMs;
   }
@@ -109,7 +122,9 @@ export class ConnectionPool {
     const { dial, token, ca, dialTimeoutMs, onNotification, onOpen, onClose } = this.#options;
     let isAdmitted = false;
     const isInUse = (): boolean => isAdmitted && !this.#replaced.has(connection);
-    const timeoutMs = this.stretch(dialTimeoutMs * (this.#slowToDial.has(endpoint) ? SLOW_DIAL_FACTOR : 1));
+    const timeoutMs = this.stretch(
+      dialTimeoutMs * (this.#slowToDial.has(endpoint) ? SLOW_DIAL_FACTOR : 1),
+    );
     const startedAt = this.runtime.clock.now();
     const connection = await dial({
       url: endpoint.url,

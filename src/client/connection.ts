@@ -5,15 +5,22 @@ export interface NodeConnection {
   readonly open: boolean;
   /** The node's cluster. Release 0.1.0 reports none. */
   readonly clusterId?: string | undefined;
-  /** Whether the node is halted because a restore or a recovery has replaced its cluster. It admits only the admin then. */
+  /**
+   * Whether the node is halted because a restore or a recovery has replaced its cluster. It admits
+   * only the admin then.
+   */
   readonly isReplaced?: boolean | undefined;
   /** The node that relays the connection, if it is not a direct one. */
   readonly relayedBy?: string | undefined;
-  /** The time since a response, or a part of a large call or response, has last crossed the connection. */
+  /**
+   * The time since a response, or a part of a large call or response, has last crossed the
+   * connection.
+   */
   readonly stalledMs?: number | undefined;
   /**
-   * Sends one request to the connected node. Rejects with the node's RpcError, or with UNKNOWN_OUTCOME if the connection closed
-   * or `timeoutMs` passed before a response: the request may have been executed.
+   * Sends one request to the connected node. Rejects with the node's RpcError, or with
+   * UNKNOWN_OUTCOME if the connection closed or `timeoutMs` passed before a response: the request
+   * may have been executed.
    */
   request(method: string, params: object, timeoutMs: number): Promise<unknown>;
   close(): void;
@@ -34,5 +41,8 @@ export interface NodeDialOptions {
   readonly onClose: () => void;
 }
 
-/** Opens a client's connection to a node. Rejects with an RpcError, always one of definite outcome: nothing was sent. */
+/**
+ * Opens a client's connection to a node. Rejects with an RpcError, always one of definite outcome:
+ * nothing was sent.
+ */
 export type NodeDialer = (request: NodeDialOptions) => Promise<NodeConnection>;

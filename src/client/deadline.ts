@@ -24,16 +24,23 @@ export class ClientDeadline {
     return this.#signal?.aborted ?? false;
   }
 
-  /** Milliseconds left for the client call; 0 once the deadline has passed or the call was cancelled. */
+  /**
+   * Milliseconds left for the client call; 0 once the deadline has passed or the call was
+   * cancelled.
+   */
   get remainingMs(): number {
     return this.cancelled ? 0 : Math.max(0, this.#at - this.#clock.now());
   }
 
   /**
-   * Waits for a part of the client call. Settles as `promise` does, or resolves to `TIMED_OUT` after `atMostMs`, at
-   * the deadline or on cancellation, whichever comes first. The promise itself continues; a later rejection is handled.
+   * Waits for a part of the client call. Settles as `promise` does, or resolves to `TIMED_OUT`
+   * after `atMostMs`, at the deadline or on cancellation, whichever comes first. The promise itself
+   * continues; a later rejection is handled.
    */
-  within<T>(promise: Promise<T>, atMostMs = Number.POSITIVE_INFINITY): Promise<T | typeof TIMED_OUT> {
+  within<T>(
+    promise: Promise<T>,
+    atMostMs = Number.POSITIVE_INFINITY,
+  ): Promise<T | typeof TIMED_OUT> {
     return new Promise((resolve, reject) => {
       const listeners = this.#signal === null ? null : listenersOf(this.#signal);
       const end = (): void => {
@@ -44,7 +51,10 @@ export class ClientDeadline {
         end();
         resolve(TIMED_OUT);
       };
-      const cancelTimer = this.#clock.after(Math.ceil(Math.min(atMostMs, this.remainingMs)), expire);
+      const cancelTimer = this.#clock.after(
+        Math.ceil(Math.min(atMostMs, this.remainingMs)),
+        expire,
+      );
       listeners?.add(expire);
       promise.then(
         (value) => {
@@ -65,7 +75,10 @@ export class ClientDeadline {
   }
 }
 
-/** Result of `ClientDeadline.within` when the deadline, the given timeout or a cancellation came first. */
+/**
+ * Result of `ClientDeadline.within` when the deadline, the given timeout or a cancellation came
+ * first.
+ */
 export const TIMED_OUT = Symbol('late');
 
 export function checkDuration(name: string, ms: number): number {
@@ -73,7 +86,10 @@ export function checkDuration(name: string, ms: number): number {
   throw invalidInput(`${name} must be a number of milliseconds, not '${ms}'`);
 }
 
-/** Calls `run` when `signal` aborts, or immediately if it has. Returns the function that stops listening. */
+/**
+ * Calls `run` when `signal` aborts, or immediately if it has. Returns the function that stops
+ * listening.
+ */
 export function onAbort(signal: AbortSignal | undefined, run: () => void): () => void {
   const all = signal ? listenersOf(signal).add(run) : null;
   if (signal?.aborted) run();
@@ -82,7 +98,10 @@ export function onAbort(signal: AbortSignal | undefined, run: () => void): () =>
 
 const waiting = new WeakMap<AbortSignal, Set<() => void>>();
 
-/** The callbacks of a signal share one listener: adding a listener scans all others, and many calls may share a signal. */
+/**
+ * The callbacks of a signal share one listener: adding a listener scans all others, and many calls
+ * may share a signal.
+ */
 function listenersOf(signal: AbortSignal): Set<() => void> {
   const known = waiting.get(signal);
   if (known !== undefined) return known;

@@ -1,6 +1,7 @@
 /**
- * Renews the leases of this process. The client counts a lease's time from the sending of its last successful keep-alive, so it
- * never treats a lease as valid longer than the store does. Leases that are due at about the same time share one call.
+ * Renews the leases of this process. The client counts a lease's time from the sending of its last
+ * successful keep-alive, so it never treats a lease as valid longer than the store does. Leases
+ * that are due at about the same time share one call.
  */
 
 import type { Clock } from '../base/clock.ts';
@@ -25,26 +26,37 @@ import type { CallOptions, GrantedLease, KvClient } from './kv-client.ts';
 import { endingCall } from './signatures.ts';
 import { isRecord } from './strict-input.ts';
 
-/** The lease has expired, was revoked, or was not renewed in time. Its keys are deleted, or will be. */
+/**
+ * The lease has expired, was revoked, or was not renewed in time. Its keys are deleted, or will be.
+ */
 export class LeaseLostError extends SerializableError {
   override readonly name = 'LeaseLostError';
 }
 
 /** Share of a lease's time to live after which the client renews it. */
 const RENEWAL_SHARE = 1 / 3;
-/** Leases that are due within this share of their time to live are renewed in the same call, to save calls. */
+/**
+ * Leases that are due within this share of their time to live are renewed in the same call, to save
+ * calls.
+ */
 const SHARED_CALL_SHARE = 1 / 10;
-/** A new lease that has used more than this share of its time leaves too little for its first renewal. */
+/**
+ * A new lease that has used more than this share of its time leaves too little for its first
+ * renewal.
+ */
 const MAX_GRANT_SHARE = 1 / 2;
-/** `close` returns at most this many lost leases. Older ones have expired, unless leaders keep changing. */
+/**
+ * `close` returns at most this many lost leases. Older ones have expired, unless leaders keep
+ * changing.
+ */
 const MAX_UNREVOKED = LIMITS.leasesPerCall;
 const MIN_RETRY_MS = 50;
 
 type LeaseCalls = Pick<KvClient, 'grantLease' | 'keepLeasesAlive' | 'revokeLease' | 'runtime'>;
 
 /**
- * A lease that the client renews until it ends: with the process, when it is revoked, or when no renewal succeeds for its whole
- * time to live.
+ * A lease that the client renews until it ends: with the process, when it is revoked, or when no
+ * renewal succeeds for its whole time to live.
  */
 export class KeptLease implements GrantedLease {
   /** The id by which calls name the lease. */
@@ -55,7 +67,10 @@ export class KeptLease implements GrantedLease {
   declare readonly alias?: string;
   readonly #controller = new AbortController();
   readonly #onRevoke: (lease: KeptLease, options: CallOptions) => Promise<void>;
-  /** Time at which the client must treat the lease as expired unless it is renewed, on the clock of `performance.now()`. */
+  /**
+   * Time at which the client must treat the lease as expired unless it is renewed, on the clock of
+   * `performance.now()`.
+   */
   validUntil: number;
   renewAt: number;
 
@@ -103,10 +118,16 @@ export class LeaseRenewer {
   readonly #client: LeaseCalls;
   readonly #leases = new Set<KeptLease>();
   readonly #clock: Clock;
-  /** Leases that have ended here while the store may still have them, each with its revocation if one is in progress. */
+  /**
+   * Leases that have ended here while the store may still have them, each with its revocation if
+   * one is in progress.
+   */
   readonly #unrevoked = new Map<KeptLease, Promise<void> | null>();
   readonly #gone = new WeakSet<KeptLease>();
-  /** The latest refusal since a lease was last renewed. It only explains a loss, and does not stop the renewals. */
+  /**
+   * The latest refusal since a lease was last renewed. It only explains a loss, and does not stop
+   * the renewals.
+   */
   readonly #refusals = new WeakMap<KeptLease, RpcError>();
   #cancelTimer: () => void = () => {};
   #isClosed = false;
@@ -121,12 +142,22 @@ export class LeaseRenewer {
   }
 
   /** @internal */
-  async grant(ttlMs: number, options: RouteOptions, defaultDeadlineMs: number = LIMITS.requestDeadlineMs): Promise<KeptLease> {
+  async grant(
+    ttlMs: number,
+    options: RouteOptions,
+    defaultDeadlineMs: number = LIMITS.requestDeadlineMs,
+  ): Promise<KeptLease> {
     const sentAt = this.#clock.now();
     // The result of a retry may come several times, and each must be the same lease.
     let kept: Promise<KeptLease> | undefined;
-    const keepWithin = (call: RouteOptions = {}): ((granted: GrantedLease) => Promise<KeptLease>) => {
-      const deadline = new ClientDeadline(call.deadlineMs ?? defaultDeadlineMs, call.signal, this.#clock);
+    const keepWithin = (
+      call: RouteOptions = {},
+    ): ((granted: GrantedLease) => Promise<KeptLease>) => {
+      const deadline = new ClientDeadline(
+        call.deadlineMs ?? defaultDeadlineMs,
+        call.signal,
+        this.#clock,
+      );
       return (granted) => {
         kept ??= this.#keepFresh(granted, sentAt, call, deadline).catch((error: unknown) => {
           kept = undefined;
@@ -141,14 +172,21 @@ export class LeaseRenewer {
     return await mapWrite(this.#client.grantLease(ttlMs, options), keepWithin(options), keepWithin);
   }
 
-  /** A slow grant may have used up the lease's time, as the client must count it. The lease is then renewed, or replaced. */
+  /**
+   * A slow grant may have used up the lease's time, as the client must count it. The lease is then
+   * renewed, or replaced.
+   */
   async #keepFresh(
     granted: GrantedLease,
     grantSentAt: number,
     options: RouteOptions,
     deadline: ClientDeadline,
   ): Promise<KeptLease> {
-    const rest = (): RouteOptions => ({ ...options, deadlineMs: deadline.remainingMs, isBackground: true });
+    const rest = (): RouteOptions => ({
+      ...options,
+      deadlineMs: deadline.remainingMs,
+      isBackground: true,
+    });
     let lease = granted;
     let sentAt = grantSentAt;
     while (this.#clock.now() - sentAt > lease.ttlMs * MAX_GRANT_SHARE) {
@@ -161,7 +199,10 @@ export class LeaseRenewer {
     return this.keep(lease, sentAt);
   }
 
-  /** Starts to renew a lease. `sentAt`: the time before the lease was requested, from which its time counts. */
+  /**
+   * Starts to renew a lease. `sentAt`: the time before the lease was requested, from which its time
+   * counts.
+   */
   keep(granted: GrantedLease, sentAt: number): KeptLease {
     const lease = new KeptLease(granted, sentAt, (revoked, options) =>
       this.revoke(revoked, `lease ${revoked.id} was revoked`, options),
@@ -173,17 +214,24 @@ export class LeaseRenewer {
   }
 
   /**
-   * Resolves once the store does not have the lease. It may have one that was lost here, since a new leader restarts its timer.
-   * Does nothing after `close`.
+   * Resolves once the store does not have the lease. It may have one that was lost here, since a
+   * new leader restarts its timer. Does nothing after `close`.
    * @internal
    */
-  async revoke(lease: KeptLease, reason: string, options: RouteOptions = {}, cause?: unknown): Promise<void> {
+  async revoke(
+    lease: KeptLease,
+    reason: string,
+    options: RouteOptions = {},
+    cause?: unknown,
+  ): Promise<void> {
     if (this.#isClosed || this.#gone.has(lease)) return;
     this.#leases.delete(lease);
     if (this.#leases.size === 0) this.#cancelTimer();
-    // The listeners of the lease's signal may call this method again, so the revocation is registered first.
-    // A call with its own deadline or signal cannot share the revocation of another one.
-    const shared = options.deadlineMs == null && options.signal == null ? this.#unrevoked.get(lease) : null;
+    // The listeners of the lease's signal may call this method again, so the revocation is
+    // registered first. A call with its own deadline or signal cannot share the revocation of
+    // another one.
+    const shared =
+      options.deadlineMs == null && options.signal == null ? this.#unrevoked.get(lease) : null;
     const revoking = shared ?? this.#sendRevocation(lease, options);
     this.#unrevoked.set(lease, revoking);
     lease.end(reason, cause === undefined ? undefined : { cause });
@@ -191,12 +239,17 @@ export class LeaseRenewer {
       await revoking;
     } catch (error) {
       const again: WriteRetry = (retrying) =>
-        this.#isClosed && !this.#gone.has(lease) ? Promise.reject(closedError()) : this.revoke(lease, reason, retrying);
+        this.#isClosed && !this.#gone.has(lease)
+          ? Promise.reject(closedError())
+          : this.revoke(lease, reason, retrying);
       throw forCaller(error, this.#retryOf(again));
     }
   }
 
-  /** `again` makes new calls, which know nothing of the write that may have been applied. So none of its errors is definite. */
+  /**
+   * `again` makes new calls, which know nothing of the write that may have been applied. So none of
+   * its errors is definite.
+   */
   #retryOf(again: WriteRetry): WriteRetry {
     const retry: WriteRetry = (options) =>
       again(options).catch((error: unknown) => {
@@ -220,7 +273,8 @@ export class LeaseRenewer {
   #noteUnrevoked(lease: KeptLease): void {
     this.#unrevoked.set(lease, null);
     const [oldest] = this.#unrevoked.keys();
-    if (oldest !== undefined && this.#unrevoked.size > MAX_UNREVOKED) this.#unrevoked.delete(oldest);
+    if (oldest !== undefined && this.#unrevoked.size > MAX_UNREVOKED)
+      this.#unrevoked.delete(oldest);
   }
 
   /** Stops renewing. Returns the leases that the store may still have. */
@@ -250,22 +304,30 @@ export class LeaseRenewer {
         this.#noteUnrevoked(lease);
         const cause = this.#refusals.get(lease);
         const why = cause?.message ?? 'no leader was reached';
-        lease.end(`lease ${lease.id} was not kept alive within ${lease.ttlMs} ms: ${why}`, cause && { cause });
+        lease.end(
+          `lease ${lease.id} was not kept alive within ${lease.ttlMs} ms: ${why}`,
+          cause && { cause },
+        );
       } else if (lease.renewAt <= now + lease.ttlMs * SHARED_CALL_SHARE) {
         // No renewal of this lease is due while the one being sent is in flight.
         lease.renewAt = lease.validUntil;
         due.push(lease);
       }
     }
-    for (let at = 0; at < due.length; at += LIMITS.leasesPerCall) void this.#renew(due.slice(at, at + LIMITS.leasesPerCall), now);
+    for (let at = 0; at < due.length; at += LIMITS.leasesPerCall)
+      void this.#renew(due.slice(at, at + LIMITS.leasesPerCall), now);
     this.#schedule();
   }
 
   async #renew(leases: readonly KeptLease[], sentAt: number): Promise<void> {
     const shortest = Math.min(...leases.map(({ ttlMs }) => ttlMs));
     try {
-      // The call finds a new leader by itself, and on a slow link it needs all the time that the leases have left.
-      const deadlineMs = Math.max(MIN_RETRY_MS, Math.ceil(Math.min(...leases.map(({ validUntil }) => validUntil)) - sentAt));
+      // The call finds a new leader by itself, and on a slow link it needs all the time that the
+      // leases have left.
+      const deadlineMs = Math.max(
+        MIN_RETRY_MS,
+        Math.ceil(Math.min(...leases.map(({ validUntil }) => validUntil)) - sentAt),
+      );
       const remaining = await this.#client.keepLeasesAlive(
         leases.map(({ id }) => id),
         { deadlineMs },
@@ -274,12 +336,14 @@ export class LeaseRenewer {
         if (!this.#leases.has(lease)) continue;
         this.#refusals.delete(lease);
         if (remaining[at] !== null) lease.renewed(sentAt);
-        else if (this.#leases.delete(lease)) lease.end(`lease ${lease.id} has expired or was revoked`);
+        else if (this.#leases.delete(lease))
+          lease.end(`lease ${lease.id} has expired or was revoked`);
       }
     } catch (error) {
       const refusal = refusalIn(error);
       if (refusal !== null) for (const lease of leases) this.#refusals.set(lease, refusal);
-      // A failed renewal is retried after a short pause. A lease that expires before that ends without another call.
+      // A failed renewal is retried after a short pause. A lease that expires before that ends
+      // without another call.
       const retryAt = this.#clock.now() + Math.max(MIN_RETRY_MS, shortest * SHARED_CALL_SHARE);
       for (const lease of leases) lease.renewAt = retryAt;
     }

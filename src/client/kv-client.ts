@@ -1,9 +1,16 @@
-/** The one client of every store. Each method encodes its arguments, makes a call (call.ts) and decodes the result. */
+/**
+ * The one client of every store. Each method encodes its arguments, makes a call (call.ts) and
+ * decodes the result.
+ */
 
 import type { Revision } from '../base/brand.ts';
 import { isNonUtf8ByteText, textToBytes } from '../base/byte-text.ts';
 import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts';
-import type { RpcMethodName, RpcMethodParamsInput, RpcMethodResult } from '../store/wire/methods.ts';
+import type {
+  RpcMethodName,
+  RpcMethodParamsInput,
+  RpcMethodResult,
+} from '../store/wire/methods.ts';
 import type { Backend, Call, PutBatch, RouteOptions } from './call.ts';
 import { mapWrite } from './call-errors.ts';
 import type {
@@ -26,7 +33,12 @@ import type {
 } from './kv-types.ts';
 import { REAL_RUNTIME, type Runtime } from './runtime.ts';
 import type { KeyRange, TransactionRequest, TransactionResult } from './transaction.ts';
-import { casTransaction, decodeTransactionResult, encodeLease, encodeTransaction } from './transaction-codec.ts';
+import {
+  casTransaction,
+  decodeTransactionResult,
+  encodeLease,
+  encodeTransaction,
+} from './transaction-codec.ts';
 import {
   convertKvValueToText,
   decodeSwap,
@@ -39,8 +51,9 @@ import {
 export type * from './kv-types.ts';
 
 /**
- * Every call ends with a result, or with an RpcError whose outcome is definite or unknown. Members whose types come from the
- * schemas are left out of the published declarations, so that programs compile without zod.
+ * Every call ends with a result, or with an RpcError whose outcome is definite or unknown. Members
+ * whose types come from the schemas are left out of the published declarations, so that programs
+ * compile without zod.
  */
 export class KvClient {
   readonly #backend: Backend;
@@ -76,7 +89,12 @@ export class KvClient {
 
   /** @internal A client of the same store whose calls pass through `around`. */
   wrap(around: (call: Call) => Call, replaced: Partial<Backend> = {}): KvClient {
-    return new KvClient({ ...this.#backend, call: around(this.#backend.call), putBatch: undefined, ...replaced });
+    return new KvClient({
+      ...this.#backend,
+      call: around(this.#backend.call),
+      putBatch: undefined,
+      ...replaced,
+    });
   }
 
   /**
@@ -85,11 +103,22 @@ export class KvClient {
    * @param value well-formed Unicode, at most 1 MiB of UTF-8
    * @throws RpcError; with `outcome` `unknown` the value may have been written, or may still be
    */
-  async put(key: string, value: KvValueInput, { lease, ...options }: PutOptions = {}): Promise<Written> {
-    return await this.call('kv.put', { key, ...encodeWireValue(value), ...encodeLease(lease) }, options);
+  async put(
+    key: string,
+    value: KvValueInput,
+    { lease, ...options }: PutOptions = {},
+  ): Promise<Written> {
+    return await this.call(
+      'kv.put',
+      { key, ...encodeWireValue(value), ...encodeLease(lease) },
+      options,
+    );
   }
 
-  /** Removes a key. `deleted` is false when there was none, or when it did not meet the condition `if`. */
+  /**
+   * Removes a key. `deleted` is false when there was none, or when it did not meet the condition
+   * `if`.
+   */
   async delete(
     key: string,
     { if: condition, ...options }: DeleteOptions = {},
@@ -103,17 +132,26 @@ export class KvClient {
   }
 
   /**
-   * Compare-and-swap: sets a key only if its value is `expect`; null expects that there is no such key. `current` is the value
-   * afterwards.
+   * Compare-and-swap: sets a key only if its value is `expect`; null expects that there is no such
+   * key. `current` is the value afterwards.
    */
   async cas(
     key: string,
     expect: KvValueInput | null,
     value: KvValueInput,
     { lease, ...options }: PutOptions = {},
-  ): Promise<{ readonly swapped: boolean; readonly current: string | null; readonly revision: number }> {
-    const texts = { expect: expect === null ? null : convertKvValueToText(expect), value: convertKvValueToText(value) };
-    const isText = !isNonUtf8ByteText(texts.value) && (texts.expect === null || !isNonUtf8ByteText(texts.expect));
+  ): Promise<{
+    readonly swapped: boolean;
+    readonly current: string | null;
+    readonly revision: number;
+  }> {
+    const texts = {
+      expect: expect === null ? null : convertKvValueToText(expect),
+      value: convertKvValueToText(value),
+    };
+    const isText =
+      !isNonUtf8ByteText(texts.value) &&
+      (texts.expect === null || !isNonUtf8ByteText(texts.expect));
     if (lease === undefined && (isText || !this.hasTransactions))
       return await mapWrite(this.call('kv.cas', { key, ...texts }, options), decodeSwap);
     return await mapWrite(
@@ -127,10 +165,14 @@ export class KvClient {
   }
 
   /**
-   * Reads a key; `kv` is null if it does not exist. The read is linearizable by default. With `consistency: 'stale'`,
-   * any node, or the one given as `node`, answers from its own state. `revision` reads the key as of that revision.
+   * Reads a key; `kv` is null if it does not exist. The read is linearizable by default. With
+   * `consistency: 'stale'`, any node, or the one given as `node`, answers from its own state.
+   * `revision` reads the key as of that revision.
    */
-  async get(key: string, options: ReadOptions = {}): Promise<{ readonly kv: KeyValue | null; readonly revision: number }> {
+  async get(
+    key: string,
+    options: ReadOptions = {},
+  ): Promise<{ readonly kv: KeyValue | null; readonly revision: number }> {
     const { kv, revision } = await this.call('kv.get', { key, ...readParams(options) }, options);
     return { kv: decodeWireKeyValue(kv), revision };
   }
@@ -143,11 +185,13 @@ export class KvClient {
   }
 
   /**
-   * Reads keys in UTF-8 byte order, at most 1,000 or about 1 MiB per response. `more`: continue with `start` just after the last
-   * key.
+   * Reads keys in UTF-8 byte order, at most 1,000 or about 1 MiB per response. `more`: continue
+   * with `start` just after the last key.
    */
   async range(query: Partial<RangeQuery>, options: ReadOptions = {}): Promise<RangeResult> {
-    const given = Object.entries(query).filter(([, value]) => value !== null && value !== undefined);
+    const given = Object.entries(query).filter(
+      ([, value]) => value !== null && value !== undefined,
+    );
     const diverged = options.diverged === true ? { diverged: true } : {};
     const { kvs, ...rest } = await this.call(
       'kv.range',
@@ -158,10 +202,15 @@ export class KvClient {
   }
 
   /**
-   * Lists the versions and deletions of a key, newest first. `more`: older ones exist; continue with `before` set to the last
-   * revision. Versions replaced before `compactedBelow` are compacted.
+   * Lists the versions and deletions of a key, newest first. `more`: older ones exist; continue
+   * with `before` set to the last revision. Versions replaced before `compactedBelow` are
+   * compacted.
    */
-  async history(key: string, page: HistoryPage = {}, options: ReadOptions = {}): Promise<KeyHistoryWithOptionalOrigins> {
+  async history(
+    key: string,
+    page: HistoryPage = {},
+    options: ReadOptions = {},
+  ): Promise<KeyHistoryWithOptionalOrigins> {
     const { consistency } = readParams(options);
     const { versions, ...found } = await this.call(
       'kv.history',
@@ -175,46 +224,66 @@ export class KvClient {
   }
 
   /**
-   * Iterates over all committed changes of the selected keys, exactly once and in revision order, across failures of nodes and
-   * connections. It starts at once, and leaving the iteration ends it. Throws at once for an invalid query. The iteration throws COMPACTED if no
-   * reachable node has the next revisions, and NO_QUORUM if none accepts the watch within the deadline.
+   * Iterates over all committed changes of the selected keys, exactly once and in revision order,
+   * across failures of nodes and connections. It starts at once, and leaving the iteration ends it.
+   * Throws at once for an invalid query. The iteration throws COMPACTED if no reachable node has
+   * the next revisions, and NO_QUORUM if none accepts the watch within the deadline.
    */
   watch(query: WatchQuery, options: WatchOptions = {}): AsyncIterable<PutOrDeleteEvent> {
     return this.#backend.watch(query, options);
   }
 
   /**
-   * Retries a put, delete or cas of unknown outcome, so that it is applied at most once. Resolves to null if there is none. Prefer
-   * `retry()` of the write's error, which works for any write.
+   * Retries a put, delete or cas of unknown outcome, so that it is applied at most once. Resolves
+   * to null if there is none. Prefer `retry()` of the write's error, which works for any write.
    * @throws ClusterError if several writes have an unknown outcome, or the write is of another kind
-   * @throws RpcError with `outcome` `unknown` while the outcome cannot be determined; SESSION_EXPIRED when waiting cannot help
+   * @throws RpcError with `outcome` `unknown` while the outcome cannot be determined;
+   * SESSION_EXPIRED when waiting cannot help
    */
   async retryUnknown(options: CallOptions = {}): Promise<RetriedWrite | null> {
     return this.#backend.retryUnknown?.(options) ?? null;
   }
 
-  /** Executes a transaction: compares keys, then executes one of two lists of steps. All its changes have one revision. */
-  async transaction(request: TransactionRequest, options: WriteOptions = {}): Promise<TransactionResult> {
+  /**
+   * Executes a transaction: compares keys, then executes one of two lists of steps. All its changes
+   * have one revision.
+   */
+  async transaction(
+    request: TransactionRequest,
+    options: WriteOptions = {},
+  ): Promise<TransactionResult> {
     return await mapWrite(this.call('kv.txn', encodeTransaction(request), options), (response) =>
       decodeTransactionResult(request, response),
     );
   }
 
-  /** Deletes all keys of the range in one revision. Fails if there are more than the store can delete at once (10,000). */
+  /**
+   * Deletes all keys of the range in one revision. Fails if there are more than the store can
+   * delete at once (10,000).
+   */
   async deleteRange(
     range: KeyRange,
     options: WriteOptions = {},
   ): Promise<{ readonly deleted: number; readonly revision: number }> {
     const write = this.transaction({ success: [{ delete: range }] }, options);
-    return await mapWrite(write, ({ results, revision }) => ({ deleted: results[0]?.deleted ?? 0, revision }));
+    return await mapWrite(write, ({ results, revision }) => ({
+      deleted: results[0]?.deleted ?? 0,
+      revision,
+    }));
   }
 
   /** Deletes the old versions of keys that were replaced before `revision`, on all nodes. */
-  compact(revision: number, options: CallOptions = {}): Promise<{ readonly compactedBelow: number }> {
+  compact(
+    revision: number,
+    options: CallOptions = {},
+  ): Promise<{ readonly compactedBelow: number }> {
     return this.call('kv.compact', { revision }, options);
   }
 
-  /** Grants a lease that the caller must renew with `keepLeasesAlive` before its time to live has passed. */
+  /**
+   * Grants a lease that the caller must renew with `keepLeasesAlive` before its time to live has
+   * passed.
+   */
   async grantLease(ttlMs: number, options: CallOptions = {}): Promise<GrantedLease> {
     return await mapWrite(this.call('lease.grant', { ttlMs }, options), (granted) => ({
       id: granted.lease,
@@ -224,15 +293,21 @@ export class KvClient {
   }
 
   /** Ends the lease and deletes the keys that are attached to it. */
-  revokeLease(lease: number, options: WriteOptions = {}): Promise<{ readonly revoked: boolean; readonly deleted: number }> {
+  revokeLease(
+    lease: number,
+    options: WriteOptions = {},
+  ): Promise<{ readonly revoked: boolean; readonly deleted: number }> {
     return this.call('lease.revoke', { lease }, options);
   }
 
   /**
-   * Renews leases. Resolves to the time to live of each in milliseconds, in the order of the ids; null for a lease that
-   * has ended.
+   * Renews leases. Resolves to the time to live of each in milliseconds, in the order of the ids;
+   * null for a lease that has ended.
    */
-  async keepLeasesAlive(leases: readonly number[], options: CallOptions = {}): Promise<readonly (number | null)[]> {
+  async keepLeasesAlive(
+    leases: readonly number[],
+    options: CallOptions = {},
+  ): Promise<readonly (number | null)[]> {
     const response = await this.call('lease.keepAlive', { leases: [...leases] }, options);
     return response.leases.map(({ ttlMs }) => ttlMs);
   }
@@ -241,14 +316,29 @@ export class KvClient {
    * Reads the remaining time of a lease, and with `keys` the keys attached to it.
    * @throws RpcError LEASE_NOT_FOUND
    */
-  async leaseTimeToLive(lease: number, options: CallOptions & { readonly keys?: boolean } = {}): Promise<LeaseTimeToLive> {
-    const { lease: id, ...rest } = await this.call('lease.timeToLive', { lease, keys: options.keys }, options);
+  async leaseTimeToLive(
+    lease: number,
+    options: CallOptions & { readonly keys?: boolean } = {},
+  ): Promise<LeaseTimeToLive> {
+    const { lease: id, ...rest } = await this.call(
+      'lease.timeToLive',
+      { lease, keys: options.keys },
+      options,
+    );
     return { id, ...rest };
   }
 
-  /** Lists the leases in ascending order of their ids. `after`: the last id of the previous page. */
-  async listLeases(options: CallOptions & { readonly after?: number; readonly limit?: number } = {}): Promise<LeaseListPage> {
-    const { leases, ...rest } = await this.call('lease.list', { after: options.after, limit: options.limit }, options);
+  /**
+   * Lists the leases in ascending order of their ids. `after`: the last id of the previous page.
+   */
+  async listLeases(
+    options: CallOptions & { readonly after?: number; readonly limit?: number } = {},
+  ): Promise<LeaseListPage> {
+    const { leases, ...rest } = await this.call(
+      'lease.list',
+      { after: options.after, limit: options.limit },
+      options,
+    );
     return { leases: leases.map(({ lease: id, ...each }) => ({ id, ...each })), ...rest };
   }
 }

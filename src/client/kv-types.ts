@@ -8,8 +8,9 @@ import type { KeyCondition } from './transaction.ts';
 export type ReadConsistency = 'linearizable' | 'lease' | 'stale';
 
 /**
- * Which nodes serve reads. `any` sends them to all nodes in turn, and each answers from its own state. For a linearizable read a
- * follower first asks the leader for the read index: a single read takes longer, but the load is spread over all nodes.
+ * Which nodes serve reads. `any` sends them to all nodes in turn, and each answers from its own
+ * state. For a linearizable read a follower first asks the leader for the read index: a single read
+ * takes longer, but the load is spread over all nodes.
  */
 export type LeaderOrAnyNodeReadRouting = 'leader' | 'any';
 
@@ -20,17 +21,26 @@ export interface Written {
   readonly term: Term;
 }
 
-/** A version of a key in its history. `origin` is null for a deletion if the store does not know which log entry made it. */
+/**
+ * A version of a key in its history. `origin` is null for a deletion if the store does not know
+ * which log entry made it.
+ */
 export type KeyVersionWithOptionalOrigin =
   | KeyVersion
-  | { readonly type: 'delete'; readonly revision: Revision; readonly key: string; readonly origin: null };
+  | {
+      readonly type: 'delete';
+      readonly revision: Revision;
+      readonly key: string;
+      readonly origin: null;
+    };
 
 export interface KeyHistoryWithOptionalOrigins extends Omit<HistoryResult, 'versions'> {
   readonly versions: readonly KeyVersionWithOptionalOrigin[];
 }
 
 /**
- * Outcome of a write that was retried because its first outcome was unknown. `changed`: the write set, deleted or swapped a key.
+ * Outcome of a write that was retried because its first outcome was unknown. `changed`: the write
+ * set, deleted or swapped a key.
  */
 export interface RetriedWrite {
   readonly method: 'kv.put' | 'kv.delete' | 'kv.cas';
@@ -49,7 +59,10 @@ export interface WatchQuery {
   readonly start?: string;
   /** The range ends before this key. */
   readonly end?: string;
-  /** First store revision whose changes the watch reports. Absent: all changes after the latest acknowledged one. */
+  /**
+   * First store revision whose changes the watch reports. Absent: all changes after the latest
+   * acknowledged one.
+   */
   readonly fromRevision?: number;
   /** Whether each watch event includes the key's previous value. */
   readonly previous?: boolean;
@@ -68,22 +81,29 @@ export interface WatchEvent {
   readonly key: string;
   readonly revision: number;
   /**
-   * The key before this change; null if it did not exist. Only present if the watch asked for it, and not for the largest values.
+   * The key before this change; null if it did not exist. Only present if the watch asked for it,
+   * and not for the largest values.
    */
   readonly previous?: KeyValue | null;
 }
 
 /** Options of a watch. Its deadline applies until the first node accepts the watch. */
 export interface WatchOptions extends CallOptions {
-  /** A watch that has started throws when no node has served it for this long. Default: no limit, but a process warning. */
+  /**
+   * A watch that has started throws when no node has served it for this long. Default: no limit,
+   * but a process warning.
+   */
   readonly maxOutageMs?: number;
   /** The node that is asked first. Default: any. */
   readonly firstNode?: string;
-  /** Called when a node has accepted the watch. `revision` is the newest store revision of that node. */
+  /**
+   * Called when a node has accepted the watch. `revision` is the newest store revision of that
+   * node.
+   */
   readonly onStart?: (node: string, revision: number) => void;
   /**
-   * Called when a node failed or refused the watch and the client tries another. `revision` is the last one that the watch
-   * reported.
+   * Called when a node failed or refused the watch and the client tries another. `revision` is the
+   * last one that the watch reported.
    */
   readonly onTrouble?: (error: Error, revision: number) => void;
 }
@@ -106,29 +126,41 @@ export interface CallOptions {
 export interface ReadOptions extends CallOptions {
   /** `linearizable` (the default), `lease` or `stale`. */
   readonly consistency?: ReadConsistency;
-  /** Node to read from. A follower first asks the leader for the read index, unless the read is `stale`. */
+  /**
+   * Node to read from. A follower first asks the leader for the read index, unless the read is
+   * `stale`.
+   */
   readonly node?: NodeId;
-  /** Which node answers a read if `node` is absent. Default: `leader`, or any node for a `stale` read. */
+  /**
+   * Which node answers a read if `node` is absent. Default: `leader`, or any node for a `stale`
+   * read.
+   */
   readonly readFrom?: LeaderOrAnyNodeReadRouting;
-  /** Allows a stale range read from a node that stopped serving because its state differs from that of the majority. */
+  /**
+   * Allows a stale range read from a node that stopped serving because its state differs from that
+   * of the majority.
+   */
   readonly diverged?: boolean;
-  /** Reads the store as it was at this revision. Fails with COMPACTED if the nodes no longer keep that revision. */
+  /**
+   * Reads the store as it was at this revision. Fails with COMPACTED if the nodes no longer keep
+   * that revision.
+   */
   readonly revision?: number;
 }
 
 /** Options of a call to one node. */
 export interface NodeCallOptions extends CallOptions {
   /**
-   * With false, the call fails at once when the node cannot be reached, and never repeats a change whose outcome is unknown. The
-   * default tries until the deadline.
+   * With false, the call fails at once when the node cannot be reached, and never repeats a change
+   * whose outcome is unknown. The default tries until the deadline.
    */
   readonly retry?: boolean;
 }
 
 export interface WriteOptions extends CallOptions {
   /**
-   * Default true: the write takes effect after this client's earlier writes that touch the same key. With false, it may
-   * overtake them, and later writes may overtake it.
+   * Default true: the write takes effect after this client's earlier writes that touch the same
+   * key. With false, it may overtake them, and later writes may overtake it.
    */
   readonly ordered?: boolean;
 }
@@ -154,7 +186,10 @@ export interface GrantedLease {
 export interface LeaseTimeToLive extends GrantedLease {
   readonly remainingMs: number;
   readonly keyCount: number;
-  /** Keys attached to the lease, if the caller asked for them; at most as many as fit into one response. */
+  /**
+   * Keys attached to the lease, if the caller asked for them; at most as many as fit into one
+   * response.
+   */
   readonly keys?: readonly string[] | undefined;
 }
 

@@ -14,16 +14,28 @@ import { SurveyPace } from './survey-pace.ts';
 
 const FIRST_PAUSE_MS = 20;
 const LONGEST_PAUSE_MS = 80;
-/** Maximum number of node addresses that a client keeps. Further addresses from leader hints or member lists are ignored. */
+/**
+ * Maximum number of node addresses that a client keeps. Further addresses from leader hints or
+ * member lists are ignored.
+ */
 const MAX_ENDPOINTS = 4 * LIMITS.maxNodes;
 
-/** Interval in milliseconds at which a client refreshes its member list: members may have left or moved. */
+/**
+ * Interval in milliseconds at which a client refreshes its member list: members may have left or
+ * moved.
+ */
 const LEARN_EVERY_MS = 5_000;
 
-/** Milliseconds for which a client sends its calls through a follower before it searches for a reachable leader again. */
+/**
+ * Milliseconds for which a client sends its calls through a follower before it searches for a
+ * reachable leader again.
+ */
 const RELAY_MS = 5_000;
 
-/** A call leaves a node that has not answered a request for its role for this much longer than another node needs. */
+/**
+ * A call leaves a node that has not answered a request for its role for this much longer than
+ * another node needs.
+ */
 const UNREACHABLE_AFTER_MS = 1_000;
 
 export interface LeaderHint {
@@ -37,25 +49,38 @@ export class LeaderFinder {
   readonly #probes: RoleProbes;
   readonly #pace: SurveyPace;
   readonly #endpoints: NodeEndpoint[];
-  /** The endpoints that the program gave. The others were learned from nodes, and may be unreachable from here. */
+  /**
+   * The endpoints that the program gave. The others were learned from nodes, and may be unreachable
+   * from here.
+   */
   #given: ReadonlySet<NodeEndpoint>;
   /** Endpoints that the client could not reach at its last attempt. */
   readonly #unreachable = new Set<NodeEndpoint>();
   /**
-   * The address that the cluster announces for a member which the client knows at another one. The client turns to it only when
-   * the known address fails, since the nodes may use addresses that this client cannot reach.
+   * The address that the cluster announces for a member which the client knows at another one. The
+   * client turns to it only when the known address fails, since the nodes may use addresses that
+   * this client cannot reach.
    */
   readonly #announced = new Map<string, { readonly url: string; readonly from: NodeEndpoint }>();
-  /** Node that receives the next call for the leader: the known leader or a first guess. Null if the leader is unknown. */
+  /**
+   * Node that receives the next call for the leader: the known leader or a first guess. Null if the
+   * leader is unknown.
+   */
   #target: NodeEndpoint | null;
-  /** A follower that forwards to a leader which this client cannot reach. After `until`, the client searches again. */
+  /**
+   * A follower that forwards to a leader which this client cannot reach. After `until`, the client
+   * searches again.
+   */
   #relay: { readonly endpoint: NodeEndpoint; readonly until: number } | null = null;
   #survey: Promise<LeaderSurveyResult> | null = null;
   /** Renews the response of a node in the running survey. */
   #askAgain: (endpoint: NodeEndpoint) => void = () => {};
   readonly #suspectedAt = new WeakMap<NodeEndpoint, number>();
   #learnedAt: number;
-  /** Since when no node has named a leader, or when all were last asked for the members because of that; else null. */
+  /**
+   * Since when no node has named a leader, or when all were last asked for the members because of
+   * that; else null.
+   */
   #leaderlessSince: number | null = null;
   #cancelRefresh: CancelTimer = () => {};
   #failures: readonly string[] = [];
@@ -68,8 +93,10 @@ export class LeaderFinder {
     this.#learnedAt = this.#clock.now();
     this.#endpoints = [...endpoints];
     this.#given = new Set(endpoints);
-    // The first call goes to a random node, so that many clients starting together do not all connect to the first one.
-    this.#target = this.#endpoints[Math.floor(pool.runtime.random() * this.#endpoints.length)] ?? null;
+    // The first call goes to a random node, so that many clients starting together do not all
+    // connect to the first one.
+    this.#target =
+      this.#endpoints[Math.floor(pool.runtime.random() * this.#endpoints.length)] ?? null;
   }
 
   get endpoints(): readonly NodeEndpoint[] {
@@ -83,7 +110,8 @@ export class LeaderFinder {
   /** Replaces the members that the client knows. Connections with unchanged URLs stay open. */
   replaceMembers(members: readonly { readonly id: string; readonly url: string }[]): void {
     const present = members.map(
-      ({ id, url }) => this.#endpoints.find((each) => each.id === id && sameUrl(each.url, url)) ?? { id, url },
+      ({ id, url }) =>
+        this.#endpoints.find((each) => each.id === id && sameUrl(each.url, url)) ?? { id, url },
     );
     this.#endpoints.splice(0, this.#endpoints.length, ...present);
     this.#given = new Set(present);
@@ -91,7 +119,10 @@ export class LeaderFinder {
     if (this.#target !== null && !present.includes(this.#target)) this.lost(this.#target);
   }
 
-  /** The node that receives the next call for the leader; null if the client must first search for the leader. */
+  /**
+   * The node that receives the next call for the leader; null if the client must first search for
+   * the leader.
+   */
   get target(): NodeEndpoint | null {
     const now = this.#clock.now();
     if (this.#relay !== null && now > this.#relay.until) this.lost(this.#relay.endpoint);
@@ -99,7 +130,9 @@ export class LeaderFinder {
     return this.#target;
   }
 
-  /** Asks the leader, or else any connected node, for the members, however recent the last list is. */
+  /**
+   * Asks the leader, or else any connected node, for the members, however recent the last list is.
+   */
   refreshMembers(): void {
     this.#learnedAt = Number.NEGATIVE_INFINITY;
     this.#learnFrom([this.#target, ...this.#endpoints]);
@@ -125,7 +158,10 @@ export class LeaderFinder {
     return this.#relay?.endpoint === endpoint;
   }
 
-  /** Searches until it finds the leader. Null at the deadline. Throws when the nodes refuse this client. */
+  /**
+   * Searches until it finds the leader. Null at the deadline. Throws when the nodes refuse this
+   * client.
+   */
   async locate(deadline: ClientDeadline): Promise<NodeEndpoint | null> {
     for (
       let pauseMs = FIRST_PAUSE_MS;
@@ -137,8 +173,8 @@ export class LeaderFinder {
       if (this.#target !== null) return this.#target;
       if (survey !== TIMED_OUT && survey.refusal !== null) throw survey.refusal;
       if (this.#pool.closed) break;
-      // The pause before the next search for a leader has jitter, so that clients which lost the same leader do not return in
-      // step.
+      // The pause before the next search for a leader has jitter, so that clients which lost the
+      // same leader do not return in step.
       const refusal = await this.#pace.rest(deadline, jitter(this.#pool.runtime, pauseMs));
       if (refusal !== undefined && this.#target === null) throw refusal;
     }
@@ -150,15 +186,25 @@ export class LeaderFinder {
     if (this.isRelay(endpoint)) this.#relay = null;
   }
 
-  /** Called when no connection to `endpoint` could be opened. The next call to that member goes to another of its addresses. */
+  /**
+   * Called when no connection to `endpoint` could be opened. The next call to that member goes to
+   * another of its addresses.
+   */
   dialFailed(endpoint: NodeEndpoint): void {
     this.#adoptAnnounced(endpoint.id);
-    if (!this.#endpoints.some((each) => each !== endpoint && each.id === endpoint.id && each.id !== null)) return;
+    if (
+      !this.#endpoints.some(
+        (each) => each !== endpoint && each.id === endpoint.id && each.id !== null,
+      )
+    )
+      return;
     this.#unreachable.delete(endpoint);
     this.#unreachable.add(endpoint);
   }
 
-  /** Returns a member's newest address that is not known to fail, or else the one that failed first. */
+  /**
+   * Returns a member's newest address that is not known to fail, or else the one that failed first.
+   */
   #addressOf(id: string | null): NodeEndpoint | undefined {
     const all = this.#endpoints.filter((each) => id !== null && each.id === id);
     const usable = all.filter((each) => !this.#unreachable.has(each));
@@ -167,9 +213,10 @@ export class LeaderFinder {
   }
 
   /**
-   * Follows the leader hint of node `from`: the client's next calls go to the named leader, or through `from` if the leader
-   * cannot be reached. The token is sent to the hinted address, so a hint must not lead from TLS to plain text, nor from this
-   * machine to another. Null when the hint names no other node.
+   * Follows the leader hint of node `from`: the client's next calls go to the named leader, or
+   * through `from` if the leader cannot be reached. The token is sent to the hinted address, so a
+   * hint must not lead from TLS to plain text, nor from this machine to another. Null when the hint
+   * names no other node.
    */
   follow(hint: LeaderHint, from: NodeEndpoint): NodeEndpoint | null {
     const known = this.#endpointOf(hint, from);
@@ -184,31 +231,45 @@ export class LeaderFinder {
   #endpointOf({ leader, url }: LeaderHint, from: NodeEndpoint): NodeEndpoint | null {
     const named = this.#addressOf(leader);
     if (named !== undefined && !this.#unreachable.has(named)) return named;
-    const atUrl = this.#endpoints.find((each) => url !== null && sameUrl(each.url, url)) ?? this.#adopt(url, from);
+    const atUrl =
+      this.#endpoints.find((each) => url !== null && sameUrl(each.url, url)) ??
+      this.#adopt(url, from);
     return atUrl === null || this.#unreachable.has(atUrl) ? (named ?? atUrl) : atUrl;
   }
 
   /**
-   * Asks all nodes while `silent`, the presumed leader or a relay, does not respond to a call. True if the call should take another
-   * route: another node leads, or a follower has a leader while `silent` is out of reach or has lost touch with the cluster.
+   * Asks all nodes while `silent`, the presumed leader or a relay, does not respond to a call. True
+   * if the call should take another route: another node leads, or a follower has a leader while
+   * `silent` is out of reach or has lost touch with the cluster.
    */
-  async findsOtherRoute(silent: NodeEndpoint, deadline: ClientDeadline, isRelayed: boolean): Promise<boolean> {
+  async findsOtherRoute(
+    silent: NodeEndpoint,
+    deadline: ClientDeadline,
+    isRelayed: boolean,
+  ): Promise<boolean> {
     if (this.#pace.gapMs > 0) await this.#pace.rest(deadline, 0);
     if (deadline.remainingMs === 0) return false;
     const survey = await deadline.within(this.#joinSurvey(silent));
     if (survey === TIMED_OUT) return false;
     const { follower, leader } = survey;
     if (leader === silent && isRelayed) {
-      // The relay has become the leader, so it may have forwarded the call to a former leader that never answers.
+      // The relay has become the leader, so it may have forwarded the call to a former leader that
+      // never answers.
       if (this.isRelay(silent)) this.#relay = null;
       return true;
     }
     if (leader !== null) return leader !== silent;
     if (follower === null || follower.endpoint === silent || this.#target === silent) return false;
-    const allowedMs = this.#pool.stretch(UNREACHABLE_AFTER_MS) + (this.#probes.lastAnswer(follower.endpoint)?.tookMs ?? 0);
-    if (this.#probes.silenceMs(silent) > allowedMs && !this.#probes.isAdvancing(silent)) return true;
+    const allowedMs =
+      this.#pool.stretch(UNREACHABLE_AFTER_MS) +
+      (this.#probes.lastAnswer(follower.endpoint)?.tookMs ?? 0);
+    if (this.#probes.silenceMs(silent) > allowedMs && !this.#probes.isAdvancing(silent))
+      return true;
     const status = this.#probes.lastAnswer(silent)?.status ?? null;
-    return status !== null && (status.term < follower.term || (status.role !== 'leader' && status.leader === null));
+    return (
+      status !== null &&
+      (status.term < follower.term || (status.role !== 'leader' && status.leader === null))
+    );
   }
 
   /** Called when a call for the leader has succeeded. */
@@ -228,8 +289,9 @@ export class LeaderFinder {
   }
 
   /**
-   * Called when the presumed leader has let a call time out, or has refused one for lack of room. If that continues, the client
-   * looks for a better route in the background. Calls with short deadlines would otherwise end before they do.
+   * Called when the presumed leader has let a call time out, or has refused one for lack of room.
+   * If that continues, the client looks for a better route in the background. Calls with short
+   * deadlines would otherwise end before they do.
    */
   suspect(endpoint: NodeEndpoint): void {
     const now = this.#clock.now();
@@ -243,27 +305,33 @@ export class LeaderFinder {
   /** Asks all nodes if the id is unknown. Null if no node has it. */
   async byId(id: string, deadline: ClientDeadline): Promise<NodeEndpoint | null> {
     const find = (): NodeEndpoint | null => this.#addressOf(id) ?? null;
-    if (find() === null && this.#endpoints.some((each) => each.id === null)) await deadline.within(this.#joinSurvey());
+    if (find() === null && this.#endpoints.some((each) => each.id === null))
+      await deadline.within(this.#joinSurvey());
     return find();
   }
 
   /**
-   * Asks a node for all members if the client does not know the id of an endpoint or its last member list is old. A leader that
-   * the caller did not name may be needed when this node fails. Never rejects: nodes of release 0.1.0 do not support the
-   * request.
+   * Asks a node for all members if the client does not know the id of an endpoint or its last
+   * member list is old. A leader that the caller did not name may be needed when this node fails.
+   * Never rejects: nodes of release 0.1.0 do not support the request.
    */
   async learnMembers(from: NodeEndpoint, connection: NodeConnection): Promise<void> {
     const now = this.#clock.now();
     this.#unreachable.delete(from);
     this.#refreshLater();
-    if (this.#endpoints.every(({ id }) => id !== null) && now - this.#learnedAt <= this.#learnEveryMs) return;
+    if (
+      this.#endpoints.every(({ id }) => id !== null) &&
+      now - this.#learnedAt <= this.#learnEveryMs
+    )
+      return;
     this.#learnedAt = now;
     await this.#askForMembers(from, connection, { dropsFormer: true });
   }
 
   /**
-   * Asks every connected node for the members during a long outage. They may all have been removed, and only the last of them
-   * knows the nodes that have taken over. Their lists differ, so none of them drops an endpoint.
+   * Asks every connected node for the members during a long outage. They may all have been removed,
+   * and only the last of them knows the nodes that have taken over. Their lists differ, so none of
+   * them drops an endpoint.
    */
   #widenSearch(): void {
     const now = this.#clock.now();
@@ -271,55 +339,83 @@ export class LeaderFinder {
     if (now - this.#leaderlessSince <= this.#learnEveryMs) return;
     this.#leaderlessSince = now;
     // `refreshMembers` asks the first one.
-    for (const endpoint of this.#endpoints.filter((each) => this.#pool.current(each) !== null).slice(1)) {
+    for (const endpoint of this.#endpoints
+      .filter((each) => this.#pool.current(each) !== null)
+      .slice(1)) {
       const connection = this.#pool.current(endpoint);
-      if (connection !== null) void this.#askForMembers(endpoint, connection, { dropsFormer: false });
+      if (connection !== null)
+        void this.#askForMembers(endpoint, connection, { dropsFormer: false });
     }
   }
 
-  async #askForMembers(from: NodeEndpoint, connection: NodeConnection, { dropsFormer }: { dropsFormer: boolean }): Promise<void> {
+  async #askForMembers(
+    from: NodeEndpoint,
+    connection: NodeConnection,
+    { dropsFormer }: { dropsFormer: boolean },
+  ): Promise<void> {
     try {
-      const { self, members, pollMs } = Members.parse(await connection.request('cluster.members', {}, LIMITS.requestDeadlineMs));
+      const { self, members, pollMs } = Members.parse(
+        await connection.request('cluster.members', {}, LIMITS.requestDeadlineMs),
+      );
       from.id = self;
-      // It falls slowly: right after a failover, the clients of the old leader have not reached the others yet.
+      // It falls slowly: right after a failover, the clients of the old leader have not reached the
+      // others yet.
       this.#pool.pollMs = Math.min(Math.max(pollMs, this.#pool.pollMs / 2), LIMITS.maxPollMs);
       this.#refreshLater();
       if (dropsFormer) this.#dropFormer(members);
       for (const member of members) this.#learnMember(member, from);
     } catch {
-      // A failed request for the member list is harmless: leader hints and surveys also find the leader, as long as one of the
-      // given nodes responds.
+      // A failed request for the member list is harmless: leader hints and surveys also find the
+      // leader, as long as one of the given nodes responds.
     }
   }
 
-  /** A client that makes no calls must hear of moves too. The timer is not renewed once no connection is open. */
+  /**
+   * A client that makes no calls must hear of moves too. The timer is not renewed once no
+   * connection is open.
+   */
   #refreshLater(): void {
     this.#cancelRefresh();
-    if (!this.#pool.closed) this.#cancelRefresh = this.#clock.inBackground(this.#learnEveryMs, () => this.refreshMembers());
+    if (!this.#pool.closed)
+      this.#cancelRefresh = this.#clock.inBackground(this.#learnEveryMs, () =>
+        this.refreshMembers(),
+      );
   }
 
-  /** Drops unused, learned endpoints that are not in the member list, so that there is room for new members. */
+  /**
+   * Drops unused, learned endpoints that are not in the member list, so that there is room for new
+   * members.
+   */
   #dropFormer(members: readonly { readonly id: string; readonly url: string }[]): void {
     for (const endpoint of [...this.#endpoints]) {
-      const isUsed = this.#given.has(endpoint) || endpoint === this.#target || this.#pool.current(endpoint) !== null;
+      const isUsed =
+        this.#given.has(endpoint) ||
+        endpoint === this.#target ||
+        this.#pool.current(endpoint) !== null;
       if (isUsed || members.some(({ url }) => sameUrl(url, endpoint.url))) continue;
       // A member may still listen at its old address after the new one was announced.
-      const isMoving = members.some(({ id }) => id === endpoint.id) && this.#addressOf(endpoint.id) === endpoint;
+      const isMoving =
+        members.some(({ id }) => id === endpoint.id) && this.#addressOf(endpoint.id) === endpoint;
       if (isMoving) continue;
       this.#endpoints.splice(this.#endpoints.indexOf(endpoint), 1);
       this.#unreachable.delete(endpoint);
     }
-    for (const id of this.#announced.keys()) if (!members.some((member) => member.id === id)) this.#announced.delete(id);
+    for (const id of this.#announced.keys())
+      if (!members.some((member) => member.id === id)) this.#announced.delete(id);
   }
 
   #learnFrom(candidates: readonly (NodeEndpoint | null)[]): void {
     for (const endpoint of candidates) {
       const connection = endpoint && this.#pool.current(endpoint);
-      if (endpoint !== null && connection !== null) return void this.learnMembers(endpoint, connection);
+      if (endpoint !== null && connection !== null)
+        return void this.learnMembers(endpoint, connection);
     }
   }
 
-  #learnMember({ id, url }: { readonly id: string; readonly url: string }, from: NodeEndpoint): void {
+  #learnMember(
+    { id, url }: { readonly id: string; readonly url: string },
+    from: NodeEndpoint,
+  ): void {
     if (this.#endpoints.some((each) => each.id === id && sameUrl(each.url, url))) return;
     this.#announced.set(id, { url, from });
     const known = this.#addressOf(id);
@@ -337,15 +433,23 @@ export class LeaderFinder {
   }
 
   #adopt(url: string | null, from: NodeEndpoint): NodeEndpoint | null {
-    if (url === null || this.#endpoints.length >= MAX_ENDPOINTS || !isSafeTokenDestination(url, from.url)) return null;
+    if (
+      url === null ||
+      this.#endpoints.length >= MAX_ENDPOINTS ||
+      !isSafeTokenDestination(url, from.url)
+    )
+      return null;
     const endpoint: NodeEndpoint = { url, id: null };
     this.#endpoints.push(endpoint);
     return endpoint;
   }
 
-  /** If the leader's URL is unknown, calls go to the follower, whose NOT_LEADER error contains it. */
+  /**
+   * If the leader's URL is unknown, calls go to the follower, whose NOT_LEADER error contains it.
+   */
   #followNamed(leader: string, follower: NodeEndpoint): void {
-    if (this.#endpoints.some(({ id }) => id === leader)) this.follow({ leader, url: null }, follower);
+    if (this.#endpoints.some(({ id }) => id === leader))
+      this.follow({ leader, url: null }, follower);
     else this.#aimAt(follower);
   }
 
@@ -368,7 +472,10 @@ export class LeaderFinder {
     if (status !== null && status.leader !== null) this.#pace.onNews();
   }
 
-  /** Asks all nodes for the leader. A client runs only one such survey at a time; all waiting calls share it. */
+  /**
+   * Asks all nodes for the leader. A client runs only one such survey at a time; all waiting calls
+   * share it.
+   */
   #joinSurvey(silent: NodeEndpoint | null = null): Promise<LeaderSurveyResult> {
     this.#survey ??= this.#runSurvey(silent).finally(() => {
       this.#survey = null;
@@ -377,25 +484,38 @@ export class LeaderFinder {
   }
 
   async #runSurvey(silent: NodeEndpoint | null): Promise<LeaderSurveyResult> {
-    // The search for the leader waits for learned endpoints that failed last time only if no endpoint given by the caller can be
-    // reached.
+    // The search for the leader waits for learned endpoints that failed last time only if no
+    // endpoint given by the caller can be reached.
     const isGivenReachable = [...this.#given].some((endpoint) => !this.#unreachable.has(endpoint));
-    const learned = isGivenReachable ? [...this.#unreachable].filter((endpoint) => !this.#given.has(endpoint)) : [];
+    const learned = isGivenReachable
+      ? [...this.#unreachable].filter((endpoint) => !this.#given.has(endpoint))
+      : [];
     const notAwaited = new Set(silent === null ? learned : [...learned, silent]);
-    // The search for the leader gets a copy of the endpoint list, so that it does not wait for members learned meanwhile.
+    // The search for the leader gets a copy of the endpoint list, so that it does not wait for
+    // members learned meanwhile.
     const endpoints = [...this.#endpoints];
     this.#pace.onSurveyBegun();
-    const survey = await surveyNodesForLeader(this.#pool, this.#probes, endpoints, notAwaited, (askAgain) => {
-      this.#askAgain = askAgain;
-    });
+    const survey = await surveyNodesForLeader(
+      this.#pool,
+      this.#probes,
+      endpoints,
+      notAwaited,
+      (askAgain) => {
+        this.#askAgain = askAgain;
+      },
+    );
     const { failed, follower, leader, willNotify } = survey;
     // If a leader has responded and calls fail all the same, no election need follow.
     this.#pace.onSurveyEnded(willNotify && (leader === null || leader === silent));
     if (leader === null) for (const endpoint of failed) void this.#awaitLateAnswer(endpoint);
     // A survey may end before a node has had the time to respond.
     const isUnreachable = (endpoint: NodeEndpoint): boolean =>
-      this.#unreachable.has(endpoint) || !this.#probes.isAsking(endpoint) || this.#probes.silenceMs(endpoint) >= SURVEY_MS / 2;
-    const unreachable = failed.filter((endpoint) => isUnreachable(endpoint) && !this.#probes.isAdvancing(endpoint));
+      this.#unreachable.has(endpoint) ||
+      !this.#probes.isAsking(endpoint) ||
+      this.#probes.silenceMs(endpoint) >= SURVEY_MS / 2;
+    const unreachable = failed.filter(
+      (endpoint) => isUnreachable(endpoint) && !this.#probes.isAdvancing(endpoint),
+    );
     this.#unreachable.clear();
     for (const endpoint of unreachable) this.#unreachable.add(endpoint);
     // Without a leader, a node that answers may be a leftover copy on the member's old machine.
@@ -404,7 +524,8 @@ export class LeaderFinder {
     if (leader !== null) this.#aimAt(leader);
     else if (follower !== null) this.#followNamed(follower.leader, follower.endpoint);
     else this.#widenSearch();
-    // A survey that is refused may take no time, so the calls that wait for the next one would never join any.
+    // A survey that is refused may take no time, so the calls that wait for the next one would
+    // never join any.
     const refusal = refusalIn(survey.refusal);
     if (refusal !== null) this.#pace.wakeAll(refusal);
     return survey;

@@ -1,9 +1,15 @@
-/** Keeps a client with one life of its cluster, so that it does not take an empty store for its data (store/node/guard/cluster-life.ts). */
+/**
+ * Keeps a client with one life of its cluster, so that it does not take an empty store for its data
+ * (store/node/guard/cluster-life.ts).
+ */
 import { LIFE_HEADER, NO_LIFE } from '../store/net/clients/client-name.ts';
 import { parseNotificationParams } from '../store/wire/check.ts';
 import type { NodeConnection, NodeDialer } from './connection.ts';
 
-/** Remembers the first life that a node reports, unless one is given, and names it to each node from then on. */
+/**
+ * Remembers the first life that a node reports, unless one is given, and names it to each node from
+ * then on.
+ */
 export function withOneLife(dial: NodeDialer, given?: string): NodeDialer {
   let life = given;
   return async (request) => {
@@ -20,7 +26,11 @@ export function withOneLife(dial: NodeDialer, given?: string): NodeDialer {
       mustRedial = reported !== life;
       if (mustRedial) connection?.close();
     };
-    connection = await dial({ ...request, headers: { ...request.headers, [LIFE_HEADER]: life ?? NO_LIFE }, onNotification });
+    connection = await dial({
+      ...request,
+      headers: { ...request.headers, [LIFE_HEADER]: life ?? NO_LIFE },
+      onNotification,
+    });
     if (mustRedial) connection.close();
     return connection;
   };

@@ -5,7 +5,10 @@ import type { KeyValue, RangeQuery, RangeResult } from '../store/kv/commands.ts'
 import { compareKeys, minBound, prefixRangeEnd, smallestKeyAfter } from '../store/kv/key-order.ts';
 import type { KvClient, ReadOptions } from './kv-client.ts';
 
-/** Combines the prefix and the bounds of a range query into one key range [start, end). `end` null: no upper bound. */
+/**
+ * Combines the prefix and the bounds of a range query into one key range [start, end). `end` null:
+ * no upper bound.
+ */
 export function toKeyBounds(query: Partial<RangeQuery>): {
   readonly start: string;
   readonly end: string | null;
@@ -19,9 +22,10 @@ export function toKeyBounds(query: Partial<RangeQuery>): {
 }
 
 /**
- * Reads a key range page by page. All pages show the revision of the first one, so concurrent writes neither hide nor duplicate a
- * key. Throws RpcError COMPACTED if that revision is compacted meanwhile; see `retryReadWhenCompacted`. With `isPinned` false, and
- * for stale reads, each page has its own revision. `query.limit` 0 or absent means no limit.
+ * Reads a key range page by page. All pages show the revision of the first one, so concurrent
+ * writes neither hide nor duplicate a key. Throws RpcError COMPACTED if that revision is compacted
+ * meanwhile; see `retryReadWhenCompacted`. With `isPinned` false, and for stale reads, each page
+ * has its own revision. `query.limit` 0 or absent means no limit.
  */
 export async function* readRangePages(
   kv: Pick<KvClient, 'range'>,
@@ -32,7 +36,8 @@ export async function* readRangePages(
 ): AsyncGenerator<RangeResult> {
   // The node resolves the prefix. Its end may be binary, which an older node refuses as a bound.
   let { start = '', end = null } = query;
-  let left = query.limit === undefined || query.limit === 0 ? Number.POSITIVE_INFINITY : query.limit;
+  let left =
+    query.limit === undefined || query.limit === 0 ? Number.POSITIVE_INFINITY : query.limit;
   let reading = options;
   while (left > 0) {
     const page = await kv.range({ ...query, start, end, limit: Math.min(left, pageRows) }, reading);
@@ -46,16 +51,23 @@ export async function* readRangePages(
   }
 }
 
-/** Maximum attempts to read all pages of a key range at one revision. An attempt fails if the revision is compacted meanwhile. */
+/**
+ * Maximum attempts to read all pages of a key range at one revision. An attempt fails if the
+ * revision is compacted meanwhile.
+ */
 const MAX_ATTEMPTS = 4;
 
-/** Calls `read` again if its revision was compacted before it finished. The new attempt starts at a newer one. */
+/**
+ * Calls `read` again if its revision was compacted before it finished. The new attempt starts at a
+ * newer one.
+ */
 export async function retryReadWhenCompacted<T>(read: (attempt: number) => Promise<T>): Promise<T> {
   for (let attempt = 1; ; attempt += 1) {
     try {
       return await read(attempt);
     } catch (error) {
-      if (attempt === MAX_ATTEMPTS || !(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
+      if (attempt === MAX_ATTEMPTS || !(error instanceof RpcError) || error.kind !== 'COMPACTED')
+        throw error;
     }
   }
 }

@@ -6,7 +6,10 @@ import type { ConnectionPool, NodeEndpoint } from './connection-pool.ts';
 
 /** Long enough for any link on which a call can succeed within the default deadline. */
 const PROBE_TIMEOUT_MS = LIMITS.requestDeadlineMs;
-/** A machine that has lost power has forgotten its connections, but the client learns that only when it sends something. */
+/**
+ * A machine that has lost power has forgotten its connections, but the client learns that only when
+ * it sends something.
+ */
 const REMIND_AFTER_MS = 1_000;
 const STALLED_AFTER_MS = 500;
 
@@ -37,8 +40,9 @@ interface PendingProbe {
 }
 
 /**
- * Asks nodes for their Raft role. A survey is short, so that a silent node does not delay it, and a distant node may need longer
- * than that. All surveys therefore share one request to each node, until it ends.
+ * Asks nodes for their Raft role. A survey is short, so that a silent node does not delay it, and a
+ * distant node may need longer than that. All surveys therefore share one request to each node,
+ * until it ends.
  */
 export class RoleProbes {
   readonly #pool: ConnectionPool;
@@ -54,7 +58,11 @@ export class RoleProbes {
   /** Never rejects. */
   ask(endpoint: NodeEndpoint): Promise<RoleAnswer> {
     const now = this.#pool.runtime.clock.now();
-    const pending = this.#pending.get(endpoint) ?? { askedAt: now, remindedAt: now, answer: this.#request(endpoint, now) };
+    const pending = this.#pending.get(endpoint) ?? {
+      askedAt: now,
+      remindedAt: now,
+      answer: this.#request(endpoint, now),
+    };
     this.#pending.set(endpoint, pending);
     if (now - pending.remindedAt >= this.#pool.stretch(REMIND_AFTER_MS)) {
       pending.remindedAt = now;
@@ -73,7 +81,10 @@ export class RoleProbes {
     return now - (this.#pending.get(endpoint)?.askedAt ?? now);
   }
 
-  /** Whether other calls to the node are advancing. On a narrow link, the question about its role is queued after them. */
+  /**
+   * Whether other calls to the node are advancing. On a narrow link, the question about its role is
+   * queued after them.
+   */
   isAdvancing(endpoint: NodeEndpoint): boolean {
     return (this.#pool.current(endpoint)?.stalledMs ?? Number.POSITIVE_INFINITY) < STALLED_AFTER_MS;
   }
@@ -82,7 +93,10 @@ export class RoleProbes {
     return this.#answers.get(endpoint) ?? null;
   }
 
-  /** Repeats the question. Its response is not needed: either the first one arrives before it, or the connection closes. */
+  /**
+   * Repeats the question. Its response is not needed: either the first one arrives before it, or
+   * the connection closes.
+   */
   #remind(endpoint: NodeEndpoint): void {
     const connection = this.#pool.current(endpoint);
     if (connection !== null) this.#askForRole(endpoint, connection).catch(() => {});

@@ -2,7 +2,10 @@
 import type { Clock } from '../base/clock.ts';
 import type { NodeEndpoint } from './connection-pool.ts';
 
-/** Milliseconds for which a client sends no spread calls to a node that failed, unless no other node is left. */
+/**
+ * Milliseconds for which a client sends no spread calls to a node that failed, unless no other node
+ * is left.
+ */
 const AVOIDED_MS = 2_000;
 
 export class RoundRobin {

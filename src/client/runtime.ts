@@ -1,11 +1,17 @@
-/** What the client takes from its surroundings, apart from its connections. The simulator passes its own. */
+/**
+ * What the client takes from its surroundings, apart from its connections. The simulator passes its
+ * own.
+ */
 import { type Clock, realClock } from '../base/clock.ts';
 
 export interface Runtime {
   readonly clock: Clock;
   /** Uniform in [0, 1). */
   readonly random: () => number;
-  readonly warn: (message: string, options: { readonly code: string; readonly detail: string }) => void;
+  readonly warn: (
+    message: string,
+    options: { readonly code: string; readonly detail: string },
+  ) => void;
 }
 
 export const REAL_RUNTIME: Runtime = {

@@ -2,8 +2,9 @@ import type { Clock } from '../base/clock.ts';
 import type { ClientDeadline } from './deadline.ts';
 
 /**
- * A pause that the calls of one client wait out together. Writes that an overloaded node has refused then return as one batch.
- * With a pause each, they would return one by one, and each would need a call and a log entry of its own.
+ * A pause that the calls of one client wait out together. Writes that an overloaded node has
+ * refused then return as one batch. With a pause each, they would return one by one, and each would
+ * need a call and a log entry of its own.
  */
 export class SharedPause {
   readonly #clock: Clock;
@@ -13,7 +14,10 @@ export class SharedPause {
     this.#clock = clock;
   }
 
-  /** Joins the running pause if at least half of `pauseMs` is left of it, and begins a new one otherwise. */
+  /**
+   * Joins the running pause if at least half of `pauseMs` is left of it, and begins a new one
+   * otherwise.
+   */
   async wait(deadline: ClientDeadline, pauseMs: number): Promise<void> {
     const now = this.#clock.now();
     if (this.#latest.endsAt - now < pauseMs / 2) {

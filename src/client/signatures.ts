@@ -1,4 +1,7 @@
-/** The forms of the client's public methods, for check-calls.ts. The schemas of the protocol check lengths and ranges. */
+/**
+ * The forms of the client's public methods, for check-calls.ts. The schemas of the protocol check
+ * lengths and ranges.
+ */
 
 import { LIMITS } from '../base/limits.ts';
 import { CLIENT_NAME } from '../store/net/clients/client-name.ts';
@@ -21,34 +24,53 @@ import { isRecord } from './strict-input.ts';
 
 const unchecked: Check = () => null;
 
-// These names mean something here in other calls, or in the clients of etcd, Redis and the Web Locks API.
-const TIMEOUT: Advice = [/^((request|command|acquire|wait)?timeout(ms)?|deadline|waitms)$/, 'use deadlineMs'];
+// These names mean something here in other calls, or in the clients of etcd, Redis and the Web
+// Locks API.
+const TIMEOUT: Advice = [
+  /^((request|command|acquire|wait)?timeout(ms)?|deadline|waitms)$/,
+  'use deadlineMs',
+];
 const SIGNAL: Advice = [/^abort(signal|controller)$/, 'use signal'];
 const CONDITION: Advice = [
   /^(if|if(not)?(exists|absent|present|match|nonematch|version|value|revision)|unless|compares?|conditions?|[nx]x|expect(ed)?|exists|fence|version|(create|mod)revision|prev(value|exist|index))$/,
   'use cas(), or transaction() with compare',
 ];
-const LIFETIMES = /^(lease(id)?|ttl(ms|s|sec|seconds)?|keepttl|expir(es?|y|ation)(in|at|after)?(ms)?|[ep]x(at)?)$/;
-const PREVIOUS: Advice = [/^(get|prevkv|previous)$/, 'use transaction() with a get step before the change'];
+const LIFETIMES =
+  /^(lease(id)?|ttl(ms|s|sec|seconds)?|keepttl|expir(es?|y|ation)(in|at|after)?(ms)?|[ep]x(at)?)$/;
+const PREVIOUS: Advice = [
+  /^(get|prevkv|previous)$/,
+  'use transaction() with a get step before the change',
+];
 const RANGES = /^((is|with)?prefix|recursive|recurse|fromkey|start|end|rangeend)$/;
-const QUERY = /^(limit|count|offset|reverse|order|sort(by|order|target)?|keysonly|countonly|match)$/;
+const QUERY =
+  /^(limit|count|offset|reverse|order|sort(by|order|target)?|keysonly|countonly|match)$/;
 const REVISION: Advice = [/^((at|from|start)?rev(ision)?|version)$/, 'use revision'];
 const IN_QUERY = 'put it into the query';
 const WRITE_ADVICE: readonly Advice[] = [
   CONDITION,
-  [LIFETIMES, 'get a lease from grantLease(ttlMs) or lease({ ttlMs }), and put the key with { lease }'],
+  [
+    LIFETIMES,
+    'get a lease from grantLease(ttlMs) or lease({ ttlMs }), and put the key with { lease }',
+  ],
   PREVIOUS,
 ];
 
-const isSignal = (value: unknown): boolean => 'aborted' in Object(value) && 'addEventListener' in Object(value);
-const milliseconds = (what: string): Check => must(what, 'a number of milliseconds', (value) => typeof value === 'number');
+const isSignal = (value: unknown): boolean =>
+  'aborted' in Object(value) && 'addEventListener' in Object(value);
+const milliseconds = (what: string): Check =>
+  must(what, 'a number of milliseconds', (value) => typeof value === 'number');
 
 /** A time since 1970 has 13 digits, which no meant duration has. */
 const DEADLINE = all(milliseconds('deadlineMs'), (value) =>
-  Number(value) >= 1e12 && Number(value) < 1e13 ? 'deadlineMs is a duration, not a point in time' : null,
+  Number(value) >= 1e12 && Number(value) < 1e13
+    ? 'deadlineMs is a duration, not a point in time'
+    : null,
 );
 
-function options(fields: Readonly<Record<string, Check>> = {}, advice: readonly Advice[] = []): Check {
+function options(
+  fields: Readonly<Record<string, Check>> = {},
+  advice: readonly Advice[] = [],
+): Check {
   const common = {
     deadlineMs: optional(DEADLINE),
     signal: optional(must('signal', 'an AbortSignal, such as controller.signal', isSignal)),
@@ -57,13 +79,16 @@ function options(fields: Readonly<Record<string, Check>> = {}, advice: readonly 
   return (value) => {
     if (value === undefined) return null;
     if (isSignal(value)) return 'A signal is passed as { signal }';
-    if (Symbol.asyncDispose in Object(value)) return 'A lease is passed as { lease }, and a lock as lock.fence in a transaction';
+    if (Symbol.asyncDispose in Object(value))
+      return 'A lease is passed as { lease }, and a lock as lock.fence in a transaction';
     return check(value);
   };
 }
 
 const TTL = all(milliseconds('ttlMs'), (value) =>
-  Number(value) < LIMITS.minLeaseTtlMs ? `ttlMs is in milliseconds, and at least ${LIMITS.minLeaseTtlMs}` : null,
+  Number(value) < LIMITS.minLeaseTtlMs
+    ? `ttlMs is in milliseconds, and at least ${LIMITS.minLeaseTtlMs}`
+    : null,
 );
 const KEY = text('The key');
 const NODE = optional(text('The node'));
@@ -72,10 +97,13 @@ const READ_FROM = optional(oneOf('readFrom', 'leader', 'any'));
 const isValue = (value: unknown): boolean => typeof value === 'string' || ArrayBuffer.isView(value);
 const VALUE: Check = (value) => {
   const problem = must('The value', 'a string or a Uint8Array', isValue)(value);
-  const isData = isRecord(value) || Array.isArray(value) || ['number', 'boolean'].includes(typeof value);
+  const isData =
+    isRecord(value) || Array.isArray(value) || ['number', 'boolean'].includes(typeof value);
   return problem !== null && isData ? `${problem}; JSON.stringify() makes a string of it` : problem;
 };
-const NAME = must('The name', 'a string', (value) => ['string', 'number', 'bigint'].includes(typeof value));
+const NAME = must('The name', 'a string', (value) =>
+  ['string', 'number', 'bigint'].includes(typeof value),
+);
 
 const CALL = options();
 const NODE_CALL = optional(options({ retry: boolean('retry') }));
@@ -83,7 +111,8 @@ const WRITE_FIELDS = { ordered: boolean('ordered') };
 const WRITE = options(WRITE_FIELDS, WRITE_ADVICE);
 const PUT = options({ ...WRITE_FIELDS, lease: unchecked }, WRITE_ADVICE);
 const READ_FIELDS = { consistency: unchecked, node: NODE, readFrom: READ_FROM };
-const read = (...advice: readonly Advice[]): Check => options({ ...READ_FIELDS, revision: unchecked }, [REVISION, ...advice]);
+const read = (...advice: readonly Advice[]): Check =>
+  options({ ...READ_FIELDS, revision: unchecked }, [REVISION, ...advice]);
 const GET = read([RANGES, 'range() and entries() read several keys']);
 
 const CLAIM_ADVICE: readonly Advice[] = [
@@ -110,22 +139,30 @@ const WATCH = options(
     [/^((from|start)?rev(ision)?|previous|prevkv)$/, `${IN_QUERY}, as fromRevision or previous`],
     [RANGES, IN_QUERY],
     FILTERS,
-    [/^(on(event|change|put|delete|data|error)|callback|handler|listener)$/, 'read the events and errors with for await'],
+    [
+      /^(on(event|change|put|delete|data|error)|callback|handler|listener)$/,
+      'read the events and errors with for await',
+    ],
   ],
 );
 
 const query = (what: string): Check =>
-  record(what, {}, [[/^(deadlinems|signal|consistency|node|readfrom)$/, 'put it into the options, the next argument']]);
+  record(what, {}, [
+    [
+      /^(deadlinems|signal|consistency|node|readfrom)$/,
+      'put it into the options, the next argument',
+    ],
+  ]);
 
 const bound = (what: string): Check => optional(text(what));
 
 /** The keys of a read, a delete or a watch. */
 function keys(what: string, ...advice: readonly Advice[]): Check {
-  const fields = record(what, { prefix: bound('prefix'), start: bound('start'), end: bound('end') }, [
-    [/^(rangeend|to)$/, 'use end'],
-    [/^(fromkey|from)$/, 'use start'],
-    ...advice,
-  ]);
+  const fields = record(
+    what,
+    { prefix: bound('prefix'), start: bound('start'), end: bound('end') },
+    [[/^(rangeend|to)$/, 'use end'], [/^(fromkey|from)$/, 'use start'], ...advice],
+  );
   // In etcd, the end "\0" means all further keys, and an empty one the start alone.
   const isEtcdEnd: Check = (value) =>
     ['', '\0'].includes(Object(value).end) && Object(value).start
@@ -138,8 +175,11 @@ function keys(what: string, ...advice: readonly Advice[]): Check {
 const hasBounds: Check = (value) => {
   const range = Object(value);
   if ((range.key ?? range.prefix ?? null) !== null) return null;
-  const lost = ['prefix', 'start', 'end'].find((name) => name in range && range[name] === undefined);
-  if ((range.start ?? range.end ?? null) === null) return "The range selects no keys; use { prefix: '' } for all keys";
+  const lost = ['prefix', 'start', 'end'].find(
+    (name) => name in range && range[name] === undefined,
+  );
+  if ((range.start ?? range.end ?? null) === null)
+    return "The range selects no keys; use { prefix: '' } for all keys";
   return lost === undefined || (range.start != null && range.end != null)
     ? null
     : `${lost} is undefined; leave it out for an open range`;
@@ -148,7 +188,8 @@ const hasBounds: Check = (value) => {
 /** `{ key: undefined }` would watch all keys. */
 const hasKeys: Check = (value) => {
   const { key, prefix, start, end } = Object(value);
-  const isLost = 'key' in Object(value) && [key, prefix, start, end].every((bound) => bound === undefined);
+  const isLost =
+    'key' in Object(value) && [key, prefix, start, end].every((bound) => bound === undefined);
   return isLost ? 'The key is undefined' : null;
 };
 
@@ -158,26 +199,45 @@ const listener = (name: string): Check =>
 const isMember = (value: unknown): boolean => isRecord(value) && typeof value['url'] === 'string';
 
 const call = (usage: string, ...params: readonly Check[]): Signature => ({ usage, params });
-const syncCall = (usage: string, ...params: readonly Check[]): Signature => ({ usage, params, isSync: true });
-export const withoutArguments = (usage: string): Signature => ({ usage, params: [], rest: noCallback });
-/** For a method that ends something. Hooks of test runners and event listeners may call it with their own arguments. */
+const syncCall = (usage: string, ...params: readonly Check[]): Signature => ({
+  usage,
+  params,
+  isSync: true,
+});
+export const withoutArguments = (usage: string): Signature => ({
+  usage,
+  params: [],
+  rest: noCallback,
+});
+/**
+ * For a method that ends something. Hooks of test runners and event listeners may call it with
+ * their own arguments.
+ */
 export const endingCall = (usage: string): Signature => ({
   usage,
-  params: [(value) => (typeof value === 'function' ? noCallback(value) : CALL(isRecord(value) ? value : undefined))],
+  params: [
+    (value) =>
+      typeof value === 'function' ? noCallback(value) : CALL(isRecord(value) ? value : undefined),
+  ],
   rest: noCallback,
 });
 
 export const CLIENT_SIGNATURES = {
-  put: call('await put(key, value, { lease?: await grantLease(ttlMs), deadlineMs? })', KEY, VALUE, PUT),
+  put: call(
+    'await put(key, value, { lease?: await grantLease(ttlMs), deadlineMs? })',
+    KEY,
+    VALUE,
+    PUT,
+  ),
   get: call('const { kv } = await get(key, { revision?, consistency?, deadlineMs? })', KEY, GET),
   getBytes: call('await getBytes(key, { revision?, consistency?, deadlineMs? })', KEY, GET),
   delete: call(
     'await delete(key, { if?, deadlineMs? }); deleteRange() and transaction() delete several keys',
     KEY,
-    options({ ...WRITE_FIELDS, if: must('if', 'a condition such as { modRevision: 7 }', isRecord) }, [
-      ...WRITE_ADVICE,
-      [RANGES, 'use deleteRange({ prefix })'],
-    ]),
+    options(
+      { ...WRITE_FIELDS, if: must('if', 'a condition such as { modRevision: 7 }', isRecord) },
+      [...WRITE_ADVICE, [RANGES, 'use deleteRange({ prefix })']],
+    ),
   ),
   deleteRange: call(
     'await deleteRange({ prefix }) or deleteRange({ start, end })',
@@ -191,14 +251,25 @@ export const CLIENT_SIGNATURES = {
   cas: call(
     'await cas(key, expect, value, { lease?, deadlineMs? }); expect is null for a key that must not exist',
     KEY,
-    must('The expected value', 'null, a string or a Uint8Array', (value) => value === null || isValue(value)),
+    must(
+      'The expected value',
+      'null, a string or a Uint8Array',
+      (value) => value === null || isValue(value),
+    ),
     VALUE,
     PUT,
   ),
-  transaction: call('await transaction({ compare?, success?, failure? }, { deadlineMs? })', query('The transaction'), WRITE),
+  transaction: call(
+    'await transaction({ compare?, success?, failure? }, { deadlineMs? })',
+    query('The transaction'),
+    WRITE,
+  ),
   range: call(
     'await range({ prefix?, start?, end?, limit?, reverse?, keysOnly?, countOnly? }, { revision?, consistency?, deadlineMs? })',
-    keys('The query', [/^(order|sort(by|order|target)?)$/, 'keys come in their own order, or with reverse: true']),
+    keys('The query', [
+      /^(order|sort(by|order|target)?)$/,
+      'keys come in their own order, or with reverse: true',
+    ]),
     read([RANGES, IN_QUERY], [QUERY, IN_QUERY]),
   ),
   entries: syncCall(
@@ -210,7 +281,9 @@ export const CLIENT_SIGNATURES = {
     'await history(key, { limit?, before? }, { consistency?, deadlineMs? })',
     KEY,
     optional(query('The page')),
-    options(READ_FIELDS, [[/^(limit|before|rev(ision)?)$/, 'limit and before belong to the page, the second argument']]),
+    options(READ_FIELDS, [
+      [/^(limit|before|rev(ision)?)$/, 'limit and before belong to the page, the second argument'],
+    ]),
   ),
   watch: syncCall(
     'for await (const event of watch({ key } or { prefix } or { start, end }, { signal? }))',
@@ -223,17 +296,23 @@ export const CLIENT_SIGNATURES = {
     callback('The change'),
     options({ lease: unchecked }, [
       CONDITION,
-      [LIFETIMES, 'get a lease from grantLease(ttlMs) or lease({ ttlMs }), and pass it as { lease }'],
+      [
+        LIFETIMES,
+        'get a lease from grantLease(ttlMs) or lease({ ttlMs }), and pass it as { lease }',
+      ],
     ]),
   ),
   mirror: call(
     'const copy = await mirror(prefix, { onChange?, signal? })',
     text('The prefix'),
-    options({ onChange: optional(callback('onChange')), onTrouble: optional(callback('onTrouble')) }, [
-      [/^(on(event|put|delete|data|update)|callback|handler|listener)$/, 'use onChange'],
-      [/^(onerror|maxoutagems)$/, 'use onTrouble, and the signal of the mirror'],
-      [REVISION[0], 'a mirror shows the newest revision'],
-    ]),
+    options(
+      { onChange: optional(callback('onChange')), onTrouble: optional(callback('onTrouble')) },
+      [
+        [/^(on(event|put|delete|data|update)|callback|handler|listener)$/, 'use onChange'],
+        [/^(onerror|maxoutagems)$/, 'use onTrouble, and the signal of the mirror'],
+        [REVISION[0], 'a mirror shows the newest revision'],
+      ],
+    ),
   ),
   end: endingCall('await end({ deadlineMs? })'),
   compact: call('await compact(revision)', number('The revision'), CALL),
@@ -248,22 +327,48 @@ export const CLIENT_SIGNATURES = {
       (value) => TTL(Object(value).ttlMs),
     ),
   ),
-  grantLease: call('await grantLease(ttlMs)', TTL, options({}, [[/^(id|lease(id)?)$/, 'the store chooses the id']])),
+  grantLease: call(
+    'await grantLease(ttlMs)',
+    TTL,
+    options({}, [[/^(id|lease(id)?)$/, 'the store chooses the id']]),
+  ),
   revokeLease: call('await revokeLease(lease.id)', LEASE, options(WRITE_FIELDS)),
   keepLeasesAlive: call(
     'await keepLeasesAlive([lease.id, …])',
-    must('The leases', 'an array of ids', (value) => typeof value === 'object' && Symbol.iterator in Object(value)),
+    must(
+      'The leases',
+      'an array of ids',
+      (value) => typeof value === 'object' && Symbol.iterator in Object(value),
+    ),
     CALL,
   ),
-  leaseTimeToLive: call('await leaseTimeToLive(lease.id, { keys? })', LEASE, options({ keys: unchecked })),
+  leaseTimeToLive: call(
+    'await leaseTimeToLive(lease.id, { keys? })',
+    LEASE,
+    options({ keys: unchecked }),
+  ),
   listLeases: call('await listLeases({ after?, limit? })', CALL),
-  lock: call('const lock = await lock(name, { ttlMs?, deadlineMs? }); then await lock.release()', NAME, LOCK),
-  tryLock: call('const lock = await tryLock(name, { ttlMs? }); then await lock?.release()', NAME, LOCK),
+  lock: call(
+    'const lock = await lock(name, { ttlMs?, deadlineMs? }); then await lock.release()',
+    NAME,
+    LOCK,
+  ),
+  tryLock: call(
+    'const lock = await tryLock(name, { ttlMs? }); then await lock?.release()',
+    NAME,
+    LOCK,
+  ),
   election: syncCall('await election(name).campaign(value, { ttlMs?, deadlineMs? })', NAME),
   status: call("await status('n1')", NODE, NODE_CALL),
   members: call("await members('n1')", NODE, NODE_CALL),
   usage: call("await usage('n1', prefix)", NODE, optional(text('The prefix')), NODE_CALL),
-  logRows: call("await logRows('n1', from, limit)", NODE, number('from'), number('limit'), NODE_CALL),
+  logRows: call(
+    "await logRows('n1', from, limit)",
+    NODE,
+    number('from'),
+    number('limit'),
+    NODE_CALL,
+  ),
   subscribe: call(
     "await subscribe('n1', topics, { onEvent, onEnd })",
     text('The node'),
@@ -278,7 +383,13 @@ export const CLIENT_SIGNATURES = {
     listener('onRecords'),
     NODE_CALL,
   ),
-  admin: call("await admin('n1', method, params)", NODE, text('The method'), optional(record('The params', {})), NODE_CALL),
+  admin: call(
+    "await admin('n1', method, params)",
+    NODE,
+    text('The method'),
+    optional(record('The params', {})),
+    NODE_CALL,
+  ),
   replaceMembers: syncCall(
     'replaceMembers([{ id, url }, …])',
     all(must('The members', 'an array', Array.isArray), (value) =>
@@ -289,12 +400,19 @@ export const CLIENT_SIGNATURES = {
 };
 
 export const ELECTION_SIGNATURES = {
-  campaign: call('const term = await campaign(value, { ttlMs?, deadlineMs? })', VALUE, options(CLAIM_FIELDS, CLAIM_ADVICE)),
+  campaign: call(
+    'const term = await campaign(value, { ttlMs?, deadlineMs? })',
+    VALUE,
+    options(CLAIM_FIELDS, CLAIM_ADVICE),
+  ),
   lead: call(
     'await lead(value, async ({ signal, fence }) => { … }, { ttlMs?, signal? })',
     VALUE,
     callback('The work'),
-    options({ ...CLAIM_FIELDS, deadlineMs: () => 'lead() has no deadline; end it with signal' }, CLAIM_ADVICE),
+    options(
+      { ...CLAIM_FIELDS, deadlineMs: () => 'lead() has no deadline; end it with signal' },
+      CLAIM_ADVICE,
+    ),
   ),
   leader: call('await leader({ deadlineMs? })', CALL),
   observe: syncCall('for await (const leader of observe({ signal? }))', WATCH),
@@ -305,14 +423,25 @@ const CLIENT_FIELDS = {
   readFrom: READ_FROM,
   clusterId: optional(text('clusterId')),
   clientName: optional(
-    must('clientName', 'up to 64 letters, digits and " ._@-"', (value) => typeof value === 'string' && CLIENT_NAME.test(value)),
+    must(
+      'clientName',
+      'up to 64 letters, digits and " ._@-"',
+      (value) => typeof value === 'string' && CLIENT_NAME.test(value),
+    ),
   ),
-  token: must('token', "a string, such as readFileSync('client.token', 'utf8')", (value) => typeof value === 'string'),
+  token: must(
+    'token',
+    "a string, such as readFileSync('client.token', 'utf8')",
+    (value) => typeof value === 'string',
+  ),
   endpoints: must('endpoints', 'an array of URLs', Array.isArray),
 };
 const CLIENT_ADVICE: readonly Advice[] = [
   [/^((request|command|connect|dial)?timeout(ms)?|deadline(ms)?)$/, 'use defaultDeadlineMs'],
-  [/^((key)?prefix|namespace|db|database)$/, 'all clients share one set of keys, so put the prefix before each key'],
+  [
+    /^((key)?prefix|namespace|db|database)$/,
+    'all clients share one set of keys, so put the prefix before each key',
+  ],
   [/^(app(lication)?|connection)name$/, 'use clientName'],
   [/^ca$/, 'write tls: { ca }'],
 ];
@@ -329,11 +458,15 @@ export const CONSTRUCTOR_SIGNATURE = call(
 export const LOCAL_SIGNATURE = call(
   'await RaftKvClient.local({ cluster?, home?, defaultDeadlineMs? })',
   optional(
-    record('The options', { ...CLIENT_FIELDS, cluster: optional(text('cluster')), home: optional(text('home')) }, [
-      ...CLIENT_ADVICE,
-      [/^(cluster)?name$/, 'use cluster'],
-      [/^(dir|path|folder)$/, 'use home and cluster'],
-      [/^(urls?|hosts?|port|endpoint)$/, 'use new RaftKvClient({ endpoints, token })'],
-    ]),
+    record(
+      'The options',
+      { ...CLIENT_FIELDS, cluster: optional(text('cluster')), home: optional(text('home')) },
+      [
+        ...CLIENT_ADVICE,
+        [/^(cluster)?name$/, 'use cluster'],
+        [/^(dir|path|folder)$/, 'use home and cluster'],
+        [/^(urls?|hosts?|port|endpoint)$/, 'use new RaftKvClient({ endpoints, token })'],
+      ],
+    ),
   ),
 );

@@ -1,6 +1,9 @@
 import type { ConnectionPool, NodeEndpoint } from './connection-pool.ts';
 
-/** Longer than a healthy node needs for a response, and shorter than the time that most programs give a call. */
+/**
+ * Longer than a healthy node needs for a response, and shorter than the time that most programs
+ * give a call.
+ */
 const SILENT_AFTER_MS = 250;
 
 interface Silence {
@@ -11,8 +14,9 @@ interface Silence {
 }
 
 /**
- * Remembers the nodes that have left attempts unanswered, until they answer one. A call with a short deadline or signal ends
- * before it can leave a silent node, so later calls must learn from it.
+ * Remembers the nodes that have left attempts unanswered, until they answer one. A call with a
+ * short deadline or signal ends before it can leave a silent node, so later calls must learn from
+ * it.
  */
 export class Silences {
   readonly #pool: ConnectionPool;
@@ -33,10 +37,15 @@ export class Silences {
 
   isSilent(endpoint: NodeEndpoint): boolean {
     const silence = this.#silences.get(endpoint);
-    return silence !== undefined && silence.leftAt - silence.since >= this.#pool.stretch(SILENT_AFTER_MS);
+    return (
+      silence !== undefined && silence.leftAt - silence.since >= this.#pool.stretch(SILENT_AFTER_MS)
+    );
   }
 
-  /** Leaves out the silent nodes. If all are silent, it returns the one that has had the most time to recover. */
+  /**
+   * Leaves out the silent nodes. If all are silent, it returns the one that has had the most time
+   * to recover.
+   */
   prefer(endpoints: readonly NodeEndpoint[]): readonly NodeEndpoint[] {
     const answering = endpoints.filter((endpoint) => !this.isSilent(endpoint));
     if (answering.length > 0) return answering;

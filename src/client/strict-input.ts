@@ -1,4 +1,7 @@
-/** Refuses input that a call would otherwise drop. Programs in JavaScript have no compiler that does. */
+/**
+ * Refuses input that a call would otherwise drop. Programs in JavaScript have no compiler that
+ * does.
+ */
 import { RpcError } from '../base/errors.ts';
 
 /** As `Object.prototype.toString` names it, which also holds for a value of another context. */
@@ -14,7 +17,11 @@ export function invalidInput(detail: string): RpcError {
 
 /** Throws unless `input` is an object with no other fields than `known`. */
 export function refuseUnknown(what: string, input: unknown, known: readonly string[]): void {
-  if (!isRecord(input)) throw invalidInput(`${what} must be an object with the fields ${known.join(', ')}`);
-  const [unknown] = Object.entries(input).find(([name, value]) => value !== undefined && !known.includes(name)) ?? [];
-  if (unknown !== undefined) throw invalidInput(`${what} has no field '${unknown}'; its fields are ${known.join(', ')}`);
+  if (!isRecord(input))
+    throw invalidInput(`${what} must be an object with the fields ${known.join(', ')}`);
+  const [unknown] =
+    Object.entries(input).find(([name, value]) => value !== undefined && !known.includes(name)) ??
+    [];
+  if (unknown !== undefined)
+    throw invalidInput(`${what} has no field '${unknown}'; its fields are ${known.join(', ')}`);
 }

@@ -1,6 +1,6 @@
 /**
- * Converts transactions on keys to and from their JSON-RPC form. The types are in transaction.ts, so that programs can import
- * them without the schemas.
+ * Converts transactions on keys to and from their JSON-RPC form. The types are in transaction.ts,
+ * so that programs can import them without the schemas.
  */
 import type { RpcMethodParamsInput, RpcMethodResult } from '../store/wire/methods.ts';
 import { invalidInput, isRecord, refuseUnknown } from './strict-input.ts';
@@ -12,7 +12,12 @@ import type {
   TransactionStep,
   TransactionStepResult,
 } from './transaction.ts';
-import { convertKvValueToText, decodeWireKeyValues, encodeWireValue, type KvValueInput } from './values.ts';
+import {
+  convertKvValueToText,
+  decodeWireKeyValues,
+  encodeWireValue,
+  type KvValueInput,
+} from './values.ts';
 
 type WireTransaction = RpcMethodParamsInput<'kv.txn'>;
 type WireComparison = NonNullable<WireTransaction['compare']>[number];
@@ -27,15 +32,24 @@ const NUMBER_TARGETS = {
 
 const RELATIONS = { not: 'not-equal', above: 'greater', below: 'less' } as const;
 const CONDITION_FIELDS = ['key', 'exists', 'value', ...Object.keys(NUMBER_TARGETS)];
-const STEP_FIELDS = { put: ['put', 'value', 'lease'], get: ['get'], range: ['range'], delete: ['delete'] } as const;
+const STEP_FIELDS = {
+  put: ['put', 'value', 'lease'],
+  get: ['get'],
+  range: ['range'],
+  delete: ['delete'],
+} as const;
 
 type LeaseInput = number | { readonly id: number } | undefined;
 
-/** Throws INVALID_PARAMS for a field that the JSON-RPC form would not carry. Its schema checks the rest. */
+/**
+ * Throws INVALID_PARAMS for a field that the JSON-RPC form would not carry. Its schema checks the
+ * rest.
+ */
 export function encodeTransaction(request: TransactionRequest): WireTransaction {
   refuseUnknown('a transaction', request, ['compare', 'success', 'failure']);
   const { compare = [], failure = [], success = [] } = request;
-  if (![compare, success, failure].every(Array.isArray)) throw invalidInput('compare, success and failure must be arrays');
+  if (![compare, success, failure].every(Array.isArray))
+    throw invalidInput('compare, success and failure must be arrays');
   return {
     compare: compare.flatMap(encodeCondition),
     success: success.map(encodeStep),
@@ -48,22 +62,35 @@ export function decodeTransactionResult(
   { results, revision, succeeded }: RpcMethodResult<'kv.txn'>,
 ): TransactionResult {
   const steps = succeeded ? success : failure;
-  return { succeeded, revision, results: results.map((result, at) => decodeStepResult(steps[at], result)) };
+  return {
+    succeeded,
+    revision,
+    results: results.map((result, at) => decodeStepResult(steps[at], result)),
+  };
 }
 
 export function encodeLease(lease: LeaseInput): { readonly lease?: number } {
   if (lease === undefined) return {};
   const id = typeof lease === 'object' ? lease?.id : lease;
-  if (lease === null) throw invalidInput('lease must be a lease or its id; leave it out for a key that does not expire');
-  if (id === undefined) throw invalidInput('lease must be a lease or its id; a promise of one needs await');
+  if (lease === null)
+    throw invalidInput(
+      'lease must be a lease or its id; leave it out for a key that does not expire',
+    );
+  if (id === undefined)
+    throw invalidInput('lease must be a lease or its id; a promise of one needs await');
   return { lease: id };
 }
 
 function encodeCondition(condition: KeyCondition & { readonly key: string }): WireComparison[] {
   refuseUnknown('a condition', condition, CONDITION_FIELDS);
   const { key, exists, value } = condition;
-  const lost = CONDITION_FIELDS.find((name) => name in condition && Reflect.get(condition, name) === undefined);
-  if (lost !== undefined) throw invalidInput(`${lost} is undefined in a condition: give it a value, or leave the field out`);
+  const lost = CONDITION_FIELDS.find(
+    (name) => name in condition && Reflect.get(condition, name) === undefined,
+  );
+  if (lost !== undefined)
+    throw invalidInput(
+      `${lost} is undefined in a condition: give it a value, or leave the field out`,
+    );
   const comparisons: WireComparison[] = [];
   if (exists !== undefined) {
     if (typeof exists !== 'boolean') throw invalidInput('exists must be true or false');
@@ -76,7 +103,9 @@ function encodeCondition(condition: KeyCondition & { readonly key: string }): Wi
       comparisons.push({ key, target, ...relation });
   }
   if (comparisons.length === 0)
-    throw invalidInput(`the condition on '${key}' compares nothing: add a field such as exists, value or modRevision`);
+    throw invalidInput(
+      `the condition on '${key}' compares nothing: add a field such as exists, value or modRevision`,
+    );
   return comparisons;
 }
 
@@ -85,7 +114,8 @@ function relationsOf<Operand extends number | KvValueInput>(
   expected: ExpectedOperand<Operand> | undefined,
 ): readonly { readonly operand: Operand; readonly result: WireComparison['result'] }[] {
   if (expected === undefined) return [];
-  if (typeof expected !== 'object' || ArrayBuffer.isView(expected)) return [{ operand: expected as Operand, result: 'equal' }];
+  if (typeof expected !== 'object' || ArrayBuffer.isView(expected))
+    return [{ operand: expected as Operand, result: 'equal' }];
   refuseUnknown(`the comparison of ${name}`, expected, Object.keys(RELATIONS));
   const given = Object.entries(expected) as [keyof typeof RELATIONS, Operand][];
   if (given.length === 0 || given.some(([, operand]) => operand === undefined))
@@ -95,9 +125,16 @@ function relationsOf<Operand extends number | KvValueInput>(
 
 function encodeStep(step: TransactionStep): WireOperation {
   const fields = Object.values(STEP_FIELDS).find(([verb]) => verb in Object(step));
-  if (fields === undefined) throw invalidInput(`a step needs one of the fields ${Object.keys(STEP_FIELDS).join(', ')}`);
+  if (fields === undefined)
+    throw invalidInput(`a step needs one of the fields ${Object.keys(STEP_FIELDS).join(', ')}`);
   refuseUnknown(`a ${fields[0]} step`, step, fields);
-  if ('put' in step) return { type: 'put', key: step.put, ...encodeWireValue(step.value), ...encodeLease(step.lease) };
+  if ('put' in step)
+    return {
+      type: 'put',
+      key: step.put,
+      ...encodeWireValue(step.value),
+      ...encodeLease(step.lease),
+    };
   if ('get' in step) {
     if (typeof step.get !== 'string') throw invalidInput('a get step names a key: { get: key }');
     return { type: 'range', key: step.get };
@@ -108,11 +145,17 @@ function encodeStep(step: TransactionStep): WireOperation {
     : { type: 'delete', ...withoutNulls(step.delete) };
 }
 
-/** Removes null fields from a transaction step: `RangeQuery` uses null where JSON-RPC omits the field. */
+/**
+ * Removes null fields from a transaction step: `RangeQuery` uses null where JSON-RPC omits the
+ * field.
+ */
 function withoutNulls(query: object): object {
-  if (!isRecord(query)) throw invalidInput('a range must be an object: { prefix } or { start, end }');
+  if (!isRecord(query))
+    throw invalidInput('a range must be an object: { prefix } or { start, end }');
   if ('type' in query) throw invalidInput("a range has no field 'type'");
-  return Object.fromEntries(Object.entries(query).filter(([, value]) => value !== null && value !== undefined));
+  return Object.fromEntries(
+    Object.entries(query).filter(([, value]) => value !== null && value !== undefined),
+  );
 }
 
 function decodeStepResult(
@@ -122,7 +165,9 @@ function decodeStepResult(
   if (result.type === 'put') return {};
   if (result.type === 'delete') return { deleted: result.deleted };
   const kvs = decodeWireKeyValues(result.kvs);
-  return step !== undefined && 'get' in step ? { kv: kvs[0] ?? null } : { kvs, count: result.count, more: result.more };
+  return step !== undefined && 'get' in step
+    ? { kv: kvs[0] ?? null }
+    : { kvs, count: result.count, more: result.more };
 }
 
 /** Builds the transaction for a compare-and-swap. `expect` null: the key must not exist. */
@@ -132,6 +177,11 @@ export function casTransaction(
   value: KvValueInput,
   lease?: LeaseInput,
 ): TransactionRequest {
-  const condition = expect === null ? { key, exists: false } : { key, value: convertKvValueToText(expect) };
-  return { compare: [condition], success: [{ put: key, value, ...encodeLease(lease) }], failure: [{ get: key }] };
+  const condition =
+    expect === null ? { key, exists: false } : { key, value: convertKvValueToText(expect) };
+  return {
+    compare: [condition],
+    success: [{ put: key, value, ...encodeLease(lease) }],
+    failure: [{ get: key }],
+  };
 }

@@ -3,8 +3,8 @@ import type { KeyValue, RangeQuery } from '../store/kv/commands.ts';
 import type { KvValueInput } from './values.ts';
 
 /**
- * The value or number that a transaction expects: equal to, not equal to, above or below the operand. A plain operand means
- * "equal". Several relations may be combined; all must hold.
+ * The value or number that a transaction expects: equal to, not equal to, above or below the
+ * operand. A plain operand means "equal". Several relations may be combined; all must hold.
  */
 export type ExpectedOperand<Operand> =
   | Operand
@@ -13,8 +13,8 @@ export type ExpectedOperand<Operand> =
   | { readonly below: Operand };
 
 /**
- * Conditions of a transaction on one key; all given ones must hold. For a missing key all numbers are 0, and no value comparison
- * holds.
+ * Conditions of a transaction on one key; all given ones must hold. For a missing key all numbers
+ * are 0, and no value comparison holds.
  */
 export interface KeyCondition {
   /** Whether the key must exist, or must not. */
@@ -35,7 +35,11 @@ export interface KeyCondition {
 export type KeyRange = Pick<Partial<RangeQuery>, 'prefix' | 'start' | 'end'>;
 
 export type TransactionStep =
-  | { readonly put: string; readonly value: KvValueInput; readonly lease?: number | { readonly id: number } }
+  | {
+      readonly put: string;
+      readonly value: KvValueInput;
+      readonly lease?: number | { readonly id: number };
+    }
   | { readonly delete: string | KeyRange }
   | { readonly get: string }
   | { readonly range: Partial<RangeQuery> };
@@ -50,7 +54,10 @@ export interface TransactionRequest {
   readonly failure?: readonly TransactionStep[];
 }
 
-/** Result of one step of a transaction on keys: `kv` of a get, `kvs` of a range, the number `deleted`; empty for a put. */
+/**
+ * Result of one step of a transaction on keys: `kv` of a get, `kvs` of a range, the number
+ * `deleted`; empty for a put.
+ */
 export interface TransactionStepResult {
   readonly kv?: KeyValue | null;
   readonly kvs?: readonly KeyValue[];
@@ -60,7 +67,10 @@ export interface TransactionStepResult {
 }
 
 export interface TransactionResult {
-  /** Whether all conditions of the transaction held, so that the steps of `success` were executed, not those of `failure`. */
+  /**
+   * Whether all conditions of the transaction held, so that the steps of `success` were executed,
+   * not those of `failure`.
+   */
   readonly succeeded: boolean;
   readonly revision: number;
   /** Results of the transaction steps that were executed, in their order. */

@@ -1,4 +1,7 @@
-/** Converts stored values between strings, which programs use, and JSON-RPC, which carries bytes that are not UTF-8 as base64. */
+/**
+ * Converts stored values between strings, which programs use, and JSON-RPC, which carries bytes
+ * that are not UTF-8 as base64.
+ */
 import { bytesToText, isNonUtf8ByteText, isUtf8, textToBytes } from '../base/byte-text.ts';
 import type { KeyValue } from '../store/kv/commands.ts';
 import { invalidInput } from './strict-input.ts';
@@ -8,16 +11,23 @@ export type KvValueInput = string | Uint8Array;
 
 type WireValue = { readonly value: string } | { readonly base64: string };
 
-/** A key-value pair in a JSON-RPC message. `value` is empty when `base64` holds the value's bytes. */
+/**
+ * A key-value pair in a JSON-RPC message. `value` is empty when `base64` holds the value's bytes.
+ */
 interface WireKeyValue extends KeyValue {
   readonly base64?: string | undefined;
 }
 
-/** Bytes that are not UTF-8 become lone surrogates, as in comparisons and `KeyValue` (base/byte-text.ts). */
+/**
+ * Bytes that are not UTF-8 become lone surrogates, as in comparisons and `KeyValue`
+ * (base/byte-text.ts).
+ */
 export function convertKvValueToText(value: KvValueInput): string {
   if (typeof value === 'string') return value;
   if (ArrayBuffer.isView(value)) return bytesToText(bytesOf(value));
-  throw invalidInput(`a value must be a string or a Uint8Array, not ${value === null ? 'null' : typeof value}`);
+  throw invalidInput(
+    `a value must be a string or a Uint8Array, not ${value === null ? 'null' : typeof value}`,
+  );
 }
 
 /** The memory of any typed array or DataView, not its elements. */
@@ -26,11 +36,13 @@ function bytesOf({ buffer, byteOffset, byteLength }: ArrayBufferView): Buffer {
 }
 
 export function encodeWireValue(input: KvValueInput): WireValue {
-  if (ArrayBuffer.isView(input) && !isUtf8(bytesOf(input))) return { base64: bytesOf(input).toString('base64') };
+  if (ArrayBuffer.isView(input) && !isUtf8(bytesOf(input)))
+    return { base64: bytesOf(input).toString('base64') };
   const value = convertKvValueToText(input);
   if (!isNonUtf8ByteText(value)) return { value };
   const bytes = textToBytes(value);
-  // A value whose lone surrogates stand for no bytes is invalid. It is sent unchanged, and the node's parameter check rejects it.
+  // A value whose lone surrogates stand for no bytes is invalid. It is sent unchanged, and the
+  // node's parameter check rejects it.
   return bytesToText(bytes) === value ? { base64: bytes.toString('base64') } : { value };
 }
 
@@ -41,7 +53,9 @@ export function decodeWireKeyValue<Kv extends WireKeyValue | null | undefined>(k
 }
 
 export function decodeWireKeyValues(kvs: readonly WireKeyValue[]): readonly KeyValue[] {
-  return kvs.some(({ base64 }) => base64 !== undefined) ? kvs.map((kv) => decodeWireKeyValue(kv)) : kvs;
+  return kvs.some(({ base64 }) => base64 !== undefined)
+    ? kvs.map((kv) => decodeWireKeyValue(kv))
+    : kvs;
 }
 
 /** Decodes the current value in the result of `kv.cas`. */
@@ -49,5 +63,7 @@ export function decodeSwap<Swap extends { readonly base64?: string | undefined }
   base64,
   ...swap
 }: Swap): Omit<Swap, 'base64'> {
-  return base64 === undefined ? swap : { ...swap, current: bytesToText(Buffer.from(base64, 'base64')) };
+  return base64 === undefined
+    ? swap
+    : { ...swap, current: bytesToText(Buffer.from(base64, 'base64')) };
 }

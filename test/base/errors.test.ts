@@ -10,7 +10,9 @@ describe('the error table', () => {
   });
 
   it('says of each kind whether it may have happened', () => {
-    const unknown = Object.entries(RPC_ERRORS).flatMap(([kind, row]) => (row.outcome === 'unknown' ? [kind] : []));
+    const unknown = Object.entries(RPC_ERRORS).flatMap(([kind, row]) =>
+      row.outcome === 'unknown' ? [kind] : [],
+    );
     expect(unknown.sort()).toEqual(['INTERNAL', 'SESSION_EXPIRED', 'UNKNOWN_OUTCOME']);
     expect(new RpcError('NOT_LEADER').outcome).toBe('definite');
   });

@@ -1,4 +1,12 @@
-import { mkdirSync, mkdtempSync, promises, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  promises,
+  readdirSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
@@ -47,18 +55,30 @@ describe('on Windows', () => {
         released: await codeOf(() => files.renameSync('b', 'c')),
         removed: await codeOf(() => files.removeFolder('c')),
       };`);
-    expect(results).toEqual({ broken: 'EIO', busy: 'ok', held: 'EPERM', released: 'ok', removed: 'ok' });
+    expect(results).toEqual({
+      broken: 'EIO',
+      busy: 'ok',
+      held: 'EPERM',
+      released: 'ok',
+      removed: 'ok',
+    });
     expect(readdirSync(dir)).toEqual([]);
   });
 
   it('a folder replaces only an empty folder', () => {
-    for (const name of ['new/a', 'full/b', 'empty']) mkdirSync(join(dir, name), { recursive: true });
+    for (const name of ['new/a', 'full/b', 'empty'])
+      mkdirSync(join(dir, name), { recursive: true });
     const results = onWindows(`
       const { rename } = fs.promises;
       fs.promises.rename = (from, to) => (fs.existsSync(to) ? Promise.reject({ code: 'EPERM' }) : rename(from, to));
       return { full: await codeOf(() => files.rename('new', 'full')), empty: await codeOf(() => files.rename('new', 'empty')) };`);
     expect(results).toEqual({ full: 'ENOTEMPTY', empty: 'ok' });
-    expect(readdirSync(dir, { recursive: true }).toSorted()).toEqual(['empty', 'empty/a', 'full', 'full/b']);
+    expect(readdirSync(dir, { recursive: true }).toSorted()).toEqual([
+      'empty',
+      'empty/a',
+      'full',
+      'full/b',
+    ]);
   });
 
   it('a failed sync is ignored only for a folder that cannot be synced, and is never repeated', () => {
@@ -92,11 +112,9 @@ describe('on Windows', () => {
   });
 
   it('some names are devices', () => {
-    expect(onWindows("return ['con', 'config', 'nul', 'com1', 'com10'].filter(files.isDeviceName)")).toEqual([
-      'con',
-      'nul',
-      'com1',
-    ]);
+    expect(
+      onWindows("return ['con', 'config', 'nul', 'com1', 'com10'].filter(files.isDeviceName)"),
+    ).toEqual(['con', 'nul', 'com1']);
   });
 });
 

@@ -34,7 +34,25 @@ describe('a problem of JSON', () => {
         fc.json(),
         fc.nat(),
         fc.nat(3),
-        fc.constantFrom('', ',', '"', '}', '{', '[', ']', ':', ' ', '\n', '0', '-', '\\', 'é', '\t', '\u0007', '\u007f'),
+        fc.constantFrom(
+          '',
+          ',',
+          '"',
+          '}',
+          '{',
+          '[',
+          ']',
+          ':',
+          ' ',
+          '\n',
+          '0',
+          '-',
+          '\\',
+          'é',
+          '\t',
+          '\u0007',
+          '\u007f',
+        ),
       )
       .map(([text, place, gone, added]) => {
         const at = place % (text.length + 1);

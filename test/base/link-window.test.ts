@@ -18,7 +18,9 @@ it('grows by the smaller of the two limits on the queue', () => {
 });
 
 it('stays open after one pause, and shrinks if the link stays slow', () => {
-  expect([windowAfter([100, 500]), windowAfter([100, 500, 500, 500, 500, 500])]).toEqual([1_500, 300]);
+  expect([windowAfter([100, 500]), windowAfter([100, 500, 500, 500, 500, 500])]).toEqual([
+    1_500, 300,
+  ]);
 });
 
 it('does not time a repeated message', () => {

@@ -17,7 +17,10 @@ it('counts refusals by cause, since the start and within the last minute', () =>
 
 it('keeps the delays and reasons on which released clients act', () => {
   const counter = new OverloadCounter({ now: () => 0 });
-  const hints = OVERLOAD_CAUSES.map((cause) => [cause, counter.refuse(cause).retryAfterMs ?? counter.error(cause).data.reason]);
+  const hints = OVERLOAD_CAUSES.map((cause) => [
+    cause,
+    counter.refuse(cause).retryAfterMs ?? counter.error(cause).data.reason,
+  ]);
   expect(Object.fromEntries(hints)).toEqual({
     connections: 'client-limit',
     watches: 'client-limit',

@@ -4,7 +4,9 @@ import { TimeHeap, type TimeOrderedHeapItem } from '../../src/base/time-heap.ts'
 
 describe('a heap of timed items', () => {
   it('gives the earliest first, and of those the lowest', () => {
-    const steps = fc.array(fc.option(fc.record({ at: fc.nat(9), order: fc.nat(9) }), { freq: 3 }), { maxLength: 60 });
+    const steps = fc.array(fc.option(fc.record({ at: fc.nat(9), order: fc.nat(9) }), { freq: 3 }), {
+      maxLength: 60,
+    });
     fc.assert(
       fc.property(steps, (items) => {
         const heap = new TimeHeap();
@@ -12,7 +14,10 @@ describe('a heap of timed items', () => {
         for (const item of items) {
           if (item === null) heap.pop();
           else heap.push(item);
-          sorted = item === null ? sorted.slice(1) : [...sorted, item].toSorted((a, b) => a.at - b.at || a.order - b.order);
+          sorted =
+            item === null
+              ? sorted.slice(1)
+              : [...sorted, item].toSorted((a, b) => a.at - b.at || a.order - b.order);
           expect(heap.first).toEqual(sorted[0]);
         }
       }),

@@ -8,5 +8,7 @@ it('polls until there is an answer, and takes 0 for one', async () => {
 
 it('gives up after the timeout, and in the middle of a pause when aborted', async () => {
   expect(await poll(() => false, { timeoutMs: 0, intervalMs: 1 })).toBeNull();
-  expect(await poll(() => false, { timeoutMs: 1e6, intervalMs: 1e6, signal: AbortSignal.timeout(1) })).toBeNull();
+  expect(
+    await poll(() => false, { timeoutMs: 1e6, intervalMs: 1e6, signal: AbortSignal.timeout(1) }),
+  ).toBeNull();
 });

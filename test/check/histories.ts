@@ -1,4 +1,6 @@
-/** Histories for tests: written by hand in a short notation, or lived by clients of one honest copy. */
+/**
+ * Histories for tests: written by hand in a short notation, or lived by clients of one honest copy.
+ */
 import type { RandomSource } from '../../src/base/random.ts';
 import {
   type RecordedComparison,
@@ -34,21 +36,39 @@ const base = (process: string, [call, end]: Interval, extra: Extra = {}) => ({
   ...extra,
 });
 
-export const put = (process: string, at: Interval, key: string, value: string, extra?: Extra): RecordedOperation => ({
+export const put = (
+  process: string,
+  at: Interval,
+  key: string,
+  value: string,
+  extra?: Extra,
+): RecordedOperation => ({
   ...base(process, at, extra),
   op: 'put',
   key,
   value,
 });
 
-export const get = (process: string, at: Interval, key: string, value: string | null, extra?: Extra): RecordedOperation => ({
+export const get = (
+  process: string,
+  at: Interval,
+  key: string,
+  value: string | null,
+  extra?: Extra,
+): RecordedOperation => ({
   ...base(process, at, extra),
   op: 'get',
   key,
   result: { value },
 });
 
-export const del = (process: string, at: Interval, key: string, deleted: boolean | null, extra?: Extra): RecordedOperation => ({
+export const del = (
+  process: string,
+  at: Interval,
+  key: string,
+  deleted: boolean | null,
+  extra?: Extra,
+): RecordedOperation => ({
   ...base(process, at, extra),
   op: 'delete',
   key,
@@ -61,7 +81,14 @@ export const cas = (
   [key, expect, value]: readonly [string, string | null, string],
   result: { swapped: boolean; current?: string | null } | null,
   extra?: Extra,
-): RecordedOperation => ({ ...base(process, at, extra), op: 'cas', key, expect, value, result: at[1] === null ? null : result });
+): RecordedOperation => ({
+  ...base(process, at, extra),
+  op: 'cas',
+  key,
+  expect,
+  value,
+  result: at[1] === null ? null : result,
+});
 
 export const range = (
   process: string,
@@ -90,7 +117,10 @@ export interface LifeOptions {
   readonly transactions?: boolean;
 }
 
-/** Clients of one honest copy: each operation happens at one instant between its call and its return. */
+/**
+ * Clients of one honest copy: each operation happens at one instant between its call and its
+ * return.
+ */
 export function life(random: RandomSource, options: LifeOptions): RecordedOperation[] {
   const plans: { process: string; call: number; at: number; end: number; number: number }[] = [];
   const free = new Array<number>(options.processes).fill(0);
@@ -108,7 +138,14 @@ export function life(random: RandomSource, options: LifeOptions): RecordedOperat
     .map(({ process, call, end, number }) => {
       const mayBeLost = random.next() < options.unknown;
       const { stored, ...operation } = copy.perform(number, mayBeLost && random.next() < 0.5);
-      const base = { process, call, return: end, outcome: 'ok', stale: false, revision: stored } as const;
+      const base = {
+        process,
+        call,
+        return: end,
+        outcome: 'ok',
+        stale: false,
+        revision: stored,
+      } as const;
       if (!mayBeLost || !writes(operation)) return { ...base, ...operation } as RecordedOperation;
       return {
         ...base,
@@ -160,7 +197,11 @@ class Copy {
     }
     if (choice < 0.4) {
       this.#set(key, null);
-      return { op: 'delete', key, result: { deleted: random.next() < 0.2 ? null : current !== null } };
+      return {
+        op: 'delete',
+        key,
+        result: { deleted: random.next() < 0.2 ? null : current !== null },
+      };
     }
     if (choice < 0.6) {
       const guess = (): string | null => (random.next() < 0.5 ? null : 'v0');
@@ -168,7 +209,13 @@ class Copy {
       const swapped = expect === current;
       if (swapped) this.#set(key, value);
       const after = this.#data.get(key) ?? null;
-      return { op: 'cas', key, expect, value, result: { swapped, ...(random.next() < 0.3 ? {} : { current: after }) } };
+      return {
+        op: 'cas',
+        key,
+        expect,
+        value,
+        result: { swapped, ...(random.next() < 0.3 ? {} : { current: after }) },
+      };
     }
     if (choice < 0.75 && this.#options.ranges) return this.#range();
     return { op: 'get', key, result: { value: current } };
@@ -206,7 +253,11 @@ class Copy {
         this.#revision += 1;
         for (const key of ended) this.#change(key, null);
       }
-      return { op: 'revoke', lease, result: { deleted: random.next() < 0.3 ? null : ended.length } };
+      return {
+        op: 'revoke',
+        lease,
+        result: { deleted: random.next() < 0.3 ? null : ended.length },
+      };
     }
     return this.#transaction(number);
   }
@@ -220,8 +271,17 @@ class Copy {
         if (choice < 0.4) return [];
         if (choice < 0.55) return [{ op: 'get', key }];
         if (choice < 0.7) return [{ op: 'delete', key }];
-        const value = this.#options.unique ? `v${number}.${list}.${key}` : `v${random.integer(0, 3)}`;
-        return [{ op: 'put', key, value, ...(random.next() < 0.3 ? { lease: `l${random.integer(0, 2)}` } : {}) }];
+        const value = this.#options.unique
+          ? `v${number}.${list}.${key}`
+          : `v${random.integer(0, 3)}`;
+        return [
+          {
+            op: 'put',
+            key,
+            value,
+            ...(random.next() < 0.3 ? { lease: `l${random.integer(0, 2)}` } : {}),
+          },
+        ];
       });
     const compare = keys.flatMap((key): RecordedComparison[] => {
       const value = random.next() < 0.7 ? (this.#data.get(key) ?? null) : 'v0';
@@ -229,14 +289,18 @@ class Copy {
     });
     const success = steps(0);
     const failure = steps(1);
-    const succeeded = compare.every(({ equal, key, value }) => ((this.#data.get(key) ?? null) === value) === equal);
+    const succeeded = compare.every(
+      ({ equal, key, value }) => ((this.#data.get(key) ?? null) === value) === equal,
+    );
     const before = new Map(this.#data);
     const taken = succeeded ? success : failure;
     const results = taken.map((step): RecordedStepResult => {
       if (step.op === 'get') return { value: before.get(step.key) ?? null };
       return step.op === 'put' || random.next() < 0.2 ? {} : { deleted: before.has(step.key) };
     });
-    const changes = taken.filter((step) => step.op === 'put' || (step.op === 'delete' && before.has(step.key)));
+    const changes = taken.filter(
+      (step) => step.op === 'put' || (step.op === 'delete' && before.has(step.key)),
+    );
     if (!this.#inVain && changes.length > 0) {
       this.#revision += 1;
       for (const step of changes)
@@ -262,7 +326,10 @@ class Copy {
 }
 
 /** Keys in tests are plain ASCII, where every order agrees. */
-export function answer(data: ReadonlyMap<string, string>, asked: RecordedRangeQuery): RecordedRangeResult {
+export function answer(
+  data: ReadonlyMap<string, string>,
+  asked: RecordedRangeQuery,
+): RecordedRangeResult {
   const { start, end, prefix, limit, reverse, keysOnly, countOnly } = asked;
   const keys = [...data.keys()]
     .filter((key) => key >= start && (end === null || key < end) && key.startsWith(prefix ?? ''))
@@ -274,8 +341,14 @@ export function answer(data: ReadonlyMap<string, string>, asked: RecordedRangeQu
   return { kvs, count: keys.length, more: rows.length < keys.length };
 }
 
-/** One lie somewhere: reads swapped, a write left out, a read of another value, a cas that says the opposite. */
-export function mutate(history: readonly RecordedOperation[], random: RandomSource): RecordedOperation[] {
+/**
+ * One lie somewhere: reads swapped, a write left out, a read of another value, a cas that says the
+ * opposite.
+ */
+export function mutate(
+  history: readonly RecordedOperation[],
+  random: RandomSource,
+): RecordedOperation[] {
   const copy = [...history];
   const at = random.integer(0, copy.length);
   const operation = copy[at];
@@ -289,8 +362,15 @@ export function mutate(history: readonly RecordedOperation[], random: RandomSour
   } else if (operation.op === 'delete' && operation.result !== null) {
     copy[at] = { ...operation, result: { deleted: operation.result.deleted !== true } };
   } else if (operation.op === 'range' && operation.result !== null) {
-    copy[at] = { ...operation, result: { ...operation.result, kvs: operation.result.kvs.slice(1) } };
-  } else if (operation.op === 'txn' && operation.result !== null && operation.result.results.length > 0) {
+    copy[at] = {
+      ...operation,
+      result: { ...operation.result, kvs: operation.result.kvs.slice(1) },
+    };
+  } else if (
+    operation.op === 'txn' &&
+    operation.result !== null &&
+    operation.result.results.length > 0
+  ) {
     const { results, succeeded } = operation.result;
     const lied = results.map(({ deleted, value }): RecordedStepResult => {
       if (deleted !== undefined) return { deleted: !deleted };
@@ -301,15 +381,26 @@ export function mutate(history: readonly RecordedOperation[], random: RandomSour
   return copy;
 }
 
-/** What a store that lies would have answered, one kind of lie at a time; null where the history has no place for it. */
+/**
+ * What a store that lies would have answered, one kind of lie at a time; null where the history has
+ * no place for it.
+ */
 export const LIES: Readonly<
-  Record<string, (history: readonly RecordedOperation[], random: RandomSource) => RecordedOperation[] | null>
+  Record<
+    string,
+    (history: readonly RecordedOperation[], random: RandomSource) => RecordedOperation[] | null
+  >
 > = {
   'two reads with their values swapped': (history, random) => {
-    const reads = history.flatMap((each, at) => (each.op === 'get' && each.result !== null ? [{ at, each }] : []));
+    const reads = history.flatMap((each, at) =>
+      each.op === 'get' && each.result !== null ? [{ at, each }] : [],
+    );
     const first = drawn(reads, random);
     const second = drawn(
-      reads.filter(({ each }) => each.key === first?.each.key && each.result?.value !== first.each.result?.value),
+      reads.filter(
+        ({ each }) =>
+          each.key === first?.each.key && each.result?.value !== first.each.result?.value,
+      ),
       random,
     );
     if (first === undefined || second === undefined) return null;
@@ -332,7 +423,9 @@ export const LIES: Readonly<
     );
     return write === undefined
       ? null
-      : history.map((each) => (each === write ? { ...each, outcome: 'failed', return: each.call } : each));
+      : history.map((each) =>
+          each === write ? { ...each, outcome: 'failed', return: each.call } : each,
+        );
   },
   'an unknown put that is said to be done': (history, random) => {
     const write = drawn(
@@ -341,14 +434,18 @@ export const LIES: Readonly<
     );
     return write === undefined
       ? null
-      : history.map((each) => (each === write ? { ...each, outcome: 'ok', return: each.call + 1 } : each));
+      : history.map((each) =>
+          each === write ? { ...each, outcome: 'ok', return: each.call + 1 } : each,
+        );
   },
   'an answer that came before its question': (history, random) => {
     const late = drawn(
       history.filter((each) => each.outcome === 'ok' && each.call > 40),
       random,
     );
-    return late === undefined ? null : history.map((each) => (each === late ? { ...each, call: 0, return: 1 } : each));
+    return late === undefined
+      ? null
+      : history.map((each) => (each === late ? { ...each, call: 0, return: 1 } : each));
   },
 };
 

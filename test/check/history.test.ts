@@ -3,11 +3,16 @@ import { describe, expect, it } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
 import { encodeRecordedOperation, type RecordedOperation } from '../../src/check/history.ts';
 import { OperationRecorder } from '../../src/check/operation-recorder.ts';
-import { HistoryParseError, HistoryParser, MAX_LINE_LENGTH } from '../../src/check/parse-history.ts';
+import {
+  HistoryParseError,
+  HistoryParser,
+  MAX_LINE_LENGTH,
+} from '../../src/check/parse-history.ts';
 import { parseOperationHistory } from '../support/parse-history.ts';
 import { life } from './histories.ts';
 
-const GET = '{"process":"c1","call":1,"return":2,"op":"get","key":"x","outcome":"ok","result":{"value":null}}';
+const GET =
+  '{"process":"c1","call":1,"return":2,"op":"get","key":"x","outcome":"ok","result":{"value":null}}';
 
 describe('the format', () => {
   it('parses what was written, in chunks of any size', () => {
@@ -34,7 +39,8 @@ describe('the format', () => {
   });
 
   it('accepts numeric processes, unknown fields, empty lines and a byte order mark', () => {
-    const line = '{"process":3,"call":1.5,"return":2,"op":"delete","key":"x","outcome":"ok","node":"n1"}';
+    const line =
+      '{"process":3,"call":1.5,"return":2,"op":"delete","key":"x","outcome":"ok","node":"n1"}';
     const [operation] = parseOperationHistory(`\ufeff${line}\r\n\n`);
     expect(operation).toMatchObject({
       process: '3',
@@ -64,7 +70,10 @@ describe('the format', () => {
     ['"expect" must be a string or null', GET.replace('"get"', '"cas"')],
     ['"lease" must be a string', GET.replace('"get"', '"revoke"')],
     ['"compare" must be a list', GET.replace('"get"', '"txn"').replace('"key"', '"compare"')],
-    ['"op" of a step must be', GET.replace('"op":"get","key":"x"', '"op":"txn","success":[{"op":"range"}]')],
+    [
+      '"op" of a step must be',
+      GET.replace('"op":"get","key":"x"', '"op":"txn","success":[{"op":"range"}]'),
+    ],
     [
       'one element for each of the 1 steps',
       GET.replace('"op":"get","key":"x"', '"op":"txn","success":[{"op":"get","key":"x"}]').replace(
@@ -72,7 +81,10 @@ describe('the format', () => {
         '"succeeded":true',
       ),
     ],
-    ['"result.kvs" must be a list', GET.replace('"get"', '"range"').replace('{"value":null}', '{"kvs":{}}')],
+    [
+      '"result.kvs" must be a list',
+      GET.replace('"get"', '"range"').replace('{"value":null}', '{"kvs":{}}'),
+    ],
     ['"limit" must be a whole number', GET.replace('"op":"get"', '"op":"range","limit":1.5')],
   ])('names the line of an error: %s', (message, line) => {
     expect(() => parseOperationHistory(`${GET}\n${line}\n${GET}`)).toThrow(
@@ -101,18 +113,32 @@ describe('the recorder', () => {
       const get = recorder.call('c2', 11, { op: 'get', key: 'x' }, { stale: true });
       recorder.ok(get, 12, { value: '1', revision: 4 });
       recorder.ok(put, 13, { revision: 4 });
-      recorder.failed(recorder.call('c1', 14, { op: 'cas', key: 'x', expect: null, value: '2' }), 15);
+      recorder.failed(
+        recorder.call('c1', 14, { op: 'cas', key: 'x', expect: null, value: '2' }),
+        15,
+      );
       recorder.ok(recorder.call('c1', 16, { op: 'range', range: { prefix: 'x' } }), 17, {
         range: { kvs: [{ key: 'x', value: '1' }], count: 1, more: false },
       });
     });
     expect(operations).toMatchObject([
-      { process: 'c2', call: 11, return: 12, op: 'get', result: { value: '1' }, revision: 4, stale: true, outcome: 'ok' },
+      {
+        process: 'c2',
+        call: 11,
+        return: 12,
+        op: 'get',
+        result: { value: '1' },
+        revision: 4,
+        stale: true,
+        outcome: 'ok',
+      },
       { process: 'c1', call: 10, return: 13, op: 'put', value: '1', revision: 4, outcome: 'ok' },
       { op: 'cas', outcome: 'failed', result: null, return: 15, revision: null },
       { op: 'range', range: { prefix: 'x', start: '', limit: 0 }, result: { count: 1 } },
     ]);
-    expect(parseOperationHistory(operations.map(encodeRecordedOperation).join('\n'))).toEqual(operations);
+    expect(parseOperationHistory(operations.map(encodeRecordedOperation).join('\n'))).toEqual(
+      operations,
+    );
   });
 
   it('renames a process after an unknown outcome, and leaves no operation open', () => {

@@ -12,10 +12,20 @@ import { cas, del, get, LIES, type LifeOptions, life, mutate, put, range } from 
 
 /** By the search alone: the quick rules must not help it out. */
 function searched(history: readonly RecordedOperation[]): boolean {
-  return splitByKeys(history).every((group) => new LinearizationSearch(group).run(1_000_000) === 'linearizable');
+  return splitByKeys(history).every(
+    (group) => new LinearizationSearch(group).run(1_000_000) === 'linearizable',
+  );
 }
 
-const SMALL: LifeOptions = { operations: 7, processes: 3, keys: 2, unknown: 0.3, ranges: true, unique: false, revisions: false };
+const SMALL: LifeOptions = {
+  operations: 7,
+  processes: 3,
+  keys: 2,
+  unknown: 0.3,
+  ranges: true,
+  unique: false,
+  revisions: false,
+};
 
 const lives = fc.record({
   seed: fc.integer(),
@@ -29,7 +39,8 @@ const lives = fc.record({
   lies: fc.integer({ min: 0, max: 3 }),
 });
 
-// The bug: the search gave up on one history in eight when many clients wrote at once. The order of the revisions explains them.
+// The bug: the search gave up on one history in eight when many clients wrote at once. The order of
+// the revisions explains them.
 describe('the order that revisions suggest', () => {
   it('is accepted only for linearizable histories, and for most histories of a correct store', () => {
     const runs = searchSize(4_000);
@@ -54,16 +65,30 @@ describe('the order that revisions suggest', () => {
 
   // On a slow machine, the torture test's clients overlap so much that the full search gave up.
   it('explains most crowded histories with transactions and many unknown outcomes', () => {
-    const options = { operations: 400, processes: 32, keys: 4, unknown: 0.15, ranges: true, unique: true, transactions: true };
-    const histories = Array.from({ length: 10 }, (_, at) => life(createSeededRandom(at + 1), { ...options, revisions: true }));
-    const explained = histories.filter((history) => splitByKeys(history).every(isLinearizableByRevision));
+    const options = {
+      operations: 400,
+      processes: 32,
+      keys: 4,
+      unknown: 0.15,
+      ranges: true,
+      unique: true,
+      transactions: true,
+    };
+    const histories = Array.from({ length: 10 }, (_, at) =>
+      life(createSeededRandom(at + 1), { ...options, revisions: true }),
+    );
+    const explained = histories.filter((history) =>
+      splitByKeys(history).every(isLinearizableByRevision),
+    );
     expect(explained.length).toBeGreaterThanOrEqual(8);
   });
 });
 
 describe('a long chain of writes of unknown outcome', () => {
   const chain = (length: number): RecordedOperation[] => [
-    ...Array.from({ length }, (_, at) => cas(`c${at}`, [at, null], ['k', at === 0 ? null : `v${at - 1}`, `v${at}`], null)),
+    ...Array.from({ length }, (_, at) =>
+      cas(`c${at}`, [at, null], ['k', at === 0 ? null : `v${at - 1}`, `v${at}`], null),
+    ),
     get('reader', [length, length + 1], 'k', `v${length - 1}`, { revision: length }),
   ];
 
@@ -85,7 +110,9 @@ describe('the search', () => {
         const truth = isLinearizable(history);
         rejected += truth ? 0 : 1;
         expect(searched(history)).toBe(truth);
-        expect(checkLinearizability(history).verdict).toBe(truth ? 'linearizable' : 'not-linearizable');
+        expect(checkLinearizability(history).verdict).toBe(
+          truth ? 'linearizable' : 'not-linearizable',
+        );
       }),
       { numRuns: runs },
     );
@@ -100,11 +127,18 @@ describe('the search', () => {
       const seeds = searchSize(1_200);
       for (let seed = 1; seed <= seeds; seed += 1) {
         const random = createSeededRandom(seed);
-        const options = { ...SMALL, operations: random.integer(4, 9), keys: random.integer(1, 3), unique: seed % 2 === 0 };
+        const options = {
+          ...SMALL,
+          operations: random.integer(4, 9),
+          keys: random.integer(1, 3),
+          unique: seed % 2 === 0,
+        };
         const lie = LIES[kind]?.(life(random, options), random) ?? null;
         if (lie === null) continue;
         const truth = isLinearizable(lie);
-        expect(checkLinearizability(lie).verdict, `seed ${seed}`).toBe(truth ? 'linearizable' : 'not-linearizable');
+        expect(checkLinearizability(lie).verdict, `seed ${seed}`).toBe(
+          truth ? 'linearizable' : 'not-linearizable',
+        );
         expect(searched(lie), `seed ${seed}`).toBe(truth);
         seen[truth ? 'accepted' : 'rejected'] += 1;
       }
@@ -143,18 +177,28 @@ describe('the search', () => {
     );
   }, 60_000);
 
-  // The bug: ranges over many keys and many unknown outcomes took a million configurations, and the search gave up.
+  // The bug: ranges over many keys and many unknown outcomes took a million configurations, and the
+  // search gave up.
   it('does not try every subset of the deletes that no read has observed', () => {
     const keys = Array.from({ length: 12 }, (_, at) => `k${String(at).padStart(2, '0')}`);
-    const rows = (from: number) => ({ kvs: keys.slice(from).map((key) => ({ key, value: key })), more: false });
+    const rows = (from: number) => ({
+      kvs: keys.slice(from).map((key) => ({ key, value: key })),
+      more: false,
+    });
     const history = [
       ...keys.map((key, at) => put('c1', [at * 2, at * 2 + 1], key, key)),
       ...keys.map((key, at) => del(`d${at}`, [50, null], key, null)),
-      ...Array.from({ length: 40 }, (_, at) => range('c1', [100 + at * 2, 101 + at * 2], {}, rows(0))),
+      ...Array.from({ length: 40 }, (_, at) =>
+        range('c1', [100 + at * 2, 101 + at * 2], {}, rows(0)),
+      ),
       ...keys.map((_, at) => range('c1', [200 + at * 2, 201 + at * 2], {}, rows(at + 1))),
     ];
-    expect(checkLinearizability(history, { budget: 100 })).toMatchObject({ verdict: 'linearizable' });
+    expect(checkLinearizability(history, { budget: 100 })).toMatchObject({
+      verdict: 'linearizable',
+    });
     const back = range('c1', [300, 301], {}, rows(11));
-    expect(checkLinearizability([...history, back], { budget: 1_000 })).toMatchObject({ verdict: 'not-linearizable' });
+    expect(checkLinearizability([...history, back], { budget: 1_000 })).toMatchObject({
+      verdict: 'not-linearizable',
+    });
   });
 });

@@ -8,7 +8,10 @@ import { VisitedStates } from '../../src/check/visited-states.ts';
 import { anyCodePoint } from '../support/code-points.ts';
 
 /** A walk of a search: places and takes back, mostly at the front. */
-function walk(seed: number, visit: (placed: LinearizedOperationSet, model: ReadonlySet<number>) => void): void {
+function walk(
+  seed: number,
+  visit: (placed: LinearizedOperationSet, model: ReadonlySet<number>) => void,
+): void {
   const random = createSeededRandom(seed);
   const unending = Array.from({ length: 150 }, () => random.next() < 0.2);
   const placed = new LinearizedOperationSet(unending);
@@ -101,7 +104,9 @@ describe('the order of keys', () => {
   it('is that of their bytes', () => {
     fc.assert(
       fc.property(fc.string({ unit: anyCodePoint }), fc.string({ unit: anyCodePoint }), (a, b) => {
-        expect(Math.sign(compareByCodePoints(a, b))).toBe(Math.sign(Buffer.compare(Buffer.from(a), Buffer.from(b))));
+        expect(Math.sign(compareByCodePoints(a, b))).toBe(
+          Math.sign(Buffer.compare(Buffer.from(a), Buffer.from(b))),
+        );
       }),
     );
   });

@@ -1,4 +1,7 @@
-/** The checker trusts every history that the order of revisions accepts, so a wrong acceptance would hide a bug of the store. */
+/**
+ * The checker trusts every history that the order of revisions accepts, so a wrong acceptance would
+ * hide a bug of the store.
+ */
 import { expect, it } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
 import { splitByKeys } from '../../src/check/groups.ts';
@@ -10,7 +13,8 @@ import { get, life, mutate, put } from './histories.ts';
 
 type History = readonly RecordedOperation[];
 
-const isAccepted = (history: History): boolean => splitByKeys(history).every(isLinearizableByRevision);
+const isAccepted = (history: History): boolean =>
+  splitByKeys(history).every(isLinearizableByRevision);
 
 /** Changes the result, the revision or the times of one operation. */
 function addLie(history: History, random: RandomSource): History {
@@ -20,10 +24,17 @@ function addLie(history: History, random: RandomSource): History {
   const choice = random.next();
   if (choice < 0.25) return mutate(history, random);
   if (choice < 0.5)
-    return history.with(at, { ...operation, revision: operation.revision === null ? null : random.integer(0, 8) });
+    return history.with(at, {
+      ...operation,
+      revision: operation.revision === null ? null : random.integer(0, 8),
+    });
   const end = Math.max(...history.map((each) => each.return ?? each.call));
   const call = random.integer(0, Math.ceil(end) + 2);
-  return history.with(at, { ...operation, call, return: operation.return === null ? null : call + random.integer(0, 3) });
+  return history.with(at, {
+    ...operation,
+    call,
+    return: operation.return === null ? null : call + random.integer(0, 3),
+  });
 }
 
 function createLyingHistory(random: RandomSource): History {
@@ -61,7 +72,8 @@ it('does not accept a history on which its search gives up', () => {
   // Each read needs a write of its own, and there are thousands of ways to choose them.
   const values = [...'ab'.repeat(8)];
   const writes = values.map((value, at) => put(`writer ${at}`, [0, null], 'k', value));
-  const read = (value: string, at: number) => get('reader', [2 * at + 1, 2 * at + 2], 'k', value, { revision: at + 1 });
+  const read = (value: string, at: number) =>
+    get('reader', [2 * at + 1, 2 * at + 2], 'k', value, { revision: at + 1 });
   const history = [...writes, ...values.map(read)];
   expect(isAccepted(history)).toBe(true);
   // No write is left for one more read.

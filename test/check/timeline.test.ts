@@ -9,7 +9,15 @@ import { renderTimelineText } from '../../src/check/timeline.ts';
 import { renderTimelineHtml } from '../../src/check/timeline-html.ts';
 import { get, life, mutate, put, range } from './histories.ts';
 
-const OPTIONS = { operations: 40, processes: 5, keys: 2, unknown: 0.2, ranges: true, unique: true, revisions: true };
+const OPTIONS = {
+  operations: 40,
+  processes: 5,
+  keys: 2,
+  unknown: 0.2,
+  ranges: true,
+  unique: true,
+  revisions: true,
+};
 
 const disagreeing = [
   put('c1', [0, 10], 'x', '1'),
@@ -27,7 +35,9 @@ function bad(seed: number): readonly RecordedOperation[] {
 
 describe('the timeline in a terminal', () => {
   it('shows overlapping operations, the longest valid order and the operations outside of it', () => {
-    expect(`\n${renderTimelineText(checkLinearizability(disagreeing), { width: 64, ascii: true }).join('\n')}\n`).toBe(`
+    expect(
+      `\n${renderTimelineText(checkLinearizability(disagreeing), { width: 64, ascii: true }).join('\n')}\n`,
+    ).toBe(`
 c1  |----1-----|                                |====!A====|
 c2  |--------------------------2---------------------------|
 c3                        |----3-----|
@@ -47,28 +57,45 @@ No valid position exists for
       range('c9', [40, 41], {}, { kvs: ['x', 'y'].map((key) => ({ key, value: '2' })) }),
       put('c8', [0, 9], 'y', '2'),
     ];
-    const lines = renderTimelineText(checkLinearizability([...disagreeing, ...tied]), { width: 80, ascii: true });
+    const lines = renderTimelineText(checkLinearizability([...disagreeing, ...tied]), {
+      width: 80,
+      ascii: true,
+    });
     expect(lines.filter((line) => line.includes('c8') || line.includes('"y"'))).toEqual([]);
     expect(lines).toContain('and then "x" = "2"');
   });
 
   it('draws nothing for a history that passes', () => {
-    expect(renderTimelineText(checkLinearizability([put('c1', [0, 1], 'x', '1')]), { width: 80, ascii: false })).toEqual([]);
+    expect(
+      renderTimelineText(checkLinearizability([put('c1', [0, 1], 'x', '1')]), {
+        width: 80,
+        ascii: false,
+      }),
+    ).toEqual([]);
   });
 
   it('fits every width, whatever the history', () => {
     fc.assert(
-      fc.property(fc.integer(), fc.integer({ min: 24, max: 200 }), fc.boolean(), (seed, width, ascii) => {
-        const lines = renderTimelineText(checkLinearizability(bad(seed)), { width, ascii });
-        for (const line of lines) expect(stringWidth(line)).toBeLessThanOrEqual(width);
-        if (ascii) expect(lines.join('')).toMatch(/^[\x20-\x7e]*$/);
-      }),
+      fc.property(
+        fc.integer(),
+        fc.integer({ min: 24, max: 200 }),
+        fc.boolean(),
+        (seed, width, ascii) => {
+          const lines = renderTimelineText(checkLinearizability(bad(seed)), { width, ascii });
+          for (const line of lines) expect(stringWidth(line)).toBeLessThanOrEqual(width);
+          if (ascii) expect(lines.join('')).toMatch(/^[\x20-\x7e]*$/);
+        },
+      ),
       { numRuns: 100 },
     );
   });
 
   it('draws an operation without a response as open-ended', () => {
-    const history = [put('c1', [0, null], 'x', '1'), get('c2', [5, 6], 'x', '1'), get('c2', [7, 8], 'x', null)];
+    const history = [
+      put('c1', [0, null], 'x', '1'),
+      get('c2', [5, 6], 'x', '1'),
+      get('c2', [7, 8], 'x', null),
+    ];
     const [first] = renderTimelineText(checkLinearizability(history), { width: 60, ascii: true });
     expect(first).toMatch(/^c1 {2}\|-*1[-.]+\.$/);
   });
@@ -76,7 +103,10 @@ No valid position exists for
 
 describe('hostile texts', () => {
   const nasty = '\x1b]52;c;evil\x07<script>alert("&")</script>\u202e"\'';
-  const report = checkLinearizability([put(nasty, [0, 1], nasty, 'a'), get(nasty, [2, 3], nasty, nasty)]);
+  const report = checkLinearizability([
+    put(nasty, [0, 1], nasty, 'a'),
+    get(nasty, [2, 3], nasty, nasty),
+  ]);
 
   it('are escaped for a terminal', () => {
     const text = renderTimelineText(report, { width: 200, ascii: false }).join('');
@@ -91,7 +121,9 @@ describe('hostile texts', () => {
     const names = [...page.matchAll(/<(\/?)([a-z0-9]+)/g)].filter(
       ([, , name]) => name !== 'meta' && name !== 'rect' && name !== 'line',
     );
-    expect(names.filter(([, slash]) => slash === '').length).toBe(names.filter(([, slash]) => slash === '/').length);
+    expect(names.filter(([, slash]) => slash === '').length).toBe(
+      names.filter(([, slash]) => slash === '/').length,
+    );
   });
 });
 

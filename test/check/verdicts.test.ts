@@ -5,7 +5,8 @@ import { cas, del, get, put, range } from './histories.ts';
 
 const rulesOf = (history: readonly RecordedOperation[]): readonly string[] =>
   checkLinearizability(history).violations.map(({ rule }) => rule);
-const verdictOf = (history: readonly RecordedOperation[]): string => checkLinearizability(history).verdict;
+const verdictOf = (history: readonly RecordedOperation[]): string =>
+  checkLinearizability(history).verdict;
 
 describe('good histories', () => {
   it.each<readonly [string, readonly RecordedOperation[]]>([
@@ -15,13 +16,30 @@ describe('good histories', () => {
       'two writes at a time, seen in either order',
       [put('c1', [0, 9], 'x', '1'), put('c2', [0, 9], 'x', '2'), get('c3', [10, 11], 'x', '1')],
     ],
-    ['a read beside its write', [put('c1', [0, 9], 'x', '1'), get('c2', [1, 8], 'x', '1'), get('c3', [2, 7], 'x', null)]],
-    ['intervals that share one instant', [put('c1', [0, 5], 'x', '1'), get('c2', [5, 6], 'x', null)]],
-    ['an unknown put that happened', [put('c1', [0, null], 'x', '1'), get('c2', [90, 91], 'x', '1')]],
-    ['an unknown put that did not', [put('c1', [0, null], 'x', '1'), get('c2', [90, 91], 'x', null)]],
+    [
+      'a read beside its write',
+      [put('c1', [0, 9], 'x', '1'), get('c2', [1, 8], 'x', '1'), get('c3', [2, 7], 'x', null)],
+    ],
+    [
+      'intervals that share one instant',
+      [put('c1', [0, 5], 'x', '1'), get('c2', [5, 6], 'x', null)],
+    ],
+    [
+      'an unknown put that happened',
+      [put('c1', [0, null], 'x', '1'), get('c2', [90, 91], 'x', '1')],
+    ],
+    [
+      'an unknown put that did not',
+      [put('c1', [0, null], 'x', '1'), get('c2', [90, 91], 'x', null)],
+    ],
     [
       'an unknown put that happened late',
-      [put('c1', [0, null], 'x', '1'), put('c2', [1, 2], 'x', '2'), get('c2', [3, 4], 'x', '2'), get('c2', [90, 91], 'x', '1')],
+      [
+        put('c1', [0, null], 'x', '1'),
+        put('c2', [1, 2], 'x', '2'),
+        get('c2', [3, 4], 'x', '2'),
+        get('c2', [90, 91], 'x', '1'),
+      ],
     ],
     [
       'an unknown delete, an unknown cas on it',
@@ -42,9 +60,16 @@ describe('good histories', () => {
     ],
     [
       'a stale read, allowed',
-      [put('c1', [0, 1], 'x', '1'), put('c1', [2, 3], 'x', '2'), get('c2', [4, 5], 'x', '1', { stale: true })],
+      [
+        put('c1', [0, 1], 'x', '1'),
+        put('c1', [2, 3], 'x', '2'),
+        get('c2', [4, 5], 'x', '1', { stale: true }),
+      ],
     ],
-    ['a failed write that nobody saw', [put('c1', [0, 1], 'x', '1', { outcome: 'failed' }), get('c2', [2, 3], 'x', null)]],
+    [
+      'a failed write that nobody saw',
+      [put('c1', [0, 1], 'x', '1', { outcome: 'failed' }), get('c2', [2, 3], 'x', null)],
+    ],
     [
       'a range that says it was cut off',
       [
@@ -74,7 +99,10 @@ describe('good histories', () => {
       ],
     ],
   ])('%s', (_, history) => {
-    expect(checkLinearizability(history)).toMatchObject({ verdict: 'linearizable', violations: [] });
+    expect(checkLinearizability(history)).toMatchObject({
+      verdict: 'linearizable',
+      violations: [],
+    });
   });
 });
 
@@ -90,7 +118,11 @@ describe('bad histories', () => {
       'failed-write-seen',
       [put('c1', [0, 1], 'x', '1', { outcome: 'failed' }), get('c2', [2, 3], 'x', '1')],
     ],
-    ['a value from the future', 'seen-before-write', [get('c2', [0, 1], 'x', '1'), put('c1', [2, 3], 'x', '1')]],
+    [
+      'a value from the future',
+      'seen-before-write',
+      [get('c2', [0, 1], 'x', '1'), put('c1', [2, 3], 'x', '1')],
+    ],
     [
       'a write applied twice',
       'no-order',
@@ -118,8 +150,16 @@ describe('bad histories', () => {
       'overwritten',
       [one, two, cas('c2', [4, 5], ['x', '1', '3'], { swapped: true })],
     ],
-    ['a cas that saw only its own value', 'never-written', [one, cas('c2', [4, 5], ['x', '7', '7'], { swapped: true })]],
-    ['a cas that was refused for no reason', 'no-order', [one, cas('c2', [4, 5], ['x', '1', '3'], { swapped: false })]],
+    [
+      'a cas that saw only its own value',
+      'never-written',
+      [one, cas('c2', [4, 5], ['x', '7', '7'], { swapped: true })],
+    ],
+    [
+      'a cas that was refused for no reason',
+      'no-order',
+      [one, cas('c2', [4, 5], ['x', '1', '3'], { swapped: false })],
+    ],
     [
       'a cas that contradicts itself',
       'impossible-answer',
@@ -133,7 +173,11 @@ describe('bad histories', () => {
     [
       'two cas that both took the same value',
       'no-order',
-      [one, cas('c2', [4, 8], ['x', '1', '3'], { swapped: true }), cas('c3', [4, 8], ['x', '1', '4'], { swapped: true })],
+      [
+        one,
+        cas('c2', [4, 8], ['x', '1', '3'], { swapped: true }),
+        cas('c3', [4, 8], ['x', '1', '4'], { swapped: true }),
+      ],
     ],
     ['a delete of nothing', 'no-order', [del('c1', [0, 1], 'x', true)]],
     ['a delete that found nothing', 'overwritten', [one, del('c2', [4, 5], 'x', false)]],
@@ -151,18 +195,38 @@ describe('bad histories', () => {
   const b = { key: 'b', value: '2' };
   it.each<readonly [string, string, RecordedOperation]>([
     ['a range that lost a key', 'no-order', range('c2', [4, 5], {}, { kvs: [b], more: false })],
-    ['a phantom in a range', 'never-written', range('c2', [4, 5], {}, { kvs: [a, b, { key: 'c', value: '3' }] })],
+    [
+      'a phantom in a range',
+      'never-written',
+      range('c2', [4, 5], {}, { kvs: [a, b, { key: 'c', value: '3' }] }),
+    ],
     ['a count that is too high', 'no-order', range('c2', [4, 5], {}, { kvs: [a, b], count: 3 })],
-    ['a range with a key from elsewhere', 'impossible-answer', range('c2', [4, 5], { end: 'b' }, { kvs: [a, b] })],
+    [
+      'a range with a key from elsewhere',
+      'impossible-answer',
+      range('c2', [4, 5], { end: 'b' }, { kvs: [a, b] }),
+    ],
     ['a range in disorder', 'impossible-answer', range('c2', [4, 5], {}, { kvs: [b, a] })],
-    ['a range over its limit', 'impossible-answer', range('c2', [4, 5], { limit: 1 }, { kvs: [a, b] })],
+    [
+      'a range over its limit',
+      'impossible-answer',
+      range('c2', [4, 5], { limit: 1 }, { kvs: [a, b] }),
+    ],
     [
       'a range over its limit that calls itself complete',
       'impossible-answer',
       range('c2', [4, 5], { limit: 1 }, { kvs: [a, b], more: false }),
     ],
-    ['a range that hides that there is more', 'no-order', range('c2', [4, 5], { limit: 1 }, { kvs: [a], more: false })],
-    ['a range that passes a key over', 'no-order', range('c2', [4, 5], { limit: 1 }, { kvs: [b], more: true })],
+    [
+      'a range that hides that there is more',
+      'no-order',
+      range('c2', [4, 5], { limit: 1 }, { kvs: [a], more: false }),
+    ],
+    [
+      'a range that passes a key over',
+      'no-order',
+      range('c2', [4, 5], { limit: 1 }, { kvs: [b], more: true }),
+    ],
   ])('%s', (_, rule, operation) => {
     expect(rulesOf([...both, operation])).toEqual([rule]);
   });
@@ -170,11 +234,15 @@ describe('bad histories', () => {
   it('a range torn over two moments', () => {
     const torn = range('c2', [0, 9], {}, { kvs: [b], count: 1 });
     expect(rulesOf([...both, torn])).toEqual(['no-order']);
-    expect(verdictOf([...both, range('c2', [0, 9], {}, { kvs: [a], count: 1 })])).toBe('linearizable');
+    expect(verdictOf([...both, range('c2', [0, 9], {}, { kvs: [a], count: 1 })])).toBe(
+      'linearizable',
+    );
   });
 
   it('a range over keys that nobody knows', () => {
-    expect(rulesOf([range('c1', [0, 1], { prefix: 'q' }, { kvs: [], count: 1 })])).toEqual(['no-order']);
+    expect(rulesOf([range('c1', [0, 1], { prefix: 'q' }, { kvs: [], count: 1 })])).toEqual([
+      'no-order',
+    ]);
   });
 });
 
@@ -185,12 +253,23 @@ describe('revisions', () => {
 
   it.each<readonly [string, readonly RecordedOperation[]]>([
     ['reads at the revision of the last change', [one, two, get('c2', [4, 5], 'x', '1', at(2))]],
-    ['a stale read at an old revision', [one, two, get('c2', [4, 5], 'y', null, { revision: 1, stale: true })]],
+    [
+      'a stale read at an old revision',
+      [one, two, get('c2', [4, 5], 'y', null, { revision: 1, stale: true })],
+    ],
     [
       'a gap that an unknown write explains',
-      [one, put('c3', [0, null], 'x', '9'), get('c2', [4, 5], 'x', '9', at(2)), put('c1', [6, 7], 'y', '2', at(3))],
+      [
+        one,
+        put('c3', [0, null], 'x', '9'),
+        get('c2', [4, 5], 'x', '9', at(2)),
+        put('c1', [6, 7], 'y', '2', at(3)),
+      ],
     ],
-    ['a gap that somebody else has made', [one, put('c1', [2, 3], 'y', '2', at(7)), get('c2', [4, 5], 'x', '1', at(7))]],
+    [
+      'a gap that somebody else has made',
+      [one, put('c1', [2, 3], 'y', '2', at(7)), get('c2', [4, 5], 'x', '1', at(7))],
+    ],
     [
       'a cas and a delete',
       [
@@ -202,7 +281,10 @@ describe('revisions', () => {
       ],
     ],
   ])('may be: %s', (_, history) => {
-    expect(checkLinearizability(history)).toMatchObject({ verdict: 'linearizable', violations: [] });
+    expect(checkLinearizability(history)).toMatchObject({
+      verdict: 'linearizable',
+      violations: [],
+    });
   });
 
   it.each<readonly [string, string, readonly RecordedOperation[]]>([
@@ -212,11 +294,19 @@ describe('revisions', () => {
       'revision-order',
       [get('c2', [0, 1], 'y', null, at(3)), put('c1', [2, 3], 'x', '1', at(3))],
     ],
-    ['that two changes share', 'revision-twice', [put('c1', [0, 9], 'x', '1', at(1)), put('c2', [0, 9], 'y', '2', at(1))]],
+    [
+      'that two changes share',
+      'revision-twice',
+      [put('c1', [0, 9], 'x', '1', at(1)), put('c2', [0, 9], 'y', '2', at(1))],
+    ],
     [
       'at which the value was another',
       'revision-replay',
-      [put('c1', [0, 9], 'x', '1', at(1)), put('c2', [0, 9], 'x', '2', at(2)), get('c3', [0, 9], 'x', '1', at(2))],
+      [
+        put('c1', [0, 9], 'x', '1', at(1)),
+        put('c2', [0, 9], 'x', '2', at(2)),
+        get('c3', [0, 9], 'x', '1', at(2)),
+      ],
     ],
     [
       'at which a stale read cannot have seen this',
@@ -257,7 +347,11 @@ describe('revisions', () => {
     [
       'lower than what was known before the unknown write began',
       'revision-replay',
-      [put('c1', [0, 5], 'y', '2', at(5)), put('c2', [10, null], 'x', '9'), get('c3', [8, 20], 'x', '9', at(5))],
+      [
+        put('c1', [0, 5], 'y', '2', at(5)),
+        put('c2', [10, null], 'x', '9'),
+        get('c3', [8, 20], 'x', '9', at(5)),
+      ],
     ],
     [
       'without room for the unknown write that was seen',
@@ -277,7 +371,9 @@ describe('revisions', () => {
 describe('the budget', () => {
   /** Every client writes, and no answer tells in which order: hard, and impossible at the end. */
   const puzzle = Array.from({ length: 14 }, (_, at) => put(`c${at}`, [0, 100], 'x', `v${at % 7}`));
-  const readers = Array.from({ length: 8 }, (_, at) => get(`r${at}`, [10 + at * 2, 11 + at * 2], 'x', `v${(at * 3) % 7}`));
+  const readers = Array.from({ length: 8 }, (_, at) =>
+    get(`r${at}`, [10 + at * 2, 11 + at * 2], 'x', `v${(at * 3) % 7}`),
+  );
   const end = [get('z', [200, 201], 'x', 'v0'), get('z', [202, 203], 'x', 'v1')];
 
   it('ends in "gave up", which is no pass', () => {
@@ -288,16 +384,23 @@ describe('the budget', () => {
       violations: [],
       states: 50,
     });
-    expect(checkLinearizability(history)).toMatchObject({ verdict: 'not-linearizable', givenUp: [] });
+    expect(checkLinearizability(history)).toMatchObject({
+      verdict: 'not-linearizable',
+      givenUp: [],
+    });
   });
 
   it('does not let a hard key hide a broken one', () => {
     const broken = [
       put('a', [0, 9], 'y', '1'),
       put('b', [0, 9], 'y', '2'),
-      ...Array.from({ length: 30 }, (_, at) => get('d', [20 + at * 2, 21 + at * 2], 'y', at % 2 === 0 ? '1' : '2')),
+      ...Array.from({ length: 30 }, (_, at) =>
+        get('d', [20 + at * 2, 21 + at * 2], 'y', at % 2 === 0 ? '1' : '2'),
+      ),
     ];
-    expect(checkLinearizability([...puzzle, ...readers, ...end, ...broken], { budget: 40_000 })).toMatchObject({
+    expect(
+      checkLinearizability([...puzzle, ...readers, ...end, ...broken], { budget: 40_000 }),
+    ).toMatchObject({
       verdict: 'not-linearizable',
       violations: [{ keys: expect.arrayContaining(['y']) }],
     });

@@ -7,7 +7,10 @@ import { checkInWindows, splitHistoryIntoWindows } from '../../src/check/windows
 const KEYS = ['a', 'b', 'c'];
 const BUDGET = 100_000;
 
-/** A correct store, to which other clients write as well: only some of the operations are recorded, in overlapping times. */
+/**
+ * A correct store, to which other clients write as well: only some of the operations are recorded,
+ * in overlapping times.
+ */
 function record(random: RandomSource, count: number): RecordedOperation[] {
   const store = new Map<string, string>();
   const history: RecordedOperation[] = [];
@@ -28,7 +31,14 @@ function record(random: RandomSource, count: number): RecordedOperation[] {
     const operation = step(random, key, `v${i}`);
     if (!mine) continue;
     if (base.outcome === 'ok') history.push({ ...base, revision, ...operation });
-    else history.push({ ...base, return: null, revision: null, ...operation, result: null } as RecordedOperation);
+    else
+      history.push({
+        ...base,
+        return: null,
+        revision: null,
+        ...operation,
+        result: null,
+      } as RecordedOperation);
   }
   return history;
 
@@ -49,12 +59,25 @@ function record(random: RandomSource, count: number): RecordedOperation[] {
       case 2: {
         const expected = chance.next() < 0.7 ? current : 'other';
         if (current === expected) write(value);
-        const result = { swapped: current === expected, current: current === expected ? value : current };
+        const result = {
+          swapped: current === expected,
+          current: current === expected ? value : current,
+        };
         return { op: 'cas', key, expect: expected, value, result } as const;
       }
       case 3: {
-        const kvs = [...store].map(([each, of]) => ({ key: each, value: of })).sort((x, y) => (x.key < y.key ? -1 : 1));
-        const range = { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false };
+        const kvs = [...store]
+          .map(([each, of]) => ({ key: each, value: of }))
+          .sort((x, y) => (x.key < y.key ? -1 : 1));
+        const range = {
+          start: '',
+          end: null,
+          prefix: null,
+          limit: 0,
+          reverse: false,
+          keysOnly: false,
+          countOnly: false,
+        };
         return { op: 'range', range, result: { kvs, count: kvs.length, more: false } } as const;
       }
       default:
@@ -91,7 +114,9 @@ describe('windows of a history with other writers', () => {
     let changed = 0;
     for (let seed = 0; seed < 300; seed += 1) {
       const history = record(createSeededRandom(seed), 60);
-      const at = history.findIndex(({ op, outcome }, place) => place > 20 && op === 'get' && outcome === 'ok');
+      const at = history.findIndex(
+        ({ op, outcome }, place) => place > 20 && op === 'get' && outcome === 'ok',
+      );
       const get = history[at];
       if (get?.op !== 'get') continue;
       changed += 1;
@@ -105,7 +130,15 @@ describe('windows of a history with other writers', () => {
 
   it('detect a lost write, and do not attribute it to another writer', () => {
     const base = { process: 'c1', outcome: 'ok', stale: false } as const;
-    const put: RecordedOperation = { ...base, op: 'put', key: 'k', value: 'x', call: 0, return: 10, revision: 5 };
+    const put: RecordedOperation = {
+      ...base,
+      op: 'put',
+      key: 'k',
+      value: 'x',
+      call: 0,
+      return: 10,
+      revision: 5,
+    };
     const get = (value: string | null, revision: number): RecordedOperation => {
       return { ...base, op: 'get', key: 'k', call: 20, return: 30, revision, result: { value } };
     };

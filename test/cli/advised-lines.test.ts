@@ -1,4 +1,7 @@
-/** An advised line is typed as it is printed, into bash or our shell, and must reach the same key and the same cluster. */
+/**
+ * An advised line is typed as it is printed, into bash or our shell, and must reach the same key
+ * and the same cluster.
+ */
 
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
@@ -20,7 +23,11 @@ function readInBash(line: string): readonly string[] {
   return execFileSync('bash', ['-c', script], { encoding: 'utf8' }).split('\0').slice(0, -1);
 }
 
-async function advised(argv: readonly string[], pattern: RegExp, cluster: FakeCluster): Promise<readonly string[]> {
+async function advised(
+  argv: readonly string[],
+  pattern: RegExp,
+  cluster: FakeCluster,
+): Promise<readonly string[]> {
   const { out, err } = await cli(argv, { cluster });
   expect(out + err).toMatch(pattern);
   return pattern.exec(out + err)?.slice(1) ?? [];
@@ -38,7 +45,9 @@ describe.each([
 
   async function runInBash(line: string, cluster: FakeCluster, input = ''): Promise<void> {
     const opened: Parameters<typeof cli>[2] = [];
-    expect(await cli(readInBash(line), { cluster, input }, opened), line).toMatchObject({ exit: 0 });
+    expect(await cli(readInBash(line), { cluster, input }, opened), line).toMatchObject({
+      exit: 0,
+    });
     expect(opened, line).toMatchObject([target]);
   }
 
@@ -58,29 +67,46 @@ describe.each([
         inside,
       );
       await cli(['sh', '-c', forShell], { cluster: inside });
-      expect([...outside.store.keys(), ...inside.store.keys()], `${forBash}; ${forShell}`).toEqual(['other', 'other']);
+      expect([...outside.store.keys(), ...inside.store.keys()], `${forBash}; ${forShell}`).toEqual([
+        'other',
+        'other',
+      ]);
     }
   });
 
   it.each(NAMES)('leads from the command line to %j in the shell', async (name) => {
     const cluster = await clusterWith(name);
-    const [open = '', line = ''] = await advised([...flags, 'edit', '--', name], /open (.*), then type: (.*)/, cluster);
+    const [open = '', line = ''] = await advised(
+      [...flags, 'edit', '--', name],
+      /open (.*), then type: (.*)/,
+      cluster,
+    );
     // An editor needs a terminal, and `del` reads its key in the same way.
     await runInBash(open, cluster, line.replace(/^edit/, 'del'));
     expect([...cluster.store.keys()]).toEqual(['other']);
   });
 
-  it.each(NAMES)('leads from the shell to the lock or election %j on the command line', async (name) => {
-    const parse = (argv: readonly string[]): unknown => parseArgv(argv, { out: { write: () => true } });
-    for (const [command, ...args] of [
-      ['lock', name],
-      ['claim', name, 'my value'],
-    ] as const) {
-      const typed = `${command} ${args.map(quoteConsoleShellWord).join(' ')} -- true`;
-      const [line = ''] = await advised(['sh', ...flags, '-c', typed], /then run: (.*)/, await clusterWith(name));
-      expect(parse(readInBash(line))).toEqual(parse([command, ...flags, '--', ...args, 'COMMAND']));
-    }
-  });
+  it.each(NAMES)(
+    'leads from the shell to the lock or election %j on the command line',
+    async (name) => {
+      const parse = (argv: readonly string[]): unknown =>
+        parseArgv(argv, { out: { write: () => true } });
+      for (const [command, ...args] of [
+        ['lock', name],
+        ['claim', name, 'my value'],
+      ] as const) {
+        const typed = `${command} ${args.map(quoteConsoleShellWord).join(' ')} -- true`;
+        const [line = ''] = await advised(
+          ['sh', ...flags, '-c', typed],
+          /then run: (.*)/,
+          await clusterWith(name),
+        );
+        expect(parse(readInBash(line))).toEqual(
+          parse([command, ...flags, '--', ...args, 'COMMAND']),
+        );
+      }
+    },
+  );
 
   it('leads from the shell to an export of the same cluster', async () => {
     const cluster = await clusterWith('a');
@@ -95,7 +121,15 @@ it('does not advise a line without its --dry-run', async () => {
 
 it.each(['R&D', '$HOME x', '-p', 'a:b'])('copies the folder %j of init with scp', (name) => {
   const dir = `${process.cwd()}/${name}`;
-  const lines = describeMachineFolders({ dir, clusterName: 'prod' }, parseMachineAddresses(['n1=[::1]:7000']), null);
+  const lines = describeMachineFolders(
+    { dir, clusterName: 'prod' },
+    parseMachineAddresses(['n1=[::1]:7000']),
+    null,
+  );
   const path = /^-|:/.test(name) ? dir : name;
-  expect(readInBash(lines.find((line) => line.includes('scp ')) ?? '')).toEqual(['-r', `${path}/n1`, '[::1]:']);
+  expect(readInBash(lines.find((line) => line.includes('scp ')) ?? '')).toEqual([
+    '-r',
+    `${path}/n1`,
+    '[::1]:',
+  ]);
 });

@@ -22,7 +22,13 @@ afterEach(async () => {
 
 function makeCluster(home: string, name: string): Promise<string> {
   const nodes = [{ id: 'n1', url: 'ws://127.0.0.1:1', port: 1 }];
-  return createClusterDir(home, { name, clusterId: 'a'.repeat(32), createdAt: 0, nodes, options: { basePort: null } });
+  return createClusterDir(home, {
+    name,
+    clusterId: 'a'.repeat(32),
+    createdAt: 0,
+    nodes,
+    options: { basePort: null },
+  });
 }
 
 async function prefer(settings: string): Promise<void> {
@@ -54,10 +60,16 @@ describe('RaftKvClient.local without a cluster that runs', () => {
   });
 
   it('looks where the command line does: options, environment, preferences, default', async () => {
-    const homes = [...['given', 'environment', 'preferred'].map((name) => join(folder, name)), join(userDataDir(), 'raftkv-tui')];
+    const homes = [
+      ...['given', 'environment', 'preferred'].map((name) => join(folder, name)),
+      join(userDataDir(), 'raftkv-tui'),
+    ];
     const [given = '', environment = '', preferred = '', standard = ''] = homes;
-    for (const [place, home] of homes.entries()) await makeCluster(home, place === 2 ? 'chosen' : 'default');
-    expect(await problem()).toContain("'default' runs. Start it with: raftkv-tui start --cluster default");
+    for (const [place, home] of homes.entries())
+      await makeCluster(home, place === 2 ? 'chosen' : 'default');
+    expect(await problem()).toContain(
+      "'default' runs. Start it with: raftkv-tui start --cluster default",
+    );
     await prefer(JSON.stringify({ home: preferred, cluster: 'chosen' }));
     expect(await problem()).toContain(`--cluster chosen --home ${preferred}`);
     expect(await problem({ home: standard, cluster: 'default' })).not.toContain('--home');
@@ -70,7 +82,11 @@ describe('RaftKvClient.local without a cluster that runs', () => {
 
   it('does not guess when the preferences are damaged', async () => {
     await prefer('{ "home": 5 }');
-    expect(await problem()).toMatch(/config\.json:1: home must be text\. Correct the line, or give both options/);
-    expect(await problem({ home: folder, cluster: 'default' })).toContain("There is no cluster 'default'");
+    expect(await problem()).toMatch(
+      /config\.json:1: home must be text\. Correct the line, or give both options/,
+    );
+    expect(await problem({ home: folder, cluster: 'default' })).toContain(
+      "There is no cluster 'default'",
+    );
   });
 });

@@ -1,4 +1,13 @@
-import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -37,5 +46,8 @@ it("creates nothing in another user's home, which sudo may leave in HOME", needs
 });
 
 it('does not create a home that is missing', () => {
-  expect([openCodeCache(join(home, 'missing'), ['code']), existsSync(join(home, 'missing'))]).toEqual([null, false]);
+  expect([
+    openCodeCache(join(home, 'missing'), ['code']),
+    existsSync(join(home, 'missing')),
+  ]).toEqual([null, false]);
 });

@@ -18,7 +18,9 @@ beforeAll(async () => {
 afterAll(() => rm(home, { recursive: true, force: true }));
 
 async function complete(line: string): Promise<readonly string[]> {
-  const { out, err, exit } = await cli(['complete-line', '--', `raftkv-tui ${line}`], { env: { RAFTKV_HOME: home } });
+  const { out, err, exit } = await cli(['complete-line', '--', `raftkv-tui ${line}`], {
+    env: { RAFTKV_HOME: home },
+  });
   expect({ err, exit }).toEqual({ err: '', exit: 0 });
   return out.match(/^[^\t\n]+/gm) ?? [];
 }
@@ -68,7 +70,9 @@ it.each([
 
 it('offers every visible command, and no hidden one', async () => {
   const faults = (await complete('fault ')).map((name) => `fault ${name}`);
-  expect(new Set([...(await complete('')), ...faults])).toEqual(new Set([...SPECS.map(argvName), 'fault', 'help']));
+  expect(new Set([...(await complete('')), ...faults])).toEqual(
+    new Set([...SPECS.map(argvName), 'fault', 'help']),
+  );
   expect(await complete('gua')).toEqual([]);
 });
 

@@ -6,7 +6,11 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { parseMachineAddresses } from '../../src/ops/cluster/files/machine-address.ts';
 import { createMachineFolders } from '../../src/ops/cluster/files/machine-folders.ts';
 import { readPrivateFile } from '../../src/ops/cluster/files/private-files.ts';
-import { readUserSettings, userConfigDir, userSettingsPath } from '../../src/ops/terminal/settings-file.ts';
+import {
+  readUserSettings,
+  userConfigDir,
+  userSettingsPath,
+} from '../../src/ops/terminal/settings-file.ts';
 import { loadNodeConfig } from '../../src/store/node/config/load-config.ts';
 import { fakeCluster } from '../ops/commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
@@ -23,13 +27,20 @@ describe.each<[string, (text: string) => string | Buffer]>([
   ['trailing spaces', (text) => text.replaceAll('\n', ' \t\u00a0\n')],
 ])('with %s', (_, save) => {
   it('a node reads its configuration, tokens and certificates', async () => {
-    await createMachineFolders({ out: join(dir, 'prod'), machines: parseMachineAddresses(['n1=127.0.0.1:7000']) });
+    await createMachineFolders({
+      out: join(dir, 'prod'),
+      machines: parseMachineAddresses(['n1=127.0.0.1:7000']),
+    });
     const path = (name: string): string => join(dir, 'prod', 'n1', name);
     const before = await loadNodeConfig(path('node.json'));
     const tokens = `# the team\n${before.tokens.client}\n`;
     writeFileSync(path('client.token'), save(tokens));
-    for (const name of ['node.json', 'node.crt', 'node.key']) writeFileSync(path(name), save(readFileSync(path(name), 'utf8')));
-    expect(await loadNodeConfig(path('node.json'))).toEqual({ ...before, credentialFiles: expect.any(Map) });
+    for (const name of ['node.json', 'node.crt', 'node.key'])
+      writeFileSync(path(name), save(readFileSync(path(name), 'utf8')));
+    expect(await loadNodeConfig(path('node.json'))).toEqual({
+      ...before,
+      credentialFiles: expect.any(Map),
+    });
     expect(await readPrivateFile(path('client.token'), 1_000)).toBe(tokens);
   });
 
@@ -54,6 +65,9 @@ it.each([
   ['txn', 'more than 384 statements', () => `\n${'put a 1\n'.repeat(1_000)}`],
 ])('%s stops reading: %s', async (command, cause, input) => {
   const cluster = fakeCluster();
-  expect(await cli([command], { cluster, input: input() })).toMatchObject({ exit: 2, err: expect.stringContaining(cause) });
+  expect(await cli([command], { cluster, input: input() })).toMatchObject({
+    exit: 2,
+    err: expect.stringContaining(cause),
+  });
   expect(cluster.store.size).toBe(0);
 });

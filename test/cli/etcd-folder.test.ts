@@ -16,7 +16,8 @@ async function createFolder() {
   return { home, ...(await createClusterFolder({ home, count: 1, engine })) };
 }
 
-// The bugs: recover said that no disk had any data, and separate rewrote cluster.json as that of this store.
+// The bugs: recover said that no disk had any data, and separate rewrote cluster.json as that of
+// this store.
 it.each([
   ['recover --yes', 'recover works only on the files of this store'],
   ['separate', 'separate works only on the files of this store'],
@@ -35,7 +36,13 @@ it('reports a port that is taken, and does not recommend other ports, which etcd
   onTestFinished(() => void other.close());
   await once(other, 'listening');
   const restart = await runCommand(['fault', 'restart', 'n1', '--home', home], {});
-  expect.soft([restart.exit, restart.err]).toEqual([1, expect.stringContaining(`n1 cannot start: port ${port} is in use`)]);
-  await expect.soft(startCluster({ home, engine, basePort: port })).rejects.toThrow('Leave out --base-port');
-  await expect(startCluster({ home, engine })).rejects.toThrow(/End that program, and start it again\.$/);
+  expect
+    .soft([restart.exit, restart.err])
+    .toEqual([1, expect.stringContaining(`n1 cannot start: port ${port} is in use`)]);
+  await expect
+    .soft(startCluster({ home, engine, basePort: port }))
+    .rejects.toThrow('Leave out --base-port');
+  await expect(startCluster({ home, engine })).rejects.toThrow(
+    /End that program, and start it again\.$/,
+  );
 });

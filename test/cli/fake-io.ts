@@ -1,4 +1,7 @@
-/** A command line without a process: what it writes is kept, what it reads is given, its cluster is a fake. */
+/**
+ * A command line without a process: what it writes is kept, what it reads is given, its cluster is
+ * a fake.
+ */
 import { PassThrough } from 'node:stream';
 import { bytesToText } from '../../src/base/byte-text.ts';
 import { runCli } from '../../src/cli/program.ts';

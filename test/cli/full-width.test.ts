@@ -4,7 +4,8 @@ import { contextOf, fakeCluster } from '../ops/commands/fake-cluster.ts';
 import { cli } from './fake-io.ts';
 
 const adviceIn = (err: string): string | undefined => /^ {2}(.* full-width: .*)$/m.exec(err)?.[1];
-const inShell = (line: string, ...flags: readonly string[]) => cli(['sh', ...flags], { input: `${line}\n` });
+const inShell = (line: string, ...flags: readonly string[]) =>
+  cli(['sh', ...flags], { input: `${line}\n` });
 
 describe('a command that fails because of full-width characters', () => {
   it.each([
@@ -43,17 +44,23 @@ describe('a command that fails because of full-width characters', () => {
     expect(adviceIn(err), err).toBe(advice);
   });
 
-  it.each(['put a 你好 世界！', 'put a b c！', 'put a，b “c” --ttl soon', 'put a "他说 “你 好”" --ttl soon', 'revert user：1'])(
-    'does not blame those of a key or a value in %s',
-    async (line) => {
-      const { err, exit } = await inShell(line);
-      expect({ advice: adviceIn(err), exit }).toEqual({ advice: undefined, exit: 2 });
-    },
-  );
+  it.each([
+    'put a 你好 世界！',
+    'put a b c！',
+    'put a，b “c” --ttl soon',
+    'put a "他说 “你 好”" --ttl soon',
+    'revert user：1',
+  ])('does not blame those of a key or a value in %s', async (line) => {
+    const { err, exit } = await inShell(line);
+    expect({ advice: adviceIn(err), exit }).toEqual({ advice: undefined, exit: 2 });
+  });
 
   it('prints the same JSON, and the same lines for scenarios', async () => {
     const line = 'kill n1，n2';
-    for (const { out } of [await inShell(line, '--json'), await cli(['fault', ...line.split(' '), '--json'])])
+    for (const { out } of [
+      await inShell(line, '--json'),
+      await cli(['fault', ...line.split(' '), '--json']),
+    ])
       expect(JSON.parse(out).error).toMatchObject({
         message: 'there is no node "n1，n2"',
         next: expect.stringMatching(/^the nodes/),
@@ -64,5 +71,7 @@ describe('a command that fails because of full-width characters', () => {
 });
 
 it('stores full-width characters as they were typed', async () => {
-  expect((await inShell('put 名字：１ “张，三”\nget 名字：１\nget 名字:1')).out).toBe('OK\n“张，三”\n');
+  expect((await inShell('put 名字：１ “张，三”\nget 名字：１\nget 名字:1')).out).toBe(
+    'OK\n“张，三”\n',
+  );
 });

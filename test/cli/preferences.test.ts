@@ -1,4 +1,13 @@
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -34,8 +43,18 @@ describe('a damaged preferences file', () => {
 
   it.each([
     ['trailing comma', COMMA, 3, /extra comma/],
-    ['a value that cannot be', '{\n  "ascii": true,\n  "theme": "neon"\n}\n', 3, /theme must be equal to one of/],
-    ['keys that are no text', '{\n  "keys": {\n    "undo": 5\n  }\n}\n', 3, /keys\/undo must be string/],
+    [
+      'a value that cannot be',
+      '{\n  "ascii": true,\n  "theme": "neon"\n}\n',
+      3,
+      /theme must be equal to one of/,
+    ],
+    [
+      'keys that are no text',
+      '{\n  "keys": {\n    "undo": 5\n  }\n}\n',
+      3,
+      /keys\/undo must be string/,
+    ],
     ['a list', '["theme"]\n', 1, /must be a JSON object/],
   ])('with %s stays as it is, and its line is named', async (_what, text, line, problem) => {
     for (const argv of [
@@ -102,16 +121,22 @@ it('a damaged file of lessons stays as it is, and its line is named', async () =
   expect(readFileSync(file('lessons'), 'utf8')).toBe(text);
 });
 
-it.each([null, '', '{}'])('writes nothing while it reads preferences with the content %j', async (text) => {
-  if (text === null) rmSync(join(folder, 'raftkv-tui'), { recursive: true });
-  else for (const name of ['config', 'lessons']) writeFileSync(file(name), text, { mode: 0o444 });
-  const listFiles = (): unknown =>
-    readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => [name, statSync(join(folder, name)).ctimeMs]);
-  const before = listFiles();
-  for (const argv of [['config'], ['config', 'keys'], ['learn', 'ls']])
-    expect(await cli(argv, { env: env() })).toMatchObject({ exit: 0, err: '' });
-  expect(listFiles()).toEqual(before);
-});
+it.each([null, '', '{}'])(
+  'writes nothing while it reads preferences with the content %j',
+  async (text) => {
+    if (text === null) rmSync(join(folder, 'raftkv-tui'), { recursive: true });
+    else for (const name of ['config', 'lessons']) writeFileSync(file(name), text, { mode: 0o444 });
+    const listFiles = (): unknown =>
+      readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => [
+        name,
+        statSync(join(folder, name)).ctimeMs,
+      ]);
+    const before = listFiles();
+    for (const argv of [['config'], ['config', 'keys'], ['learn', 'ls']])
+      expect(await cli(argv, { env: env() })).toMatchObject({ exit: 0, err: '' });
+    expect(listFiles()).toEqual(before);
+  },
+);
 
 it('makes the file private when it writes it', async () => {
   writeFileSync(file(), '{}', { mode: 0o644 });
@@ -119,11 +144,17 @@ it('makes the file private when it writes it', async () => {
   expect(statSync(file()).mode & 0o777).toBe(0o600);
 });
 
-it.each(['set theme dark', 'set keys.undo Z', 'unset theme'])('blames the file if config %s cannot write it', async (line) => {
-  writeFileSync(file(), '');
-  const run = await cli(['config', ...line.split(' ')], { env: { XDG_CONFIG_HOME: file() } });
-  expect(run).toMatchObject({ exit: 1, err: expect.stringContaining('config.json cannot be written') });
-});
+it.each(['set theme dark', 'set keys.undo Z', 'unset theme'])(
+  'blames the file if config %s cannot write it',
+  async (line) => {
+    writeFileSync(file(), '');
+    const run = await cli(['config', ...line.split(' ')], { env: { XDG_CONFIG_HOME: file() } });
+    expect(run).toMatchObject({
+      exit: 1,
+      err: expect.stringContaining('config.json cannot be written'),
+    });
+  },
+);
 
 it.each(['set theme dark', 'set keys.undo Z', 'unset theme'])(
   'ends config %s with code 2 if its folder cannot be made',
@@ -131,7 +162,10 @@ it.each(['set theme dark', 'set keys.undo Z', 'unset theme'])(
     const link = join(folder, 'link');
     symlinkSync(join(folder, 'missing'), link);
     const run = await cli(['config', ...line.split(' ')], { env: { XDG_CONFIG_HOME: link } });
-    expect(run).toMatchObject({ exit: 2, err: expect.stringContaining('config.json cannot be written') });
+    expect(run).toMatchObject({
+      exit: 2,
+      err: expect.stringContaining('config.json cannot be written'),
+    });
   },
 );
 
@@ -158,9 +192,12 @@ it.each([
   ['home ~/clusters', /config set home '?\/.*clusters/],
   ['home /clusters', /unset RAFTKV_HOME\n$/],
 ])('accepts config %s, and warns if another line was probably meant', async (line, warning) => {
-  for (const name of ['default', 'staging']) mkdirSync(join(folder, 'home', name), { recursive: true });
+  for (const name of ['default', 'staging'])
+    mkdirSync(join(folder, 'home', name), { recursive: true });
   writeFileSync(file(), '{"read-only": "remote"}');
-  const run = await cli(['config', ...line.split(' ')], { env: { ...env(), RAFTKV_HOME: join(folder, 'home') } });
+  const run = await cli(['config', ...line.split(' ')], {
+    env: { ...env(), RAFTKV_HOME: join(folder, 'home') },
+  });
   expect(run).toEqual({ exit: 0, out: '', err: expect.stringMatching(warning) });
 });
 

@@ -15,9 +15,12 @@ import { cli } from './fake-io.ts';
 
 const visible = [
   'fault',
-  ...listAvailableCommands('argv', null).flatMap((spec) => (spec.isHidden === true ? [] : argvName(spec))),
+  ...listAvailableCommands('argv', null).flatMap((spec) =>
+    spec.isHidden === true ? [] : argvName(spec),
+  ),
 ];
-const termsOf = (help: string): string[] => [...help.matchAll(/^ {2}(\S.*?) {2}/gm)].map(([, term = '']) => term);
+const termsOf = (help: string): string[] =>
+  [...help.matchAll(/^ {2}(\S.*?) {2}/gm)].map(([, term = '']) => term);
 
 describe('help', () => {
   it('fits 80x24 above the next prompt, and begins with start', async () => {
@@ -35,14 +38,18 @@ describe('help', () => {
   it('lists every command and global option once with --all, in 80 columns', async () => {
     const { out } = await cli(['help', '--all']);
     const flags = listFlags(GLOBAL_FLAGS).map((flag) => flagHelp(flag).term);
-    expect(termsOf(out).sort()).toEqual([...visible.filter((path) => path !== 'fault'), ...flags].sort());
+    expect(termsOf(out).sort()).toEqual(
+      [...visible.filter((path) => path !== 'fault'), ...flags].sort(),
+    );
     expect(out.split('\n').filter((line) => line.length > 80)).toEqual([]);
   });
 
   it('divides that list into topics, which the overview names and which hide no command', async () => {
     const topics = /^Topics: (.*)$/m.exec((await cli([])).out)?.[1]?.split(', ') ?? [];
     const pages = await Promise.all(topics.map((topic) => cli(['help', topic])));
-    expect(pages.flatMap(({ out }) => termsOf(out))).toEqual(termsOf((await cli(['help', '--all'])).out));
+    expect(pages.flatMap(({ out }) => termsOf(out))).toEqual(
+      termsOf((await cli(['help', '--all'])).out),
+    );
     for (const topic of topics) expect((await cli([topic, '--help'])).out).toContain('Topics: ');
   });
 
@@ -58,17 +65,26 @@ describe('help', () => {
   });
 
   it('names the pages of the manual on a topic that is not a command', async () => {
-    expect(await cli(['help', 'install'])).toMatchObject({ exit: 0, out: expect.stringContaining('/docs/start/install.md\n') });
-    expect((await cli(['help', '../start/install.md#use-one-file'])).out).toMatch(/docs\/start\/install\.md\n$/);
+    expect(await cli(['help', 'install'])).toMatchObject({
+      exit: 0,
+      out: expect.stringContaining('/docs/start/install.md\n'),
+    });
+    expect((await cli(['help', '../start/install.md#use-one-file'])).out).toMatch(
+      /docs\/start\/install\.md\n$/,
+    );
     expect((await cli(['help', 'manual'])).out).toMatch(/docs\/README\.md\n$/);
-    expect((await cli(['help', 'client'])).out).toMatch(/guides\/client\.md\n.*reference\/client\.md\n$/);
+    expect((await cli(['help', 'client'])).out).toMatch(
+      /guides\/client\.md\n.*reference\/client\.md\n$/,
+    );
     for (const link of ['docs/guides/faults.md', '../guides/faults.md'])
       expect((await cli(['help', link])).out).toMatch(/:\n.*\/docs\/guides\/faults\.md\n$/);
   });
 
   it('says which commands and options apply only to etcd', async () => {
     const rows = (await cli(['help', 'etcd'])).out.replace(/\n {3,}/g, ' ').split('\n');
-    const marked = termsOf(rows.filter((row) => row.includes('(etcd only')).join('\n')).map((term) => term.split(' ')[0]);
+    const marked = termsOf(rows.filter((row) => row.includes('(etcd only')).join('\n')).map(
+      (term) => term.split(' ')[0],
+    );
     expect(marked.join(' ')).toBe(
       'snapshot defragment disarm --engine --cert --key --user --password-file --insecure-skip-tls-verify',
     );
@@ -107,12 +123,17 @@ describe('start-up', () => {
     const packages = [...seen].filter((each) => !each.startsWith('/') && !each.startsWith('node:'));
     expect(packages.sort()).toEqual(['commander', 'damerau-levenshtein']);
     // Commands use these small modules, which open no socket and start no process.
-    const allowed = /\/(?:connect-problem|client-limit|key-rights|client-name|etcd-data-lost|active-fault)\.ts$/;
-    const ofCluster = ['launch', 'processes', 'faults', 'watch'].map((name) => `ops/cluster/${name}`);
+    const allowed =
+      /\/(?:connect-problem|client-limit|key-rights|client-name|etcd-data-lost|active-fault)\.ts$/;
+    const ofCluster = ['launch', 'processes', 'faults', 'watch'].map(
+      (name) => `ops/cluster/${name}`,
+    );
     for (const name of ['console', 'store/net', 'store/node', ...ofCluster]) {
       const folder = resolve(import.meta.dirname, '../../src', name);
       expect(existsSync(folder), `src/${name} has moved`).toBe(true);
-      expect.soft([...seen].filter((each) => each.startsWith(`${folder}/`) && !allowed.test(each))).toEqual([]);
+      expect
+        .soft([...seen].filter((each) => each.startsWith(`${folder}/`) && !allowed.test(each)))
+        .toEqual([]);
     }
   });
 });
@@ -124,21 +145,27 @@ describe('a remote cluster', () => {
       ' ',
     );
   const commands = listAvailableCommands('argv', null).map(
-    (spec) => [argvName(spec), spec.params.filter(({ required }) => required).map(() => 'n1')] as const,
+    (spec) =>
+      [argvName(spec), spec.params.filter(({ required }) => required).map(() => 'n1')] as const,
   );
 
-  it.each(commands.filter(([path]) => !BY_URL.includes(path)))('%s refuses --url instead of acting here', async (path, words) => {
-    const opened: (ClusterTarget & CliDriverOptions)[] = [];
-    const run = await cli([...path.split(' '), ...words, ...ELSEWHERE, '--yes'], {}, opened);
-    const advice = `If ${path} accepts --url, add it to BY_URL`;
-    expect([run.exit, opened], advice).toEqual([2, []]);
-    expect(run.err, advice).toContain(`${path} cannot be used with --url`);
-    if (path === 'restore' || path === 'recover') expect(run.err).toMatch(/add --live to work on running nodes\n$/);
-    else if (['certificate', 'env', 'renew', 'token'].includes(path)) expect(run.err).toContain('--cluster ./FOLDER');
-    else
-      for (const name of [...BY_URL, 'recover --live', 'restore --live'])
-        expect(run.err).toMatch(new RegExp(`use a command that accepts it: .*\\b${name}\\b`));
-  });
+  it.each(commands.filter(([path]) => !BY_URL.includes(path)))(
+    '%s refuses --url instead of acting here',
+    async (path, words) => {
+      const opened: (ClusterTarget & CliDriverOptions)[] = [];
+      const run = await cli([...path.split(' '), ...words, ...ELSEWHERE, '--yes'], {}, opened);
+      const advice = `If ${path} accepts --url, add it to BY_URL`;
+      expect([run.exit, opened], advice).toEqual([2, []]);
+      expect(run.err, advice).toContain(`${path} cannot be used with --url`);
+      if (path === 'restore' || path === 'recover')
+        expect(run.err).toMatch(/add --live to work on running nodes\n$/);
+      else if (['certificate', 'env', 'renew', 'token'].includes(path))
+        expect(run.err).toContain('--cluster ./FOLDER');
+      else
+        for (const name of [...BY_URL, 'recover --live', 'restore --live'])
+          expect(run.err).toMatch(new RegExp(`use a command that accepts it: .*\\b${name}\\b`));
+    },
+  );
 
   it('is reached by all other commands', async () => {
     const found = commands.map(([path]) => path).filter((path) => BY_URL.includes(path));
@@ -209,7 +236,9 @@ describe('invalid arguments', () => {
     expect(run.exit).toBe(argv[0] === 'rm' ? 1 : 2);
     expect(run.err).toMatch(message);
     // A wrong number of arguments also gets the command's summary and examples.
-    expect(run.err.replace(/^.*\n {2}Examples:\n( {4}.*\n)+/m, '').split('\n').length).toBeLessThanOrEqual(3);
+    expect(
+      run.err.replace(/^.*\n {2}Examples:\n( {4}.*\n)+/m, '').split('\n').length,
+    ).toBeLessThanOrEqual(3);
     expect(run.err).not.toContain('    at ');
     expect(run.out).toBe('');
   });
@@ -226,12 +255,19 @@ describe('invalid arguments', () => {
   });
 });
 
-it.each(['backup', 'export', 'import'])('%s says at once that it waits for a stopped cluster', async (command) => {
-  const input = '{"key":"a","value":"1"}\n';
-  const stopped = fakeCluster(clusterStatusOf(2, { states: { n1: 'down', n2: 'down' }, leader: null }));
-  expect((await cli([command, '-'], { cluster: stopped, input })).err).toMatch(/^No node of 'test' runs, .*raftkv-tui start/);
-  expect((await cli([command, '-'], { input })).err).not.toContain('No node');
-});
+it.each(['backup', 'export', 'import'])(
+  '%s says at once that it waits for a stopped cluster',
+  async (command) => {
+    const input = '{"key":"a","value":"1"}\n';
+    const stopped = fakeCluster(
+      clusterStatusOf(2, { states: { n1: 'down', n2: 'down' }, leader: null }),
+    );
+    expect((await cli([command, '-'], { cluster: stopped, input })).err).toMatch(
+      /^No node of 'test' runs, .*raftkv-tui start/,
+    );
+    expect((await cli([command, '-'], { input })).err).not.toContain('No node');
+  },
+);
 
 describe('one-shots', () => {
   it('fail at once with advice if no node runs, and send nothing', async () => {
@@ -255,7 +291,11 @@ describe('one-shots', () => {
     const cluster = fakeCluster();
     // An entry without a revision makes the index differ from the revision.
     await cluster.kv.delete('absent');
-    expect(await cli(['put', 'user:1', 'ann'], { cluster })).toMatchObject({ exit: 0, out: 'OK\n', err: '' });
+    expect(await cli(['put', 'user:1', 'ann'], { cluster })).toMatchObject({
+      exit: 0,
+      out: 'OK\n',
+      err: '',
+    });
     expect(JSON.parse((await cli(['put', 'user:2', 'bo', '--json'], { cluster })).out)).toEqual({
       revision: 2,
       index: 3,
@@ -269,12 +309,20 @@ describe('one-shots', () => {
       modRevision: 1,
       version: 1,
     });
-    const range = JSON.parse((await cli(['range', '--prefix', 'user:', '--limit', '1', '--json'], { cluster })).out);
+    const range = JSON.parse(
+      (await cli(['range', '--prefix', 'user:', '--limit', '1', '--json'], { cluster })).out,
+    );
     expect(range).toMatchObject({ count: 2, more: true, revision: 2, kvs: [{ key: 'user:1' }] });
-    expect((await cli(['scan', '--keys-only', '--reverse'], { cluster })).out).toBe('user:2\nuser:1\n');
+    expect((await cli(['scan', '--keys-only', '--reverse'], { cluster })).out).toBe(
+      'user:2\nuser:1\n',
+    );
     expect(await cli(['cas', 'user:1', 'x', 'y'], { cluster })).toMatchObject({ exit: 3 });
     expect(await cli(['delete', 'user:1'], { cluster })).toMatchObject({ exit: 0, out: '1\n' });
-    expect(await cli(['get', 'user:1'], { cluster })).toMatchObject({ exit: 3, out: '', err: '(nil)\n' });
+    expect(await cli(['get', 'user:1'], { cluster })).toMatchObject({
+      exit: 3,
+      out: '',
+      err: '(nil)\n',
+    });
     expect(cluster.closed).toBe(true);
   });
 
@@ -285,14 +333,18 @@ describe('one-shots', () => {
     expect(run.out.split('\n')[0]).toBe('"red\\x1b[31m\\n"');
     expect(run.out).not.toContain('\x1b');
     expect((await cli(['get', 'k'], { cluster, tty: true })).out).toContain('\x1b[2m');
-    expect((await cli(['get', 'k'], { cluster, tty: true, env: { NO_COLOR: '1' } })).out).not.toContain('\x1b');
+    expect(
+      (await cli(['get', 'k'], { cluster, tty: true, env: { NO_COLOR: '1' } })).out,
+    ).not.toContain('\x1b');
   });
 
   it('put reads standard input for -', async () => {
     const cluster = fakeCluster();
     await cli(['put', 'k', '-'], { cluster, input: 'line\né' });
     expect(cluster.store.get('k')?.value).toBe('line\né');
-    expect(await cli(['put', 'k', '-'], { cluster, input: Buffer.alloc(1_048_577, 97) })).toMatchObject({ exit: 2 });
+    expect(
+      await cli(['put', 'k', '-'], { cluster, input: Buffer.alloc(1_048_577, 97) }),
+    ).toMatchObject({ exit: 2 });
     await cli(['put', 'k', '--', '--json'], { cluster });
     expect(cluster.store.get('k')?.value).toBe('--json');
   });
@@ -304,7 +356,13 @@ describe('one-shots', () => {
     const get = await cli(['get', 'logo'], { cluster });
     expect(textToBytes(get.out)).toEqual(status);
     const shown = '(PNG image, 11 B)';
-    const argvs = [['get', 'logo'], ['get', 'logo', '-w', 'table'], ['range'], ['history', 'logo'], ['watch', 'logo']];
+    const argvs = [
+      ['get', 'logo'],
+      ['get', 'logo', '-w', 'table'],
+      ['range'],
+      ['history', 'logo'],
+      ['watch', 'logo'],
+    ];
     for (const argv of argvs) {
       const { out } = await cli(argv, { cluster, tty: true });
       expect(out, argv.join(' ')).toContain(shown);
@@ -314,8 +372,15 @@ describe('one-shots', () => {
       expect(json.out, argv.join(' ')).toContain(`"base64":"${status.toString('base64')}"`);
     }
     const cas = await cli(['cas', 'logo', 'a', 'b', '--json'], { cluster });
-    expect(JSON.parse(cas.out)).toEqual({ swapped: false, current: '', base64: status.toString('base64'), revision: 1 });
-    expect((await cli(['cas', 'logo', 'a', 'b'], { cluster, tty: true })).out).toContain(`the value is ${shown}`);
+    expect(JSON.parse(cas.out)).toEqual({
+      swapped: false,
+      current: '',
+      base64: status.toString('base64'),
+      revision: 1,
+    });
+    expect((await cli(['cas', 'logo', 'a', 'b'], { cluster, tty: true })).out).toContain(
+      `the value is ${shown}`,
+    );
   });
 
   it('report an unknown outcome as unknown', async () => {
@@ -327,7 +392,9 @@ describe('one-shots', () => {
     cluster.failWith = new RpcError('NO_QUORUM');
     const json = await cli(['put', 'k', 'v', '--json'], { cluster });
     expect(json.exit).toBe(4);
-    expect(JSON.parse(json.out)).toMatchObject({ error: { kind: 'NO_QUORUM', outcome: 'definite' } });
+    expect(JSON.parse(json.out)).toMatchObject({
+      error: { kind: 'NO_QUORUM', outcome: 'definite' },
+    });
   });
 
   it('explain an overload without blaming the caller', async () => {
@@ -362,7 +429,18 @@ describe('one-shots', () => {
     const status = JSON.parse((await cli(['status', '--json'], { cluster })).out);
     expect(status).toMatchObject({ cluster: 'test', leader: 'n3', term: 3 });
     expect(Object.keys(status.nodes[0])).toEqual(
-      expect.arrayContaining(['id', 'url', 'pid', 'state', 'role', 'term', 'lastIndex', 'commitIndex', 'appliedIndex', 'keys']),
+      expect.arrayContaining([
+        'id',
+        'url',
+        'pid',
+        'state',
+        'role',
+        'term',
+        'lastIndex',
+        'commitIndex',
+        'appliedIndex',
+        'keys',
+      ]),
     );
   });
 
@@ -370,7 +448,11 @@ describe('one-shots', () => {
     const opened: (ClusterTarget & CliDriverOptions)[] = [];
     await cli(['--cluster', 'a', 'get', 'k', '--home', '/h'], {}, opened);
     await cli(['fault', '--cluster', 'b', 'ls', '--home', '/i'], {}, opened);
-    await cli(['status', '--url', 'ws://x:1', '--url', 'ws://y:2', '--token-file', 't'], {}, opened);
+    await cli(
+      ['status', '--url', 'ws://x:1', '--url', 'ws://y:2', '--token-file', 't'],
+      {},
+      opened,
+    );
     await cli(['get', 'k'], { env: { RAFTKV_HOME: '/from-env' } }, opened);
     expect(opened).toMatchObject([
       { cluster: 'a', home: '/h', watch: false },
@@ -384,8 +466,14 @@ describe('one-shots', () => {
 describe('sh', () => {
   it('runs one line, or many from a pipe', async () => {
     const cluster = fakeCluster();
-    expect(await cli(['sh', '-c', 'put k "a b"'], { cluster })).toMatchObject({ exit: 0, out: 'OK\n' });
-    const run = await cli(['sh'], { cluster, input: '# a remark\nget k\nget none\nbogus\nget k\nquit\nput never 1\n' });
+    expect(await cli(['sh', '-c', 'put k "a b"'], { cluster })).toMatchObject({
+      exit: 0,
+      out: 'OK\n',
+    });
+    const run = await cli(['sh'], {
+      cluster,
+      input: '# a remark\nget k\nget none\nbogus\nget k\nquit\nput never 1\n',
+    });
     expect(run.out).toBe('a b\na b\n');
     expect(run.exit).toBe(3);
     expect(run.err).toContain('there is no command "bogus"');
@@ -401,14 +489,20 @@ describe('sh', () => {
 
   it('advises to free or raise a limit of watches, not to send fewer requests', async () => {
     const cluster = fakeCluster();
-    cluster.failWith = new RpcError('OVERLOADED', { detail: 'n1 has reached its limit', reason: 'client-limit' });
-    expect((await cli(['get', 'a'], { cluster })).err).toContain('close unused clients and watches, or raise the limit');
+    cluster.failWith = new RpcError('OVERLOADED', {
+      detail: 'n1 has reached its limit',
+      reason: 'client-limit',
+    });
+    expect((await cli(['get', 'a'], { cluster })).err).toContain(
+      'close unused clients and watches, or raise the limit',
+    );
   });
 
   it('does not announce a new member that is refused', async () => {
     const cluster = fakeCluster();
     Object.assign(cluster, { actionGroups: [...(cluster.actionGroups ?? []), 'member-changes'] });
-    cluster.act = () => Promise.reject(new RpcError('MEMBERSHIP_REFUSED', { detail: 'n9 was a member before.' }));
+    cluster.act = () =>
+      Promise.reject(new RpcError('MEMBERSHIP_REFUSED', { detail: 'n9 was a member before.' }));
     const { err } = await cli(['member', 'add', 'n9'], { cluster });
     expect(err).toContain('n9 was a member before');
     expect(err).not.toContain('joins');
@@ -422,15 +516,19 @@ describe('sh', () => {
     const timed = { ...faultOf(1_000, 'pause', 'pause n4', ['n4']), until: 9 };
     cluster.act = async ({ type }) => {
       last += 1;
-      if (type === 'link') faults = [...faults, faultOf(last, 'link', 'link n1 n2 --drop 1', ['n1', 'n2'])];
+      if (type === 'link')
+        faults = [...faults, faultOf(last, 'link', 'link n1 n2 --drop 1', ['n1', 'n2'])];
       else faults = type === 'pause' ? [...faults, timed] : faults.slice(0, 1);
       return { text: `did ${type}`, fault: null };
     };
-    const told = async (input: string, ...more: readonly string[]) => (await cli(['sh', ...more], { cluster, input })).err;
+    const told = async (input: string, ...more: readonly string[]) =>
+      (await cli(['sh', ...more], { cluster, input })).err;
     expect(await told('cut n1 n2\nheal\n')).toBe('');
     expect(await told('pause n4 --for 10s\n')).toBe('');
     expect(await told('heal\ncut n1 n2\n', '--quiet')).toBe('');
-    expect(await told('heal\ncut n1 n2\n')).toBe('fault 8 (cut n1 n2) stays active. To end it: raftkv-tui fault heal 8\n');
+    expect(await told('heal\ncut n1 n2\n')).toBe(
+      'fault 8 (cut n1 n2) stays active. To end it: raftkv-tui fault heal 8\n',
+    );
     expect(await told('cut n1 n2\ncut n1 n2\n', '--cluster', 'demo')).toBe(
       'faults 9 (cut n1 n2), 10 (cut n1 n2) stay active. To end all: raftkv-tui fault heal --cluster demo\n',
     );
@@ -442,7 +540,11 @@ describe('sh', () => {
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line));
-    expect(documents).toMatchObject([{ revision: 1 }, { value: '1' }, { error: { kind: 'USAGE' } }]);
+    expect(documents).toMatchObject([
+      { revision: 1 },
+      { value: '1' },
+      { error: { kind: 'USAGE' } },
+    ]);
   });
 });
 
@@ -475,7 +577,11 @@ describe('habits of etcdctl and redis-cli', () => {
   });
 
   it('points to the folder that a cluster name was meant as', async () => {
-    await expect(findCluster({ home: '/nonexistent', name: 'docs' })).rejects.toThrow('--cluster ./docs');
-    await expect(findCluster({ home: '/nonexistent', name: 'prod' })).rejects.toThrow('raftkv-tui start --cluster prod');
+    await expect(findCluster({ home: '/nonexistent', name: 'docs' })).rejects.toThrow(
+      '--cluster ./docs',
+    );
+    await expect(findCluster({ home: '/nonexistent', name: 'prod' })).rejects.toThrow(
+      'raftkv-tui start --cluster prod',
+    );
   });
 });

@@ -10,7 +10,10 @@ describe('input of a script', () => {
   ])('is refused by %s from the line that is not UTF-8: %j', async (command, text, stored) => {
     const cluster = fakeCluster();
     const run = await cli([command], { cluster, input: Buffer.from(text, 'latin1') });
-    expect(run).toMatchObject({ exit: 2, err: expect.stringContaining('line 2 of standard input is not UTF-8') });
+    expect(run).toMatchObject({
+      exit: 2,
+      err: expect.stringContaining('line 2 of standard input is not UTF-8'),
+    });
     expect([...cluster.store.keys()]).toEqual(stored);
   });
 
@@ -33,7 +36,9 @@ describe('input of a script', () => {
 
 describe('lock with a program', () => {
   it('names the flags after the program that it takes for its own', async () => {
-    expect((await cli(['lock', '--ttl', '5s', 'a', 'true', '--yes'])).err).toContain('--yes is read by lock, not by true');
+    expect((await cli(['lock', '--ttl', '5s', 'a', 'true', '--yes'])).err).toContain(
+      '--yes is read by lock, not by true',
+    );
     expect((await cli(['lock', 'a', '--yes', '--', 'true', '--yes'])).err).toBe('');
   });
 
@@ -48,12 +53,17 @@ describe('lock with a program', () => {
     ['claim --owner -- web', false],
   ])('warns of a missing program in %j: %s', async (line, warns) => {
     // Without a cluster, the command ends instead of holding its lock.
-    const { err } = await cli(line.replace(' ', ' --home /nonexistent ').split(' '), { opensRealClusters: true });
+    const { err } = await cli(line.replace(' ', ' --home /nonexistent ').split(' '), {
+      opensRealClusters: true,
+    });
     expect(err.includes('has no program to run')).toBe(warns);
   });
 
   it('says that the name of the program is empty', async () => {
-    expect(await cli(['lock', 'a', '--', ''])).toMatchObject({ exit: 2, err: expect.stringContaining('an empty variable') });
+    expect(await cli(['lock', 'a', '--', ''])).toMatchObject({
+      exit: 2,
+      err: expect.stringContaining('an empty variable'),
+    });
   });
 });
 

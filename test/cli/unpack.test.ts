@@ -19,6 +19,11 @@ it.each([[[]], [['README.md']]])('refuses an existing folder with the files %j',
   const dir = join(home.path, 'mine');
   mkdirSync(dir);
   for (const name of names) writeFileSync(join(dir, name), 'mine');
-  expect(await cli(['unpack', dir])).toMatchObject({ exit: 2, err: expect.stringContaining('already exists') });
-  expect(readdirSync(dir).map((name) => readFileSync(join(dir, name), 'utf8'))).toEqual(names.map(() => 'mine'));
+  expect(await cli(['unpack', dir])).toMatchObject({
+    exit: 2,
+    err: expect.stringContaining('already exists'),
+  });
+  expect(readdirSync(dir).map((name) => readFileSync(join(dir, name), 'utf8'))).toEqual(
+    names.map(() => 'mine'),
+  );
 });

@@ -1,4 +1,7 @@
-/** Walks the registry with wrong lines: none writes by mistake, and each refusal names a line that parses. */
+/**
+ * Walks the registry with wrong lines: none writes by mistake, and each refusal names a line that
+ * parses.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,22 +13,38 @@ import { parseArgv } from '../../src/cli/program.ts';
 import { formatCommand } from '../../src/ops/commands/advised-command.ts';
 import { argvName, type CommandSpec } from '../../src/ops/commands/command.ts';
 import { listFlags } from '../../src/ops/commands/flag.ts';
-import { bindArguments, findMissingArgument, parseCommandArguments } from '../../src/ops/commands/parse-arguments.ts';
-import { COMMAND_REGISTRY, findCommand, listAvailableCommands } from '../../src/ops/commands/registry.ts';
+import {
+  bindArguments,
+  findMissingArgument,
+  parseCommandArguments,
+} from '../../src/ops/commands/parse-arguments.ts';
+import {
+  COMMAND_REGISTRY,
+  findCommand,
+  listAvailableCommands,
+} from '../../src/ops/commands/registry.ts';
 import { ARGUMENT_GUESSES, COMMAND_GUESSES } from '../../src/ops/shell/guesses.ts';
 import { parseShellLineToCommand, runShellLine } from '../../src/ops/shell/run-line.ts';
-import { clusterStatusOf, contextOf, type FakeCluster, fakeCluster } from '../ops/commands/fake-cluster.ts';
+import {
+  clusterStatusOf,
+  contextOf,
+  type FakeCluster,
+  fakeCluster,
+} from '../ops/commands/fake-cluster.ts';
 import { searchSample } from '../support/search-size.ts';
 import { cli } from './fake-io.ts';
 
 const dir = mkdtempSync(join(tmpdir(), 'raftkv-lines-'));
 afterAll(() => rmSync(dir, { recursive: true }));
 
-const wordsOf = (line: string): string[] => splitCommandLine(line.replace(/ (?:[|<>]|&&).*/, '')).map(({ text }) => text);
+const wordsOf = (line: string): string[] =>
+  splitCommandLine(line.replace(/ (?:[|<>]|&&).*/, '')).map(({ text }) => text);
 
 function permutations(words: readonly string[]): readonly (readonly string[])[] {
   if (words.length < 2) return [words];
-  return words.flatMap((word, at) => permutations(words.toSpliced(at, 1)).map((rest) => [word, ...rest]));
+  return words.flatMap((word, at) =>
+    permutations(words.toSpliced(at, 1)).map((rest) => [word, ...rest]),
+  );
 }
 
 /** Has the keys that the examples name, each changed after revision 1. */
@@ -36,60 +55,73 @@ async function seeded(): Promise<FakeCluster> {
   return cluster;
 }
 
-const revisionOf = async ({ kv }: FakeCluster): Promise<number> => (await kv.range({ countOnly: true })).revision;
+const revisionOf = async ({ kv }: FakeCluster): Promise<number> =>
+  (await kv.range({ countOnly: true })).revision;
 
 /** The words after the command's name, with files that exist and a revision that does. */
 function argumentsOf(example: string): readonly string[] {
-  const files = { ndjson: '{"key":"a","value":"1"}\n', env: 'A=1\n', csv: 'id,name\na,1\n', tsv: 'a\t1\n' };
+  const files = {
+    ndjson: '{"key":"a","value":"1"}\n',
+    env: 'A=1\n',
+    csv: 'id,name\na,1\n',
+    tsv: 'a\t1\n',
+  };
   return wordsOf(example)
     .slice(1)
     .filter((word) => word !== '--dry-run')
     .map((word) => {
-      const content = Object.entries(files).find(([extension]) => word.endsWith(`.${extension}`))?.[1];
+      const content = Object.entries(files).find(([extension]) =>
+        word.endsWith(`.${extension}`),
+      )?.[1];
       if (content === undefined) return word === '1200' ? '1' : word;
       writeFileSync(join(dir, word), content);
       return join(dir, word);
     });
 }
 
-describe.each(COMMAND_REGISTRY.filter(({ flags }) => 'dryRun' in flags).map((spec) => [spec.name, spec] as const))(
-  '%s',
-  (name, spec) => {
-    const examples = spec.examples.map(argumentsOf);
-    const surfaces = [
-      (words: readonly string[], cluster: FakeCluster) => cli([name, ...words], { cluster, env: { XDG_STATE_HOME: dir } }),
-      (words: readonly string[], cluster: FakeCluster) => runShellLine([name, ...words].join(' '), contextOf(cluster)),
-    ].slice(0, spec.surfaces.length);
+describe.each(
+  COMMAND_REGISTRY.filter(({ flags }) => 'dryRun' in flags).map(
+    (spec) => [spec.name, spec] as const,
+  ),
+)('%s', (name, spec) => {
+  const examples = spec.examples.map(argumentsOf);
+  const surfaces = [
+    (words: readonly string[], cluster: FakeCluster) =>
+      cli([name, ...words], { cluster, env: { XDG_STATE_HOME: dir } }),
+    (words: readonly string[], cluster: FakeCluster) =>
+      runShellLine([name, ...words].join(' '), contextOf(cluster)),
+  ].slice(0, spec.surfaces.length);
 
-    async function listWriting(lines: readonly (readonly string[])[]): Promise<readonly string[]> {
-      const writing: string[] = [];
-      let cluster = await seeded();
-      const revision = await revisionOf(cluster);
-      for (const words of lines)
-        for (const run of surfaces) {
-          await run(words, cluster);
-          if ((await revisionOf(cluster)) === revision) continue;
-          writing.push(words.join(' '));
-          cluster = await seeded();
-        }
-      return writing;
-    }
+  async function listWriting(lines: readonly (readonly string[])[]): Promise<readonly string[]> {
+    const writing: string[] = [];
+    let cluster = await seeded();
+    const revision = await revisionOf(cluster);
+    for (const words of lines)
+      for (const run of surfaces) {
+        await run(words, cluster);
+        if ((await revisionOf(cluster)) === revision) continue;
+        writing.push(words.join(' '));
+        cluster = await seeded();
+      }
+    return writing;
+  }
 
-    it('writes with --dry-run in no order of the words of an example', async () => {
-      expect(await listWriting(examples)).not.toEqual([]);
-      const orders = examples.flatMap((words) => searchSample(permutations([...words, '--dry-run']), words.length > 4 ? 7 : 1));
-      expect(await listWriting(orders)).toEqual([]);
-    });
+  it('writes with --dry-run in no order of the words of an example', async () => {
+    expect(await listWriting(examples)).not.toEqual([]);
+    const orders = examples.flatMap((words) =>
+      searchSample(permutations([...words, '--dry-run']), words.length > 4 ? 7 : 1),
+    );
+    expect(await listWriting(orders)).toEqual([]);
+  });
 
-    it('takes --dry-run for the value of no flag, even if it is misspelt', async () => {
-      const flags = flagsOf(spec).flatMap((flag) => (flag.kind === null ? [] : `--${flag.name}`));
-      const lines = examples.flatMap((words) =>
-        flags.flatMap((flag) => ['--dry-run', '--dryrun'].map((dry) => [...words, flag, dry])),
-      );
-      expect(await listWriting(lines)).toEqual([]);
-    });
-  },
-);
+  it('takes --dry-run for the value of no flag, even if it is misspelt', async () => {
+    const flags = flagsOf(spec).flatMap((flag) => (flag.kind === null ? [] : `--${flag.name}`));
+    const lines = examples.flatMap((words) =>
+      flags.flatMap((flag) => ['--dry-run', '--dryrun'].map((dry) => [...words, flag, dry])),
+    );
+    expect(await listWriting(lines)).toEqual([]);
+  });
+});
 
 /** Throws if the command line refuses the words before it runs anything. */
 function assertParses(argv: readonly string[]): void {
@@ -120,13 +152,25 @@ function expectParses(line: string): void {
 }
 
 const advisedLines = (text: string): readonly string[] =>
-  [...text.matchAll(/raftkv-tui [^:\n][^\n]*?(?=; |, then |$)/gm)].map(([line]) => line).filter((line) => !line.includes('<('));
+  [...text.matchAll(/raftkv-tui [^:\n][^\n]*?(?=; |, then |$)/gm)]
+    .map(([line]) => line)
+    .filter((line) => !line.includes('<('));
 
 /** Too few and too many arguments, unknown flags, and each flag without its value. */
 function wrongArguments(spec: CommandSpec): readonly (readonly string[])[] {
   const names = spec.params.map(({ choices }) => choices?.[0] ?? 'n1');
-  const bare = listFlags(spec.flags).flatMap((flag) => (flag.kind === null ? [] : [[`--${flag.name}`]]));
-  return [[], names.slice(0, -1), [...names, 'extra'], [...names, 'n2'], [...names, '--unheard-of'], [...names, '-d'], ...bare];
+  const bare = listFlags(spec.flags).flatMap((flag) =>
+    flag.kind === null ? [] : [[`--${flag.name}`]],
+  );
+  return [
+    [],
+    names.slice(0, -1),
+    [...names, 'extra'],
+    [...names, 'n2'],
+    [...names, '--unheard-of'],
+    [...names, '-d'],
+    ...bare,
+  ];
 }
 
 const isEtcdRange = ([name, ...rest]: readonly string[]): boolean =>
@@ -134,26 +178,37 @@ const isEtcdRange = ([name, ...rest]: readonly string[]): boolean =>
 
 describe('a refusal', () => {
   const visible = (surface: 'argv' | 'console'): (readonly [string, CommandSpec])[] =>
-    listAvailableCommands(surface, null).flatMap((spec) => (spec.isHidden ? [] : [[argvName(spec), spec] as const]));
+    listAvailableCommands(surface, null).flatMap((spec) =>
+      spec.isHidden ? [] : [[argvName(spec), spec] as const],
+    );
 
-  it.each(visible('argv'))('of %s on the command line advises lines that parse', async (path, spec) => {
-    const lines = wrongArguments(spec).map((words) => [...path.split(' '), ...words]);
-    const refused = lines.filter((argv) => argvProblem(argv) !== null && !isEtcdRange(argv));
-    expect(refused).not.toEqual([]);
-    for (const argv of refused) {
-      const { exit, err } = await cli(argv);
-      const last = err.trimEnd().split('\n').at(-1);
-      expect([exit, last], argv.join(' ')).toEqual([2, expect.stringMatching(/^ {2}.*(raftkv-tui |write )/)]);
-      for (const line of advisedLines(err)) expectParses(line);
-      if (/too many arguments|missing required|needs [A-Z]+:/.test(err))
-        for (const text of [spec.summary, ...argvExamples(spec)]) expect(err).toContain(text);
-    }
-  });
+  it.each(visible('argv'))(
+    'of %s on the command line advises lines that parse',
+    async (path, spec) => {
+      const lines = wrongArguments(spec).map((words) => [...path.split(' '), ...words]);
+      const refused = lines.filter((argv) => argvProblem(argv) !== null && !isEtcdRange(argv));
+      expect(refused).not.toEqual([]);
+      for (const argv of refused) {
+        const { exit, err } = await cli(argv);
+        const last = err.trimEnd().split('\n').at(-1);
+        expect([exit, last], argv.join(' ')).toEqual([
+          2,
+          expect.stringMatching(/^ {2}.*(raftkv-tui |write )/),
+        ]);
+        for (const line of advisedLines(err)) expectParses(line);
+        if (/too many arguments|missing required|needs [A-Z]+:/.test(err))
+          for (const text of [spec.summary, ...argvExamples(spec)]) expect(err).toContain(text);
+      }
+    },
+  );
 
   it.each(visible('console'))('of %s at a prompt names a next step', (_, spec) => {
     for (const words of wrongArguments(spec)) {
       const line = [spec.name, ...words].join(' ');
-      const parsed = parseShellLineToCommand(line, contextOf(fakeCluster(), { surface: 'console' }));
+      const parsed = parseShellLineToCommand(
+        line,
+        contextOf(fakeCluster(), { surface: 'console' }),
+      );
       if (parsed.ok || parsed.problem.exit !== 2) continue;
       expect(parsed.problem.json, line).toMatchObject({ error: { next: expect.any(String) } });
       const text = parsed.problem.lines.join('\n');
@@ -180,9 +235,17 @@ describe('a refusal', () => {
   );
 
   it('of a guess advises lines that parse, on the command line and in the shell', () => {
-    const answers = [...COMMAND_GUESSES.flatMap(([, ...own]) => own), ...ARGUMENT_GUESSES.map(([, , answer]) => answer)];
+    const answers = [
+      ...COMMAND_GUESSES.flatMap(([, ...own]) => own),
+      ...ARGUMENT_GUESSES.map(([, , answer]) => answer),
+    ];
     for (const line of answers.map(([, template]) => template.replace('$1', 'n1'))) {
-      expectParses(formatCommand({ commands: COMMAND_REGISTRY, surface: 'argv', clusterFlags: { cluster: 'demo' } }, line));
+      expectParses(
+        formatCommand(
+          { commands: COMMAND_REGISTRY, surface: 'argv', clusterFlags: { cluster: 'demo' } },
+          line,
+        ),
+      );
       expectParses(formatCommand({ commands: COMMAND_REGISTRY }, line));
     }
   });
@@ -240,9 +303,14 @@ describe('a refusal', () => {
     expect([exit, lines.at(-1), cluster.actions]).toEqual([2, expect.stringContaining(text), []]);
   });
 
-  it.each(['scalp', 'hostile', 'xp'])('suggests no spelling for %s, since none is close', async (word) => {
-    expect((await cli([word])).err).toBe(`raftkv-tui: unknown command '${word}'\n  see raftkv-tui --help\n`);
-  });
+  it.each(['scalp', 'hostile', 'xp'])(
+    'suggests no spelling for %s, since none is close',
+    async (word) => {
+      expect((await cli([word])).err).toBe(
+        `raftkv-tui: unknown command '${word}'\n  see raftkv-tui --help\n`,
+      );
+    },
+  );
 });
 
 it('says where the folder of a node is when inspect is given its name', async () => {
@@ -255,8 +323,15 @@ it('names sh and rm in the help', async () => {
 });
 
 describe.each([
-  ['the command line', async (line: string, cluster: FakeCluster) => (await cli(line.split(' '), { cluster })).exit],
-  ['the shell', async (line: string, cluster: FakeCluster) => (await runShellLine(line, contextOf(cluster))).exit],
+  [
+    'the command line',
+    async (line: string, cluster: FakeCluster) => (await cli(line.split(' '), { cluster })).exit,
+  ],
+  [
+    'the shell',
+    async (line: string, cluster: FakeCluster) =>
+      (await runShellLine(line, contextOf(cluster))).exit,
+  ],
 ])('%s', (_, run) => {
   it.each([
     ['del app --prefix', 0, '--all b'],
@@ -273,7 +348,10 @@ describe.each([
   ])('reads %s', async (line, exit, left) => {
     const cluster = fakeCluster();
     for (const key of ['--all', 'app', 'app/port', 'b']) await cluster.kv.put(key, 'v');
-    expect([await run(line, cluster), [...cluster.store.keys()].sort().join(' ')]).toEqual([exit, left]);
+    expect([await run(line, cluster), [...cluster.store.keys()].sort().join(' ')]).toEqual([
+      exit,
+      left,
+    ]);
   });
 });
 

@@ -21,21 +21,30 @@ it('gives TypeScript the retry() of an unknown outcome, with the type of its res
     expect(revision).toBe(1);
   }));
 
-it.each(['put', 'update', 'release'] as const)('says that the retry() of a %s is useless once the client is closed', (method) =>
-  VirtualClients.run(async (kv, world) => {
-    const lock = await kv.lock('job');
-    const update = (): string => {
-      world.cut();
-      return 'v';
-    };
-    const writes = { put: () => kv.put('k', 'v'), update: () => kv.update('k', update), release: () => lock.release() };
-    if (method !== 'update') world.cut();
-    const { error } = await world.failureOf(writes[method]());
-    if (!hasRetry(error)) throw error;
-    kv.close();
-    await expect(error.retry()).rejects.toMatchObject({ kind: 'SESSION_EXPIRED', data: { reason: 'client-closed' } });
-    expect(await error.retry().catch(hasRetry)).toBe(false);
-  }),
+it.each(['put', 'update', 'release'] as const)(
+  'says that the retry() of a %s is useless once the client is closed',
+  (method) =>
+    VirtualClients.run(async (kv, world) => {
+      const lock = await kv.lock('job');
+      const update = (): string => {
+        world.cut();
+        return 'v';
+      };
+      const writes = {
+        put: () => kv.put('k', 'v'),
+        update: () => kv.update('k', update),
+        release: () => lock.release(),
+      };
+      if (method !== 'update') world.cut();
+      const { error } = await world.failureOf(writes[method]());
+      if (!hasRetry(error)) throw error;
+      kv.close();
+      await expect(error.retry()).rejects.toMatchObject({
+        kind: 'SESSION_EXPIRED',
+        data: { reason: 'client-closed' },
+      });
+      expect(await error.retry().catch(hasRetry)).toBe(false);
+    }),
 );
 
 it.each([
@@ -66,7 +75,9 @@ it.each([
     const retried = await error.retry(soon).catch((thrown: unknown) => thrown);
     expect(retried).toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
     expect(hasRetry(retried)).toBe(canRetry);
-    await expect(kv.retryUnknown(soon)).rejects.toMatchObject({ kind: canRetry ? 'UNKNOWN_OUTCOME' : 'SESSION_EXPIRED' });
+    await expect(kv.retryUnknown(soon)).rejects.toMatchObject({
+      kind: canRetry ? 'UNKNOWN_OUTCOME' : 'SESSION_EXPIRED',
+    });
     refusal = null;
     expect(await error.retry()).toMatchObject({ revision: 1 });
   }),
@@ -112,7 +123,9 @@ it('claims no outcome for an end() that could not release a lock, and puts the m
     ]);
   }));
 
-const CALLS_WITH_RETRY: Readonly<Record<string, (kv: ClusterClient) => Promise<() => Promise<unknown>>>> = {
+const CALLS_WITH_RETRY: Readonly<
+  Record<string, (kv: ClusterClient) => Promise<() => Promise<unknown>>>
+> = {
   put: async (kv) => () => kv.put('k', 'w'),
   delete: async (kv) => () => kv.delete('k'),
   cas: async (kv) => () => kv.cas('k', 'v', 'w'),
@@ -127,34 +140,44 @@ const CALLS_WITH_RETRY: Readonly<Record<string, (kv: ClusterClient) => Promise<(
   release: (kv) => kv.lock('job').then((lock) => () => lock.release()),
 };
 
-it.each(Object.entries(CALLS_WITH_RETRY))('reports no definite error from the retry() of an applied %s', (_, prepare) =>
-  VirtualClients.run(async (_kv, world) => {
-    let fault: ErrorKind | null = null;
-    const kv = world.connect((_node, send) => async (method, params, timeoutMs) => {
-      const kind = 'session' in params ? fault : null;
-      if (kind === null) return send(method, params, timeoutMs);
-      if (kind === 'UNKNOWN_OUTCOME') await send(method, params, timeoutMs);
-      throw new RpcError(kind);
-    });
-    await kv.put('k', 'v');
-    const call = await prepare(kv);
-    fault = 'UNKNOWN_OUTCOME';
-    const { error } = await world.failureOf(call());
-    if (!hasRetry(error)) throw error;
-    for (const [kind, options, expected] of [
-      ['NO_QUORUM', {}, { canRetry: true }],
-      ['STORAGE_FULL', {}, { canRetry: true }],
-      ['NO_QUORUM', { signal: AbortSignal.abort() }, { canRetry: true, retried: { name: 'AbortError' } }],
-      ['NO_QUORUM', { deadlineMs: Number.NaN }, { canRetry: false, retried: { cause: { kind: 'INVALID_PARAMS' } } }],
-    ] as const) {
-      fault = kind;
-      const retried = (await world.failureOf(error.retry(options))).error;
-      expect(retried).toMatchObject({ outcome: 'unknown', retry: expect.any(Function) });
-      expect({ canRetry: hasRetry(retried), retried }).toMatchObject(expected);
-    }
-    fault = null;
-    await error.retry();
-  }),
+it.each(Object.entries(CALLS_WITH_RETRY))(
+  'reports no definite error from the retry() of an applied %s',
+  (_, prepare) =>
+    VirtualClients.run(async (_kv, world) => {
+      let fault: ErrorKind | null = null;
+      const kv = world.connect((_node, send) => async (method, params, timeoutMs) => {
+        const kind = 'session' in params ? fault : null;
+        if (kind === null) return send(method, params, timeoutMs);
+        if (kind === 'UNKNOWN_OUTCOME') await send(method, params, timeoutMs);
+        throw new RpcError(kind);
+      });
+      await kv.put('k', 'v');
+      const call = await prepare(kv);
+      fault = 'UNKNOWN_OUTCOME';
+      const { error } = await world.failureOf(call());
+      if (!hasRetry(error)) throw error;
+      for (const [kind, options, expected] of [
+        ['NO_QUORUM', {}, { canRetry: true }],
+        ['STORAGE_FULL', {}, { canRetry: true }],
+        [
+          'NO_QUORUM',
+          { signal: AbortSignal.abort() },
+          { canRetry: true, retried: { name: 'AbortError' } },
+        ],
+        [
+          'NO_QUORUM',
+          { deadlineMs: Number.NaN },
+          { canRetry: false, retried: { cause: { kind: 'INVALID_PARAMS' } } },
+        ],
+      ] as const) {
+        fault = kind;
+        const retried = (await world.failureOf(error.retry(options))).error;
+        expect(retried).toMatchObject({ outcome: 'unknown', retry: expect.any(Function) });
+        expect({ canRetry: hasRetry(retried), retried }).toMatchObject(expected);
+      }
+      fault = null;
+      await error.retry();
+    }),
 );
 
 it('reports no definite error for a lease that was granted late and could not be renewed', () =>

@@ -8,23 +8,47 @@ import { clientMachine, runTest, simCluster } from '../support/sim-cluster.ts';
 
 afterEach(() => void vi.useRealTimers());
 
-it.each(['STORAGE_FULL', 'OVERLOADED'] as const)('reports %s, although its retries last until the deadline', async (kind) => {
-  vi.useFakeTimers();
-  const request = vi.fn(() => new Promise((_, reject) => setTimeout(reject, 40, new RpcError(kind))));
-  const pool = { runtime: REAL_RUNTIME, closed: false, current: () => ({ request }), stretch: (ms: number) => ms };
-  const finder = { target: { id: 'n1', url: '' }, failures: [], isRelay: () => false, suspect: () => {} };
-  const executor = new Caller(pool as never, finder as never);
-  const kinds = Array.from({ length: 200 }, (_, at) =>
-    executor
-      .run({ method: 'kv.put', params: {}, changes: true, to: 'leader', deadline: new ClientDeadline(800 + at) })
-      .catch((error: RpcError) => error.kind),
-  );
-  await vi.runAllTimersAsync();
-  expect(new Set(await Promise.all(kinds))).toEqual(new Set([kind]));
-  expect(request.mock.calls.length).toBeGreaterThan(5 * kinds.length);
-});
+it.each(['STORAGE_FULL', 'OVERLOADED'] as const)(
+  'reports %s, although its retries last until the deadline',
+  async (kind) => {
+    vi.useFakeTimers();
+    const request = vi.fn(
+      () => new Promise((_, reject) => setTimeout(reject, 40, new RpcError(kind))),
+    );
+    const pool = {
+      runtime: REAL_RUNTIME,
+      closed: false,
+      current: () => ({ request }),
+      stretch: (ms: number) => ms,
+    };
+    const finder = {
+      target: { id: 'n1', url: '' },
+      failures: [],
+      isRelay: () => false,
+      suspect: () => {},
+    };
+    const executor = new Caller(pool as never, finder as never);
+    const kinds = Array.from({ length: 200 }, (_, at) =>
+      executor
+        .run({
+          method: 'kv.put',
+          params: {},
+          changes: true,
+          to: 'leader',
+          deadline: new ClientDeadline(800 + at),
+        })
+        .catch((error: RpcError) => error.kind),
+    );
+    await vi.runAllTimersAsync();
+    expect(new Set(await Promise.all(kinds))).toEqual(new Set([kind]));
+    expect(request.mock.calls.length).toBeGreaterThan(5 * kinds.length);
+  },
+);
 
-/** Returns a caller whose node refuses every call, and the times at which the calls with each key were sent. */
+/**
+ * Returns a caller whose node refuses every call, and the times at which the calls with each key
+ * were sent.
+ */
 function overloadedCaller() {
   vi.useFakeTimers();
   const sentAt = new Map<string, number[]>();
@@ -32,12 +56,23 @@ function overloadedCaller() {
     sentAt.set(key, [...(sentAt.get(key) ?? []), Date.now()]);
     return new Promise((_, reject) => setTimeout(reject, 4, new RpcError('OVERLOADED')));
   };
-  const pool = { runtime: REAL_RUNTIME, closed: false, current: () => ({ request }), stretch: (ms: number) => ms };
+  const pool = {
+    runtime: REAL_RUNTIME,
+    closed: false,
+    current: () => ({ request }),
+    stretch: (ms: number) => ms,
+  };
   const finder = { target: { id: 'n1', url: '' }, failures: [], isRelay: () => false };
   const caller = new Caller(pool as never, finder as never);
   const put = (key: string, deadlineMs: number) =>
     caller
-      .run({ method: 'kv.put', params: { key }, changes: true, to: 'leader', deadline: new ClientDeadline(deadlineMs) })
+      .run({
+        method: 'kv.put',
+        params: { key },
+        changes: true,
+        to: 'leader',
+        deadline: new ClientDeadline(deadlineMs),
+      })
       .catch(() => {});
   return { put, sentAt };
 }

@@ -15,7 +15,11 @@ afterEach(() => {
 });
 
 function clientOf(nodes: readonly FakeNode[], dial: NodeDialer): ClusterClient {
-  const client = new ClusterClient({ endpoints: nodes.map(({ url }) => url), token: 'secret', dial });
+  const client = new ClusterClient({
+    endpoints: nodes.map(({ url }) => url),
+    token: 'secret',
+    dial,
+  });
   clients.push(client);
   return client;
 }
@@ -36,7 +40,8 @@ function signal(): { readonly reached: Promise<void>; readonly reach: () => void
   return { reached, reach };
 }
 
-const at = (nodes: readonly FakeNode[], place: number): FakeNode => nodes[place] ?? expect.fail(`no node at ${place}`);
+const at = (nodes: readonly FakeNode[], place: number): FakeNode =>
+  nodes[place] ?? expect.fail(`no node at ${place}`);
 const NOT_LEADER = { type: 'error', kind: 'NOT_LEADER' } as const;
 
 describe('finding the leader', () => {
@@ -44,7 +49,11 @@ describe('finding the leader', () => {
     for (let start = 0; start < 10; start += 1) {
       const { nodes, store, dial } = fakeCluster(5);
       lead(nodes, 3, 7);
-      await expect(clientOf(nodes, dial).put('a', '1')).resolves.toEqual({ revision: 1, index: 1, term: 7 });
+      await expect(clientOf(nodes, dial).put('a', '1')).resolves.toEqual({
+        revision: 1,
+        index: 1,
+        term: 7,
+      });
       expect(store.applied).toEqual(['a']);
     }
   });
@@ -94,22 +103,34 @@ describe('finding the leader', () => {
     expect(store.calls.filter(({ method }) => method === 'kv.get').length).toBeLessThan(60);
   });
 
-  itInFakeTime('does not spin while a follower names a former leader that knows no successor', async () => {
-    const { nodes, store, dial } = fakeCluster(2);
-    const former = at(nodes, 0);
-    former.role = 'follower';
-    former.script = () => ({ type: 'wait', until: pause(1), next: NOT_LEADER });
-    former.hint = { leader: null, url: null };
-    await failure(clientOf(nodes, dial).get('a', { deadlineMs: 1_000 }));
-    expect(store.calls.filter(({ method }) => method === 'kv.get').length).toBeLessThan(60);
-  });
+  itInFakeTime(
+    'does not spin while a follower names a former leader that knows no successor',
+    async () => {
+      const { nodes, store, dial } = fakeCluster(2);
+      const former = at(nodes, 0);
+      former.role = 'follower';
+      former.script = () => ({ type: 'wait', until: pause(1), next: NOT_LEADER });
+      former.hint = { leader: null, url: null };
+      await failure(clientOf(nodes, dial).get('a', { deadlineMs: 1_000 }));
+      expect(store.calls.filter(({ method }) => method === 'kv.get').length).toBeLessThan(60);
+    },
+  );
 
-  itInFakeTime('names the refusal of its session in the error of a write that was never sent', async () => {
-    const { nodes, dial } = fakeCluster(1);
-    at(nodes, 0).script = () => ({ type: 'error', kind: 'NO_QUORUM', data: { detail: 'n1 has lost its data.' } });
-    const { message } = await failure(clientOf(nodes, dial).put('a', '1', { deadlineMs: 1_000 }));
-    expect(message).toBe('Time ran out before the write was sent. Last error: n1 has lost its data.');
-  });
+  itInFakeTime(
+    'names the refusal of its session in the error of a write that was never sent',
+    async () => {
+      const { nodes, dial } = fakeCluster(1);
+      at(nodes, 0).script = () => ({
+        type: 'error',
+        kind: 'NO_QUORUM',
+        data: { detail: 'n1 has lost its data.' },
+      });
+      const { message } = await failure(clientOf(nodes, dial).put('a', '1', { deadlineMs: 1_000 }));
+      expect(message).toBe(
+        'Time ran out before the write was sent. Last error: n1 has lost its data.',
+      );
+    },
+  );
 
   itInFakeTime('names a failed connection only once in that error', async () => {
     const { nodes, dial } = fakeCluster(1);
@@ -120,12 +141,18 @@ describe('finding the leader', () => {
   });
 
   for (const kind of ['NOT_LEADER', 'SHUTTING_DOWN', 'OVERLOADED'] as const)
-    itInFakeTime(`waits for its session until the deadline of the write while nodes answer ${kind}`, async () => {
-      const { nodes, dial } = fakeCluster(1);
-      at(nodes, 0).script = () => (performance.now() < recoversAt ? { type: 'error', kind } : { type: 'serve' });
-      const recoversAt = performance.now() + 8_000;
-      expect(await clientOf(nodes, dial).put('a', '1', { deadlineMs: 20_000 })).toMatchObject({ revision: 1 });
-    });
+    itInFakeTime(
+      `waits for its session until the deadline of the write while nodes answer ${kind}`,
+      async () => {
+        const { nodes, dial } = fakeCluster(1);
+        at(nodes, 0).script = () =>
+          performance.now() < recoversAt ? { type: 'error', kind } : { type: 'serve' };
+        const recoversAt = performance.now() + 8_000;
+        expect(await clientOf(nodes, dial).put('a', '1', { deadlineMs: 20_000 })).toMatchObject({
+          revision: 1,
+        });
+      },
+    );
 
   itInFakeTime('finds nodes that come back while the only other one stays silent', async () => {
     const { nodes, dial } = fakeCluster(3);
@@ -142,24 +169,32 @@ describe('finding the leader', () => {
     const { nodes, store, dial } = fakeCluster(1);
     Object.assign(at(nodes, 0), { role: 'follower', hint: { leader: null, url: null } });
     const client = clientOf(nodes, dial);
-    await Promise.all(Array.from({ length: 50 }, () => failure(client.get('a', { deadlineMs: 1_000 }))));
+    await Promise.all(
+      Array.from({ length: 50 }, () => failure(client.get('a', { deadlineMs: 1_000 }))),
+    );
     expect(store.calls.filter(({ method }) => method === 'node.role').length).toBeLessThan(60);
   });
 
-  itInFakeTime('adopts a leader that no endpoint named, but carries its token nowhere worse than it was told to', async () => {
-    const { nodes, store, dial } = fakeCluster(3);
-    const dialled: string[] = [];
-    const spy: NodeDialer = (request) => {
-      dialled.push(request.url);
-      return dial(request);
-    };
-    const client = clientOf([at(nodes, 1)], spy);
-    await client.put('a', '1');
-    expect(store.applied).toEqual(['a']);
-    at(nodes, 0).script = () => ({ ...NOT_LEADER, data: { leader: 'n9', url: 'ws://evil.example:1/' } });
-    await failure(client.put('b', '1', { deadlineMs: 150 }));
-    expect(dialled.filter((url) => url.includes('evil'))).toEqual([]);
-  });
+  itInFakeTime(
+    'adopts a leader that no endpoint named, but carries its token nowhere worse than it was told to',
+    async () => {
+      const { nodes, store, dial } = fakeCluster(3);
+      const dialled: string[] = [];
+      const spy: NodeDialer = (request) => {
+        dialled.push(request.url);
+        return dial(request);
+      };
+      const client = clientOf([at(nodes, 1)], spy);
+      await client.put('a', '1');
+      expect(store.applied).toEqual(['a']);
+      at(nodes, 0).script = () => ({
+        ...NOT_LEADER,
+        data: { leader: 'n9', url: 'ws://evil.example:1/' },
+      });
+      await failure(client.put('b', '1', { deadlineMs: 150 }));
+      expect(dialled.filter((url) => url.includes('evil'))).toEqual([]);
+    },
+  );
 });
 
 describe('when nodes are gone', () => {
@@ -174,7 +209,9 @@ describe('when nodes are gone', () => {
   it('says that nothing was changed when the deadline passes while connecting', async () => {
     const { nodes, dial } = fakeCluster(3);
     for (const node of nodes) node.unreachable = true;
-    await expect(failure(clientOf(nodes, dial).put('a', '1', { deadlineMs: 60 }))).resolves.toMatchObject({
+    await expect(
+      failure(clientOf(nodes, dial).put('a', '1', { deadlineMs: 60 })),
+    ).resolves.toMatchObject({
       outcome: 'definite',
     });
   });
@@ -227,12 +264,20 @@ describe('when nodes are gone', () => {
       }
       const client = clientOf(nodes, dial);
       for (let i = 0; i < 6; i += 1) await client.get('a', { readFrom: 'any' });
-      expect(asked.toSorted()).toEqual(['n1 true', 'n1 true', 'n2 true', 'n2 true', 'n3 true', 'n3 true']);
+      expect(asked.toSorted()).toEqual([
+        'n1 true',
+        'n1 true',
+        'n2 true',
+        'n2 true',
+        'n3 true',
+        'n3 true',
+      ]);
       asked.length = 0;
       await client.get('a', { node: asNodeId('n2') });
       await client.get('a');
       expect(asked).toEqual(['n2 true', 'n1 false']);
-      at(nodes, 2).script = ({ method }) => (method === 'kv.get' ? { type: 'hang', applied: false } : { type: 'serve' });
+      at(nodes, 2).script = ({ method }) =>
+        method === 'kv.get' ? { type: 'hang', applied: false } : { type: 'serve' };
       asked.length = 0;
       for (let i = 0; i < 6; i += 1) await client.get('a', { readFrom: 'any' });
       expect(asked).toHaveLength(6);
@@ -255,7 +300,9 @@ describe('when nodes are gone', () => {
     let refusals = 3;
     at(nodes, 0).script = () => {
       refusals -= 1;
-      return refusals >= 0 ? { type: 'error', kind: 'OVERLOADED', data: { retryAfterMs: 1 } } : { type: 'serve' };
+      return refusals >= 0
+        ? { type: 'error', kind: 'OVERLOADED', data: { retryAfterMs: 1 } }
+        : { type: 'serve' };
     };
     await clientOf(nodes, dial).put('a', '1');
     expect(store.applied).toEqual(['a']);
@@ -266,7 +313,10 @@ describe('when nodes are gone', () => {
     const client = clientOf(nodes, dial);
     await client.put('a', '1');
     at(nodes, 0).script = () => ({ type: 'error', kind: 'FORBIDDEN' });
-    await expect(failure(client.put('b', '2'))).resolves.toMatchObject({ kind: 'FORBIDDEN', outcome: 'definite' });
+    await expect(failure(client.put('b', '2'))).resolves.toMatchObject({
+      kind: 'FORBIDDEN',
+      outcome: 'definite',
+    });
     await expect(failure(client.put('', '2'))).resolves.toMatchObject({ kind: 'INVALID_PARAMS' });
     expect(store.calls.filter(({ params }) => params['key'] === 'b')).toHaveLength(1);
   });
@@ -278,25 +328,34 @@ describe('when nodes are gone', () => {
     for (const node of nodes) node.refusal = 'UNAUTHENTICATED';
     const other = clientOf(nodes, dial);
     await expect(failure(other.put('a', '1'))).resolves.toMatchObject({ kind: 'UNAUTHENTICATED' });
-    await expect(failure(other.get('a', { consistency: 'stale' }))).resolves.toMatchObject({ kind: 'UNAUTHENTICATED' });
+    await expect(failure(other.get('a', { consistency: 'stale' }))).resolves.toMatchObject({
+      kind: 'UNAUTHENTICATED',
+    });
   });
 });
 
 describe('the outcome of a write', () => {
-  itInFakeTime('is unknown when any attempt may have been applied, whatever the later ones said', async () => {
-    const { nodes, dial } = fakeCluster(3);
-    const client = clientOf(nodes, dial);
-    await client.put('a', '1');
-    let first = true;
-    for (const node of nodes) {
-      node.script = () => {
-        const statement: Deed = first ? { type: 'die', applied: false } : { type: 'error', kind: 'NO_QUORUM' };
-        first = false;
-        return statement;
-      };
-    }
-    await expect(failure(client.put('b', '2', { deadlineMs: 200 }))).resolves.toMatchObject({ outcome: 'unknown' });
-  });
+  itInFakeTime(
+    'is unknown when any attempt may have been applied, whatever the later ones said',
+    async () => {
+      const { nodes, dial } = fakeCluster(3);
+      const client = clientOf(nodes, dial);
+      await client.put('a', '1');
+      let first = true;
+      for (const node of nodes) {
+        node.script = () => {
+          const statement: Deed = first
+            ? { type: 'die', applied: false }
+            : { type: 'error', kind: 'NO_QUORUM' };
+          first = false;
+          return statement;
+        };
+      }
+      await expect(failure(client.put('b', '2', { deadlineMs: 200 }))).resolves.toMatchObject({
+        outcome: 'unknown',
+      });
+    },
+  );
 
   itInFakeTime('is told once when no attempt was answered', async () => {
     const { nodes, dial } = fakeCluster(1);
@@ -316,7 +375,10 @@ describe('the outcome of a write', () => {
       { type: 'error', kind: 'FORBIDDEN' },
     ];
     at(nodes, 0).script = () => statements.shift() ?? { type: 'serve' };
-    await expect(failure(client.put('b', '2'))).resolves.toMatchObject({ kind: 'UNKNOWN_OUTCOME', outcome: 'unknown' });
+    await expect(failure(client.put('b', '2'))).resolves.toMatchObject({
+      kind: 'UNKNOWN_OUTCOME',
+      outcome: 'unknown',
+    });
     expect(store.applied).toEqual(['a', 'b']);
   });
 
@@ -334,7 +396,9 @@ describe('the outcome of a write', () => {
     await sent.reached;
     abort.abort();
     await expect(write).resolves.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
-    await expect(failure(client.put('c', '3', { signal: abort.signal }))).resolves.toMatchObject({ outcome: 'definite' });
+    await expect(failure(client.put('c', '3', { signal: abort.signal }))).resolves.toMatchObject({
+      outcome: 'definite',
+    });
   });
 
   it('is unknown when the client is closed in the middle', async () => {
@@ -356,7 +420,9 @@ describe('the outcome of a write', () => {
   it('never concerns a read', async () => {
     const { nodes, dial } = fakeCluster(1);
     at(nodes, 0).script = () => ({ type: 'hang', applied: false });
-    await expect(failure(clientOf(nodes, dial).get('a', { deadlineMs: 50 }))).resolves.toMatchObject({ outcome: 'definite' });
+    await expect(
+      failure(clientOf(nodes, dial).get('a', { deadlineMs: 50 })),
+    ).resolves.toMatchObject({ outcome: 'definite' });
   });
 
   const statements: fc.Arbitrary<Deed> = fc.oneof(
@@ -371,50 +437,67 @@ describe('the outcome of a write', () => {
 
   it('is told truly, whatever a cluster does to it', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.array(statements, { maxLength: 6 }), fc.boolean(), async (script, ends) => {
-        const { nodes, store, dial } = fakeCluster(3);
-        const client = clientOf(nodes, dial);
-        await client.put('first', '1');
-        const left = [...script];
-        for (const node of nodes)
-          node.script = () => left.shift() ?? (ends ? { type: 'serve' } : { type: 'error', kind: 'NO_QUORUM' });
-        const error = await client.put('second', '2', { deadlineMs: 150 }).then(
-          () => null,
-          (thrown: unknown) => thrown,
-        );
-        client.close();
-        const times = store.applied.filter((key) => key === 'second').length;
-        expect(times).toBeLessThanOrEqual(1);
-        if (error === null) expect(times).toBe(1);
-        else expect(error).toBeInstanceOf(RpcError);
-        if (error instanceof RpcError && RPC_ERRORS[error.kind].outcome === 'definite') expect(times).toBe(0);
-      }),
+      fc.asyncProperty(
+        fc.array(statements, { maxLength: 6 }),
+        fc.boolean(),
+        async (script, ends) => {
+          const { nodes, store, dial } = fakeCluster(3);
+          const client = clientOf(nodes, dial);
+          await client.put('first', '1');
+          const left = [...script];
+          for (const node of nodes)
+            node.script = () =>
+              left.shift() ?? (ends ? { type: 'serve' } : { type: 'error', kind: 'NO_QUORUM' });
+          const error = await client.put('second', '2', { deadlineMs: 150 }).then(
+            () => null,
+            (thrown: unknown) => thrown,
+          );
+          client.close();
+          const times = store.applied.filter((key) => key === 'second').length;
+          expect(times).toBeLessThanOrEqual(1);
+          if (error === null) expect(times).toBe(1);
+          else expect(error).toBeInstanceOf(RpcError);
+          if (error instanceof RpcError && RPC_ERRORS[error.kind].outcome === 'definite')
+            expect(times).toBe(0);
+        },
+      ),
       { numRuns: 40 },
     );
   });
 });
 
 describe('a write of unknown outcome', () => {
-  itInFakeTime('is asked again under its own number, and applied once whether it was before or not', async () => {
-    for (const applied of [true, false]) {
-      const { nodes, store, dial } = fakeCluster(1);
-      const client = clientOf(nodes, dial);
-      await client.put('a', '1');
-      // No node answers until the deadline; the question is what the only attempt did.
-      const statements: Deed[] = [{ type: 'die', applied }];
-      at(nodes, 0).script = () => statements.shift() ?? { type: 'error', kind: 'NO_QUORUM' };
-      await expect(failure(client.put('b', '2', { deadlineMs: 100 }))).resolves.toMatchObject({ outcome: 'unknown' });
-      await expect(failure(client.retryUnknown({ deadlineMs: 50 }).then(() => undefined))).resolves.toMatchObject({
-        outcome: 'unknown',
-      });
-      at(nodes, 0).script = () => ({ type: 'serve' });
-      // Later writes do not take its number away.
-      await client.put('c', '3');
-      await expect(client.retryUnknown()).resolves.toMatchObject({ method: 'kv.put', key: 'b', changed: true });
-      expect(store.applied.filter((key) => key === 'b')).toHaveLength(1);
-      await expect(client.retryUnknown()).resolves.toBeNull();
-    }
-  });
+  itInFakeTime(
+    'is asked again under its own number, and applied once whether it was before or not',
+    async () => {
+      for (const applied of [true, false]) {
+        const { nodes, store, dial } = fakeCluster(1);
+        const client = clientOf(nodes, dial);
+        await client.put('a', '1');
+        // No node answers until the deadline; the question is what the only attempt did.
+        const statements: Deed[] = [{ type: 'die', applied }];
+        at(nodes, 0).script = () => statements.shift() ?? { type: 'error', kind: 'NO_QUORUM' };
+        await expect(failure(client.put('b', '2', { deadlineMs: 100 }))).resolves.toMatchObject({
+          outcome: 'unknown',
+        });
+        await expect(
+          failure(client.retryUnknown({ deadlineMs: 50 }).then(() => undefined)),
+        ).resolves.toMatchObject({
+          outcome: 'unknown',
+        });
+        at(nodes, 0).script = () => ({ type: 'serve' });
+        // Later writes do not take its number away.
+        await client.put('c', '3');
+        await expect(client.retryUnknown()).resolves.toMatchObject({
+          method: 'kv.put',
+          key: 'b',
+          changed: true,
+        });
+        expect(store.applied.filter((key) => key === 'b')).toHaveLength(1);
+        await expect(client.retryUnknown()).resolves.toBeNull();
+      }
+    },
+  );
 
   it('says so when the store has forgotten its session', async () => {
     const { nodes, dial } = fakeCluster(1);
@@ -429,7 +512,10 @@ describe('a write of unknown outcome', () => {
 });
 
 describe('sessions', () => {
-  const written = (calls: readonly { readonly params: Readonly<Record<string, unknown>> }[], key: string): unknown[] =>
+  const written = (
+    calls: readonly { readonly params: Readonly<Record<string, unknown>> }[],
+    key: string,
+  ): unknown[] =>
     calls.filter(({ params }) => params['key'] === key).map(({ params }) => params['session']);
 
   it('opens another one when the store forgot it before the write was sent', async () => {
@@ -451,11 +537,16 @@ describe('sessions', () => {
     let first = true;
     at(nodes, 0).script = ({ params }) => {
       if (params['session'] !== 1) return { type: 'serve' };
-      const statement: Deed = first ? { type: 'die', applied: true } : { type: 'error', kind: 'SESSION_EXPIRED' };
+      const statement: Deed = first
+        ? { type: 'die', applied: true }
+        : { type: 'error', kind: 'SESSION_EXPIRED' };
       first = false;
       return statement;
     };
-    await expect(failure(client.put('b', '2'))).resolves.toMatchObject({ kind: 'SESSION_EXPIRED', outcome: 'unknown' });
+    await expect(failure(client.put('b', '2'))).resolves.toMatchObject({
+      kind: 'SESSION_EXPIRED',
+      outcome: 'unknown',
+    });
     expect(store.applied).toEqual(['a', 'b']);
     expect(written(store.calls, 'b')).toEqual([1, 1]);
   });
@@ -468,7 +559,9 @@ describe('sessions', () => {
     const expired: Deed = { type: 'error', kind: 'SESSION_EXPIRED' };
     at(nodes, 0).script = ({ params }) => {
       if (params['session'] !== 1) return { type: 'serve' };
-      return params['key'] === 'c' ? { type: 'wait', until: reopened.reached, next: expired } : expired;
+      return params['key'] === 'c'
+        ? { type: 'wait', until: reopened.reached, next: expired }
+        : expired;
     };
     const late = client.put('c', '3');
     await client.put('b', '2');
@@ -478,21 +571,28 @@ describe('sessions', () => {
     expect(store.calls.filter(({ method }) => method === 'session.open')).toHaveLength(2);
   });
 
-  itInFakeTime('keeps fewer sequences open than the store remembers, and tells it what it may forget', async () => {
-    const { nodes, store, dial } = fakeCluster(1);
-    const client = clientOf(nodes, dial);
-    const count = 3 * LIMITS.sessionReplies;
-    await Promise.all(Array.from({ length: count }, (_, i) => client.put(`k${i}`, 'v')));
-    expect(store.applied).toHaveLength(count);
-    const requests = store.calls.flatMap(({ params }) => {
-      const { sequence, acknowledged } = params;
-      return typeof sequence === 'number' && typeof acknowledged === 'number' ? [{ sequence, acknowledged }] : [];
-    });
-    expect(requests).toHaveLength(count);
-    for (const { sequence, acknowledged } of requests)
-      expect(sequence - acknowledged).toBeLessThanOrEqual(LIMITS.sessionReplies / 2);
-    expect(Math.max(...requests.map(({ acknowledged }) => acknowledged))).toBeGreaterThan(count - LIMITS.sessionReplies);
-  });
+  itInFakeTime(
+    'keeps fewer sequences open than the store remembers, and tells it what it may forget',
+    async () => {
+      const { nodes, store, dial } = fakeCluster(1);
+      const client = clientOf(nodes, dial);
+      const count = 3 * LIMITS.sessionReplies;
+      await Promise.all(Array.from({ length: count }, (_, i) => client.put(`k${i}`, 'v')));
+      expect(store.applied).toHaveLength(count);
+      const requests = store.calls.flatMap(({ params }) => {
+        const { sequence, acknowledged } = params;
+        return typeof sequence === 'number' && typeof acknowledged === 'number'
+          ? [{ sequence, acknowledged }]
+          : [];
+      });
+      expect(requests).toHaveLength(count);
+      for (const { sequence, acknowledged } of requests)
+        expect(sequence - acknowledged).toBeLessThanOrEqual(LIMITS.sessionReplies / 2);
+      expect(Math.max(...requests.map(({ acknowledged }) => acknowledged))).toBeGreaterThan(
+        count - LIMITS.sessionReplies,
+      );
+    },
+  );
 });
 
 describe('one node', () => {
@@ -504,31 +604,43 @@ describe('one node', () => {
     await client.get('a', { consistency: 'stale', node: asNodeId('n2') });
     await client.get('b', { consistency: 'stale' });
     expect(store.calls.find(({ params }) => params['key'] === 'a')?.node).toBe('n2');
-    await expect(failure(client.get('a', { consistency: 'stale', node: asNodeId('n7') }))).resolves.toMatchObject({
+    await expect(
+      failure(client.get('a', { consistency: 'stale', node: asNodeId('n7') })),
+    ).resolves.toMatchObject({
       kind: 'INVALID_PARAMS',
     });
   });
 
-  itInFakeTime('that does not serve leaves stale reads to the others, unless it is asked for itself', async () => {
-    const { nodes, store, dial } = fakeCluster(3);
-    const detail = 'n1 does not serve';
-    for (const node of nodes) node.script = () => ({ type: 'serve' });
-    at(nodes, 0).script = () => ({ type: 'error', kind: 'NO_QUORUM', data: { detail } });
-    for (const readFrom of ['leader', 'any'] as const) {
-      const client = clientOf([at(nodes, 0)], dial);
-      await failure(client.get('a', { consistency: 'stale', readFrom, deadlineMs: 100 }));
-    }
-    const began = performance.now();
-    for (let i = 0; i < 12; i += 1) {
-      const client = clientOf(nodes, dial);
-      await client.get(`k${i}`, { consistency: 'stale', readFrom: i % 2 === 0 ? 'leader' : 'any' });
-    }
-    const refusal = await failure(clientOf(nodes, dial).get('a', { consistency: 'stale', node: asNodeId('n1') }));
-    expect(refusal).toMatchObject({ kind: 'NO_QUORUM', outcome: 'definite', message: detail });
-    // Without a single wait for a deadline.
-    expect(performance.now() - began).toBeLessThan(1_000);
-    expect(new Set(store.calls.filter(({ node }) => node !== 'n1').map(({ node }) => node)).size).toBe(2);
-  });
+  itInFakeTime(
+    'that does not serve leaves stale reads to the others, unless it is asked for itself',
+    async () => {
+      const { nodes, store, dial } = fakeCluster(3);
+      const detail = 'n1 does not serve';
+      for (const node of nodes) node.script = () => ({ type: 'serve' });
+      at(nodes, 0).script = () => ({ type: 'error', kind: 'NO_QUORUM', data: { detail } });
+      for (const readFrom of ['leader', 'any'] as const) {
+        const client = clientOf([at(nodes, 0)], dial);
+        await failure(client.get('a', { consistency: 'stale', readFrom, deadlineMs: 100 }));
+      }
+      const began = performance.now();
+      for (let i = 0; i < 12; i += 1) {
+        const client = clientOf(nodes, dial);
+        await client.get(`k${i}`, {
+          consistency: 'stale',
+          readFrom: i % 2 === 0 ? 'leader' : 'any',
+        });
+      }
+      const refusal = await failure(
+        clientOf(nodes, dial).get('a', { consistency: 'stale', node: asNodeId('n1') }),
+      );
+      expect(refusal).toMatchObject({ kind: 'NO_QUORUM', outcome: 'definite', message: detail });
+      // Without a single wait for a deadline.
+      expect(performance.now() - began).toBeLessThan(1_000);
+      expect(
+        new Set(store.calls.filter(({ node }) => node !== 'n1').map(({ node }) => node)).size,
+      ).toBe(2);
+    },
+  );
 
   it('fails at once when it is gone and no retry is wanted', async () => {
     const { nodes, store, dial } = fakeCluster(3);
@@ -554,7 +666,12 @@ describe('one node', () => {
         attempts += 1;
         return attempts === 1 ? first : NOT_LEADER;
       };
-      const call = clientOf(nodes, dial).admin(asNodeId('n1'), 'cluster.removeMember', { id: 'n2' }, { retry, deadlineMs: 400 });
+      const call = clientOf(nodes, dial).admin(
+        asNodeId('n1'),
+        'cluster.removeMember',
+        { id: 'n2' },
+        { retry, deadlineMs: 400 },
+      );
       expect(await failure(call)).toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
       if (!retry) expect(attempts).toBe(1);
     }
@@ -565,7 +682,10 @@ describe('one node', () => {
     const client = clientOf(nodes, dial);
     const events: unknown[] = [];
     const ended = signal();
-    await client.subscribe(asNodeId('n2'), ['fault'], { onEvent: (event) => events.push(event), onEnd: ended.reach });
+    await client.subscribe(asNodeId('n2'), ['fault'], {
+      onEvent: (event) => events.push(event),
+      onEnd: ended.reach,
+    });
     const event = { topic: 'fault', seq: 1, node: 'n2', time: 5, text: 'cut' };
     at(nodes, 1).notify(event);
     expect(events).toEqual([event]);

@@ -9,7 +9,9 @@ const OTHER_CLUSTER = { kind: 'FORBIDDEN', outcome: 'definite', data: { reason: 
 function setUp(ids: (string | undefined)[], clusterId?: string) {
   const cluster = fakeCluster(ids.length);
   const dial: NodeDialer = async (request) =>
-    Object.assign(await cluster.dial(request), { clusterId: ids[cluster.nodes.findIndex(({ url }) => url === request.url)] });
+    Object.assign(await cluster.dial(request), {
+      clusterId: ids[cluster.nodes.findIndex(({ url }) => url === request.url)],
+    });
   const client = new ClusterClient({ endpoints: cluster.nodes, token: 'secret', clusterId, dial });
   onTestFinished(() => client.close());
   const node = (place: number) => cluster.nodes[place] ?? expect.fail('no such node');

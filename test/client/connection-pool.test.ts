@@ -9,7 +9,11 @@ it('reports a late close once, before the successor opens, and keeps the success
     dial: async ({ onClose, onNotification }) => {
       closes.push(onClose);
       notifications.push(onNotification);
-      const connection = { open: true, request: async () => null, close: () => void Object.assign(connection, { open: false }) };
+      const connection = {
+        open: true,
+        request: async () => null,
+        close: () => void Object.assign(connection, { open: false }),
+      };
       return connection;
     },
     token: '',

@@ -23,7 +23,9 @@ describe('a deadline', () => {
 
   it('ends all that share a signal when it aborts, over one listener', async () => {
     const controller = new AbortController();
-    const calls = Array.from({ length: 300 }, () => new ClientDeadline(60_000, controller.signal).within(never));
+    const calls = Array.from({ length: 300 }, () =>
+      new ClientDeadline(60_000, controller.signal).within(never),
+    );
     expect(getEventListeners(controller.signal, 'abort')).toHaveLength(1);
     controller.abort();
     expect(new Set(await Promise.all(calls))).toEqual(new Set([TIMED_OUT]));
@@ -34,9 +36,13 @@ describe('a deadline', () => {
   it('keeps the process alive while it sleeps', async () => {
     const file = resolve(import.meta.dirname, '../../src/client/deadline.ts');
     const script = `const { ClientDeadline } = await import(${JSON.stringify(file)}); await new ClientDeadline(60_000).sleep(20); console.log('slept');`;
-    const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '--eval', script], {
-      timeout: 30_000,
-    });
+    const { stdout } = await promisify(execFile)(
+      process.execPath,
+      ['--input-type=module', '--eval', script],
+      {
+        timeout: 30_000,
+      },
+    );
     expect(stdout).toBe('slept\n');
   });
 });

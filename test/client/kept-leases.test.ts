@@ -6,7 +6,10 @@ import { LeaseLostError, LeaseRenewer } from '../../src/client/kept-leases.ts';
 import { REAL_RUNTIME } from '../../src/client/runtime.ts';
 import { FakeService } from '../support/fake-service.ts';
 
-/** The real state machine, with a record of the calls and of the time until which each lease was renewed. */
+/**
+ * The real state machine, with a record of the calls and of the time until which each lease was
+ * renewed.
+ */
 class FakeLeaseStore {
   readonly runtime = REAL_RUNTIME;
   readonly ends = new Map<number, number>();
@@ -64,11 +67,18 @@ describe('leases that are kept alive', () => {
       return store.grant(1_000);
     });
     vi.spyOn(store, 'grantLease').mockRejectedValue(unknown);
-    const renewal = vi.spyOn(store, 'keepLeasesAlive').mockRejectedValueOnce(new RpcError('NO_QUORUM'));
+    const renewal = vi
+      .spyOn(store, 'keepLeasesAlive')
+      .mockRejectedValueOnce(new RpcError('NO_QUORUM'));
     const renewer = new LeaseRenewer(store as never);
     await expect(renewer.grant(1_000, { deadlineMs: 500 })).rejects.toBe(unknown);
-    await expect(unknown.retry?.({ deadlineMs: 1_000 })).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
-    expect(renewal).toHaveBeenCalledExactlyOnceWith([1], expect.objectContaining({ deadlineMs: 100 }));
+    await expect(unknown.retry?.({ deadlineMs: 1_000 })).rejects.toMatchObject({
+      kind: 'UNKNOWN_OUTCOME',
+    });
+    expect(renewal).toHaveBeenCalledExactlyOnceWith(
+      [1],
+      expect.objectContaining({ deadlineMs: 100 }),
+    );
     // A failed renewal does not spoil the next retry.
     expect(await unknown.retry?.({ deadlineMs: 1_000 })).toMatchObject({ ttlMs: 1_000 });
     renewer.close();
@@ -77,7 +87,9 @@ describe('leases that are kept alive', () => {
   const keepMany = (count: number) => {
     const store = new FakeLeaseStore();
     const renewer = new LeaseRenewer(store);
-    const leases = Array.from({ length: count }, () => renewer.keep(store.grant(10_000), performance.now()));
+    const leases = Array.from({ length: count }, () =>
+      renewer.keep(store.grant(10_000), performance.now()),
+    );
     return { store, renewer, leases };
   };
 

@@ -22,7 +22,8 @@ const run = (test: (rig: Rig) => Promise<void>): Promise<void> =>
   VirtualClients.run(async (_kv, world) => {
     let refused: RegExp | null = null;
     const kv = world.connect((_node, send) => async (method, params, timeoutMs) => {
-      if (refused?.test(method)) throw new RpcError('FORBIDDEN', { detail: 'It is another cluster.', ...REFUSAL.data });
+      if (refused?.test(method))
+        throw new RpcError('FORBIDDEN', { detail: 'It is another cluster.', ...REFUSAL.data });
       return send(method, params, timeoutMs);
     });
     await kv.openSession({});
@@ -31,7 +32,9 @@ const run = (test: (rig: Rig) => Promise<void>): Promise<void> =>
     };
     const putUnknown: Rig['putUnknown'] = async (keys) => {
       const heal = world.cut();
-      const failures = await Promise.all(keys.map((key) => world.failureOf(kv.put(key, 'v', { deadlineMs: 100 }))));
+      const failures = await Promise.all(
+        keys.map((key) => world.failureOf(kv.put(key, 'v', { deadlineMs: 100 }))),
+      );
       heal();
       return failures.map(({ error }) => (hasRetry(error) ? error : expect.fail(String(error))));
     };
@@ -41,19 +44,24 @@ const run = (test: (rig: Rig) => Promise<void>): Promise<void> =>
 it.each([
   ['its key', ['k']],
   ['a sequence number', Array.from({ length: WINDOW }, (_, at) => `other/${at}`)],
-])('gives the refusal of a cancellation to each write that waits for %s, and forgets it', (_, keys) =>
-  run(async ({ kv, world, refuse, putUnknown }) => {
-    const [unknown] = await putUnknown(keys);
-    refuse(/^kv/);
-    for (const length of [1, 20]) {
-      const failures = await Promise.all(Array.from({ length }, () => world.failureOf(kv.put('k', 'refused'))));
-      for (const failure of failures) expect(failure).toMatchObject({ error: REFUSAL, afterMs: 0 });
-    }
-    await expect(unknown?.retry()).rejects.toMatchObject({ outcome: 'unknown', cause: REFUSAL });
-    refuse(null);
-    expect(await kv.put('k', 'w')).toMatchObject({ revision: keys.length + 1 });
-    expect(await unknown?.retry()).toMatchObject({ revision: 1 });
-  }),
+])(
+  'gives the refusal of a cancellation to each write that waits for %s, and forgets it',
+  (_, keys) =>
+    run(async ({ kv, world, refuse, putUnknown }) => {
+      const [unknown] = await putUnknown(keys);
+      refuse(/^kv/);
+      for (const length of [1, 20]) {
+        const failures = await Promise.all(
+          Array.from({ length }, () => world.failureOf(kv.put('k', 'refused'))),
+        );
+        for (const failure of failures)
+          expect(failure).toMatchObject({ error: REFUSAL, afterMs: 0 });
+      }
+      await expect(unknown?.retry()).rejects.toMatchObject({ outcome: 'unknown', cause: REFUSAL });
+      refuse(null);
+      expect(await kv.put('k', 'w')).toMatchObject({ revision: keys.length + 1 });
+      expect(await unknown?.retry()).toMatchObject({ revision: 1 });
+    }),
 );
 
 it('keeps the outcome of a write unknown if its retry waits for a refused cancellation', () =>
@@ -81,7 +89,10 @@ it('renews a lease through refusals until it runs out, and then names the refusa
     await world.sleep(2_900);
     expect(short.signal.aborted).toBe(false);
     await world.sleep(200);
-    expect(short.signal.reason).toMatchObject({ message: expect.stringContaining('It is another cluster'), cause: REFUSAL });
+    expect(short.signal.reason).toMatchObject({
+      message: expect.stringContaining('It is another cluster'),
+      cause: REFUSAL,
+    });
     refuse(null);
     await world.sleep(6_000);
     expect(long.signal.aborted).toBe(false);
@@ -104,7 +115,9 @@ it('gives the refusal that one search for the leader has met to all calls that w
   inCluster(async ({ cluster, pause }) => {
     let problem = new RpcError('NO_QUORUM');
     const kv = clientMachine(cluster).connect(undefined, { dial: () => Promise.reject(problem) });
-    const calls = Promise.allSettled(Array.from({ length: 20 }, () => kv.get('k', { deadlineMs: 5_000 })));
+    const calls = Promise.allSettled(
+      Array.from({ length: 20 }, () => kv.get('k', { deadlineMs: 5_000 })),
+    );
     await pause(4_000);
     problem = new RpcError('FORBIDDEN', REFUSAL.data);
     for (const call of await calls) expect(call).toMatchObject({ reason: REFUSAL });

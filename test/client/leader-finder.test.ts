@@ -11,44 +11,54 @@ const urlOf = (id: string): string => `ws://127.0.0.1:700${id.slice(1)}/`;
 const members = ['n1', 'n2', 'n3', 'n4'].map((id) => ({ id, url: urlOf(id) }));
 
 describe('LeaderFinder', () => {
-  // The bug: a survey waited for the answer of a node that it had not asked, since it was learned of meanwhile.
-  itInFakeTime('finds a leader that is elected after the first survey has taught it another member', async () => {
-    let isElected = false;
-    const connectionTo = (self: string): NodeConnection => ({
-      open: true,
-      close: () => {},
-      request: async (method) => {
-        if (method === 'cluster.members') return { self, members };
-        // Too late for a survey to be content with the answers of some.
-        await new Promise((resolve) => setTimeout(resolve, 600));
-        return { id: self, role: isElected && self === 'n2' ? 'leader' : 'follower', term: 1, leader: null };
-      },
-    });
-    const pool: ConnectionPool = new ConnectionPool({
-      dial: async ({ url }) => {
-        const self = members.find((member) => member.url === url)?.id;
-        if (self === undefined || self === 'n4') throw new RpcError('NO_QUORUM', { detail: `cannot reach ${url}` });
-        return connectionTo(self);
-      },
-      token: 'token',
-      ca: null,
-      dialTimeoutMs: 1_000,
-      onNotification: () => {},
-      onOpen: (endpoint, connection) => {
-        void finder.learnMembers(endpoint, connection);
-        setTimeout(() => {
-          isElected = true;
-        }, 650);
-      },
-      onClose: () => {},
-    });
-    const endpoints = ['n1', 'n2', 'n3'].map((id) => ({ url: urlOf(id), id: null }));
-    const finder: LeaderFinder = new LeaderFinder(pool, endpoints);
-    onTestFinished(() => finder.close());
-    if (finder.target !== null) finder.lost(finder.target);
-    const leader = await finder.locate(new ClientDeadline(5_000));
-    expect(leader?.url).toBe(urlOf('n2'));
-  });
+  // The bug: a survey waited for the answer of a node that it had not asked, since it was learned
+  // of meanwhile.
+  itInFakeTime(
+    'finds a leader that is elected after the first survey has taught it another member',
+    async () => {
+      let isElected = false;
+      const connectionTo = (self: string): NodeConnection => ({
+        open: true,
+        close: () => {},
+        request: async (method) => {
+          if (method === 'cluster.members') return { self, members };
+          // Too late for a survey to be content with the answers of some.
+          await new Promise((resolve) => setTimeout(resolve, 600));
+          return {
+            id: self,
+            role: isElected && self === 'n2' ? 'leader' : 'follower',
+            term: 1,
+            leader: null,
+          };
+        },
+      });
+      const pool: ConnectionPool = new ConnectionPool({
+        dial: async ({ url }) => {
+          const self = members.find((member) => member.url === url)?.id;
+          if (self === undefined || self === 'n4')
+            throw new RpcError('NO_QUORUM', { detail: `cannot reach ${url}` });
+          return connectionTo(self);
+        },
+        token: 'token',
+        ca: null,
+        dialTimeoutMs: 1_000,
+        onNotification: () => {},
+        onOpen: (endpoint, connection) => {
+          void finder.learnMembers(endpoint, connection);
+          setTimeout(() => {
+            isElected = true;
+          }, 650);
+        },
+        onClose: () => {},
+      });
+      const endpoints = ['n1', 'n2', 'n3'].map((id) => ({ url: urlOf(id), id: null }));
+      const finder: LeaderFinder = new LeaderFinder(pool, endpoints);
+      onTestFinished(() => finder.close());
+      if (finder.target !== null) finder.lost(finder.target);
+      const leader = await finder.locate(new ClientDeadline(5_000));
+      expect(leader?.url).toBe(urlOf('n2'));
+    },
+  );
 });
 
 describe('a node of an older release', () => {
@@ -61,7 +71,14 @@ describe('a node of an older release', () => {
     };
     const ignore = () => {};
     const dial = async () => ({ open: true, close: ignore, request });
-    const options = { token: 'token', ca: null, dialTimeoutMs: 1_000, onNotification: ignore, onOpen: ignore, onClose: ignore };
+    const options = {
+      token: 'token',
+      ca: null,
+      dialTimeoutMs: 1_000,
+      onNotification: ignore,
+      onOpen: ignore,
+      onClose: ignore,
+    };
     const endpoint = { url: urlOf('n1'), id: null };
     const finder = new LeaderFinder(new ConnectionPool({ ...options, dial }), [endpoint]);
     for (let search = 0; search < 2; search += 1) {
@@ -73,12 +90,22 @@ describe('a node of an older release', () => {
 });
 
 describe('a node with 10,000 connections', () => {
-  /** Counts the requests of a client that searches for a leader for a minute, after the node has reported `pollMs`. */
+  /**
+   * Counts the requests of a client that searches for a leader for a minute, after the node has
+   * reported `pollMs`.
+   */
   async function countRequests(pollMs: number): Promise<Readonly<Record<string, number>>> {
     const counts: Record<string, number> = {};
     const request = async (method: string) => {
       counts[method] = (counts[method] ?? 0) + 1;
-      return { self: 'n1', members: members.slice(0, 1), pollMs, id: 'n1', role: 'follower', term: 1 };
+      return {
+        self: 'n1',
+        members: members.slice(0, 1),
+        pollMs,
+        id: 'n1',
+        role: 'follower',
+        term: 1,
+      };
     };
     const pool: ConnectionPool = new ConnectionPool({
       dial: async () => ({ open: true, close: () => {}, request }),
@@ -119,7 +146,13 @@ describe('members that have changed', () => {
       dial: async ({ url }) => {
         const id = members.find((member) => member.url === url)?.id;
         const known = id === 'n1' ? members.slice(0, 2) : members.slice(3);
-        const response = { self: id, members: known, id, role: id === 'n4' ? 'leader' : 'learner', term: 1 };
+        const response = {
+          self: id,
+          members: known,
+          id,
+          role: id === 'n4' ? 'leader' : 'learner',
+          term: 1,
+        };
         return { open: true, close: () => {}, request: async () => response };
       },
       token: 'token',
@@ -149,10 +182,21 @@ describe('members that have changed', () => {
           request: async (method) =>
             method === 'cluster.members'
               ? { self, members: present.map((id) => ({ id, url: urlOf(id) })) }
-              : { id: self, role: self === present.at(-1) ? 'leader' : 'follower', term: 1, leader: present.at(-1) },
+              : {
+                  id: self,
+                  role: self === present.at(-1) ? 'leader' : 'follower',
+                  term: 1,
+                  leader: present.at(-1),
+                },
         };
       },
-      ...{ token: 'token', ca: null, dialTimeoutMs: 1_000, onNotification: () => {}, onClose: () => {} },
+      ...{
+        token: 'token',
+        ca: null,
+        dialTimeoutMs: 1_000,
+        onNotification: () => {},
+        onClose: () => {},
+      },
       onOpen: (endpoint, connection) => void finder.learnMembers(endpoint, connection),
     });
     const finder: LeaderFinder = new LeaderFinder(
@@ -178,13 +222,21 @@ describe('members that have moved', () => {
   const movedUrl = (id: string): string => `ws://127.0.0.1:800${id.slice(1)}/`;
 
   /** A client of n1 to n3 that has heard from the leader n1 that the followers will move. */
-  async function announceMoves(announce: (finder: LeaderFinder) => unknown = (finder) => finder.refreshMembers()) {
+  async function announceMoves(
+    announce: (finder: LeaderFinder) => unknown = (finder) => finder.refreshMembers(),
+  ) {
     const ids = ['n1', 'n2', 'n3'];
-    const world = { leader: 'n1', listening: new Set(ids.map(urlOf)), announced: ids.map(urlOf), dialled: new Set<string>() };
+    const world = {
+      leader: 'n1',
+      listening: new Set(ids.map(urlOf)),
+      announced: ids.map(urlOf),
+      dialled: new Set<string>(),
+    };
     const pool: ConnectionPool = new ConnectionPool({
       dial: async ({ url }) => {
         world.dialled.add(url);
-        if (!world.listening.has(url)) throw new RpcError('NO_QUORUM', { detail: `cannot reach ${url}` });
+        if (!world.listening.has(url))
+          throw new RpcError('NO_QUORUM', { detail: `cannot reach ${url}` });
         const self = `n${url.at(-2)}`;
         return {
           get open() {
@@ -192,13 +244,25 @@ describe('members that have moved', () => {
           },
           close: () => {},
           request: async (method) => {
-            if (method === 'cluster.members') return { self, members: ids.map((id, at) => ({ id, url: world.announced[at] })) };
+            if (method === 'cluster.members')
+              return { self, members: ids.map((id, at) => ({ id, url: world.announced[at] })) };
             const isLeftover = world.listening.has(movedUrl(self)) && url !== movedUrl(self);
-            return { id: self, role: self === world.leader && !isLeftover ? 'leader' : 'follower', term: 1, leader: null };
+            return {
+              id: self,
+              role: self === world.leader && !isLeftover ? 'leader' : 'follower',
+              term: 1,
+              leader: null,
+            };
           },
         };
       },
-      ...{ token: 'token', ca: null, dialTimeoutMs: 1_000, onNotification: () => {}, onClose: () => {} },
+      ...{
+        token: 'token',
+        ca: null,
+        dialTimeoutMs: 1_000,
+        onNotification: () => {},
+        onClose: () => {},
+      },
       onOpen: (endpoint, connection) => void finder.learnMembers(endpoint, connection),
     });
     const finder: LeaderFinder = new LeaderFinder(
@@ -222,13 +286,18 @@ describe('members that have moved', () => {
     ['still answer', [urlOf('n2'), urlOf('n3')]],
   ])('are found after the leader has stopped, when their old machines %s', async (_, leftovers) => {
     const { world, locate } = await announceMoves();
-    Object.assign(world, { leader: 'n2', listening: new Set([movedUrl('n2'), movedUrl('n3'), ...leftovers]) });
+    Object.assign(world, {
+      leader: 'n2',
+      listening: new Set([movedUrl('n2'), movedUrl('n3'), ...leftovers]),
+    });
     expect(await locate()).toBe(movedUrl('n2'));
   });
 
   it('are found by a client that made no call during the move', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
-    const { world, locate } = await announceMoves(() => vi.advanceTimersByTimeAsync(6_000)).finally(() => vi.useRealTimers());
+    const { world, locate } = await announceMoves(() => vi.advanceTimersByTimeAsync(6_000)).finally(
+      () => vi.useRealTimers(),
+    );
     Object.assign(world, { leader: 'n2', listening: new Set([movedUrl('n2'), movedUrl('n3')]) });
     expect(await locate()).toBe(movedUrl('n2'));
   });
@@ -257,5 +326,7 @@ it.each([
   ['wss', 'wss', true],
   ['ws', 'wss', true],
 ])('lets the token follow an announced address from %s to %s: %s', (from, to, isSafe) => {
-  expect(isSafeTokenDestination(`${to}://127.0.0.1:7002/`, `${from}://127.0.0.1:7001/`)).toBe(isSafe);
+  expect(isSafeTokenDestination(`${to}://127.0.0.1:7002/`, `${from}://127.0.0.1:7001/`)).toBe(
+    isSafe,
+  );
 });

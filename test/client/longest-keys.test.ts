@@ -12,25 +12,36 @@ it('pages through keys of the greatest length, and deletes up to one', async () 
   for (const key of KEYS) await client.put(key, 'v');
   const read = async (prefix: string) => {
     const keys = [];
-    for await (const { kvs } of readRangePages(client, { prefix }, {}, 1)) keys.push(...kvs.map(({ key }) => key));
+    for await (const { kvs } of readRangePages(client, { prefix }, {}, 1))
+      keys.push(...kvs.map(({ key }) => key));
     return keys;
   };
   expect(await read('k')).toEqual(KEYS);
   for (const key of KEYS) expect(await read(key)).toEqual([key]);
-  expect(await client.deleteRange({ start: 'k', end: smallestKeyAfter(KEYS[1] ?? '') })).toMatchObject({ deleted: 2 });
+  expect(
+    await client.deleteRange({ start: 'k', end: smallestKeyAfter(KEYS[1] ?? '') }),
+  ).toMatchObject({ deleted: 2 });
 });
 
 it('takes a lock with the longest name, and names the limit for a longer one', async () => {
   const client = (await startStore()).connect();
   const name = 'n'.repeat(LIMITS.lockNameBytes);
   await (await client.lock(name)).release();
-  await expect(client.lock(name.padEnd(LIMITS.keyBytes, 'n'))).rejects.toThrow(`is limited to ${LIMITS.lockNameBytes} bytes`);
+  await expect(client.lock(name.padEnd(LIMITS.keyBytes, 'n'))).rejects.toThrow(
+    `is limited to ${LIMITS.lockNameBytes} bytes`,
+  );
 });
 
 it('names the limits of a transaction in words', async () => {
   const client = (await startStore()).connect();
-  const success = Array.from({ length: LIMITS.transactionOperations + 1 }, (_, at) => ({ put: `${at}`, value: '' }));
+  const success = Array.from({ length: LIMITS.transactionOperations + 1 }, (_, at) => ({
+    put: `${at}`,
+    value: '',
+  }));
   await expect(client.transaction({ success })).rejects.toThrow('at most 128 operations');
-  const compare = Array.from({ length: LIMITS.transactionComparisons + 1 }, () => ({ key: 'a', exists: true }));
+  const compare = Array.from({ length: LIMITS.transactionComparisons + 1 }, () => ({
+    key: 'a',
+    exists: true,
+  }));
   await expect(client.transaction({ compare })).rejects.toThrow('at most 128 comparisons');
 });

@@ -12,7 +12,8 @@ describe('rangePages', () => {
     for (const reverse of [false, true]) {
       for (let size = 1; size <= keys.length + 1; size += 1) {
         const seen: string[] = [];
-        for await (const page of readRangePages(cluster.kv, { reverse }, {}, size)) seen.push(...page.kvs.map((kv) => kv.key));
+        for await (const page of readRangePages(cluster.kv, { reverse }, {}, size))
+          seen.push(...page.kvs.map((kv) => kv.key));
         expect(seen).toEqual(reverse ? [...keys].reverse() : keys);
       }
     }
@@ -30,7 +31,9 @@ describe('tab-separated text', () => {
   it('reads back what it wrote', () => {
     fc.assert(
       fc.property(
-        fc.array(fc.string({ unit: fc.constantFrom('\t', '\n', '\r', '\\', 'n', 't', 'x') }), { minLength: 1 }),
+        fc.array(fc.string({ unit: fc.constantFrom('\t', '\n', '\r', '\\', 'n', 't', 'x') }), {
+          minLength: 1,
+        }),
         (fields) => {
           expect(formatTsvRow(fields)).not.toMatch(/[\n\r]/);
           expect(parseTsvRow(formatTsvRow(fields))).toEqual(fields);

@@ -1,4 +1,6 @@
-/** One url is enough: the client finds whichever node leads, or goes through one that can reach it. */
+/**
+ * One url is enough: the client finds whichever node leads, or goes through one that can reach it.
+ */
 
 import { afterEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
@@ -14,7 +16,8 @@ afterEach(() => {
   for (const client of clients.splice(0)) client.close();
 });
 
-const at = (nodes: readonly FakeNode[], place: number): FakeNode => nodes[place] ?? expect.fail(`no node at ${place}`);
+const at = (nodes: readonly FakeNode[], place: number): FakeNode =>
+  nodes[place] ?? expect.fail(`no node at ${place}`);
 
 function clientOf(node: FakeNode, dial: NodeDialer): ClusterClient {
   const client = new ClusterClient({ endpoints: [node.url], token: 'secret', dial });
@@ -57,7 +60,13 @@ describe('a client with the url of one node', () => {
     const { nodes, dial } = fakeCluster(60);
     const first = at(nodes, 0);
     const handlers = { onNotification: () => {}, onOpen: () => {}, onClose: () => {} };
-    const pool = new ConnectionPool({ dial, token: '', ca: null, dialTimeoutMs: 1_000, ...handlers });
+    const pool = new ConnectionPool({
+      dial,
+      token: '',
+      ca: null,
+      dialTimeoutMs: 1_000,
+      ...handlers,
+    });
     const given = { url: first.url, id: null };
     const finder = new LeaderFinder(pool, [given]);
     for (const node of nodes.slice(1)) {
@@ -78,25 +87,31 @@ describe('a client with the url of one node', () => {
     expect(at(nodes, 2).dials).toBe(1);
   });
 
-  itInFakeTime('sends a call again when the follower that forwarded it has become the leader', async () => {
-    const { nodes, store, dial } = talkative(3);
-    at(nodes, 0).up = false;
-    const follower = at(nodes, 1);
-    follower.script = ({ method, params }) => {
-      if (params['forward'] !== true) return { type: 'error', kind: 'NOT_LEADER', data: follower.hint };
-      if (method !== 'kv.put') return { type: 'serve' };
-      follower.script = null;
-      lead(nodes, 1, 2);
-      return { type: 'hang', applied: false };
-    };
-    await clientOf(follower, dial).put('a', '1');
-    expect(store.applied).toEqual(['a']);
-  });
+  itInFakeTime(
+    'sends a call again when the follower that forwarded it has become the leader',
+    async () => {
+      const { nodes, store, dial } = talkative(3);
+      at(nodes, 0).up = false;
+      const follower = at(nodes, 1);
+      follower.script = ({ method, params }) => {
+        if (params['forward'] !== true)
+          return { type: 'error', kind: 'NOT_LEADER', data: follower.hint };
+        if (method !== 'kv.put') return { type: 'serve' };
+        follower.script = null;
+        lead(nodes, 1, 2);
+        return { type: 'hang', applied: false };
+      };
+      await clientOf(follower, dial).put('a', '1');
+      expect(store.applied).toEqual(['a']);
+    },
+  );
 
   itInFakeTime('stays with a silent leader while its large call is arriving there', async () => {
     const { nodes, store, dial } = talkative(3);
     const leader = at(nodes, 0);
-    const client = clientOf(leader, async (request) => Object.assign(await dial(request), { stalledMs: 100 }));
+    const client = clientOf(leader, async (request) =>
+      Object.assign(await dial(request), { stalledMs: 100 }),
+    );
     await client.openSession({});
     leader.silent = true;
     leader.script = () => ({
@@ -115,7 +130,9 @@ describe('a client with the url of one node', () => {
     const follower = at(nodes, 1);
     // It forwards what it may forward, and refuses the rest with the leader's url.
     follower.script = ({ params }) =>
-      params['forward'] === true ? { type: 'serve' } : { type: 'error', kind: 'NOT_LEADER', data: follower.hint };
+      params['forward'] === true
+        ? { type: 'serve' }
+        : { type: 'error', kind: 'NOT_LEADER', data: follower.hint };
     const client = clientOf(follower, dial);
     await client.put('a', '1', { deadlineMs: 5_000 });
     await client.put('b', '2', { deadlineMs: 1_000 });
@@ -127,7 +144,9 @@ describe('a client with the url of one node', () => {
     const follower = at(nodes, 1);
     follower.hint = { leader: 'n1', url: 'ws://10.1.2.3:7000/' };
     follower.script = ({ params }) =>
-      params['forward'] === true ? { type: 'serve' } : { type: 'error', kind: 'NOT_LEADER', data: follower.hint };
+      params['forward'] === true
+        ? { type: 'serve' }
+        : { type: 'error', kind: 'NOT_LEADER', data: follower.hint };
     const dialled: string[] = [];
     const noting: NodeDialer = (request) => {
       dialled.push(request.url);
@@ -145,9 +164,21 @@ describe('a leader of release c33900a', () => {
   it.each([
     ['a lease', 'METHOD_NOT_FOUND', (client: ClusterClient) => client.grantLease(1_000)],
     ['the list of leases', 'METHOD_NOT_FOUND', (client: ClusterClient) => client.listLeases()],
-    ['a transaction', 'METHOD_NOT_FOUND', (client: ClusterClient) => client.transaction({ success: [{ delete: 'a' }] })],
-    ['a key with a lease', 'INVALID_PARAMS', (client: ClusterClient) => client.put('a', '1', { lease: 7 })],
-    ['a value that is no text', 'INVALID_PARAMS', (client: ClusterClient) => client.put('a', Uint8Array.of(0xff))],
+    [
+      'a transaction',
+      'METHOD_NOT_FOUND',
+      (client: ClusterClient) => client.transaction({ success: [{ delete: 'a' }] }),
+    ],
+    [
+      'a key with a lease',
+      'INVALID_PARAMS',
+      (client: ClusterClient) => client.put('a', '1', { lease: 7 }),
+    ],
+    [
+      'a value that is no text',
+      'INVALID_PARAMS',
+      (client: ClusterClient) => client.put('a', Uint8Array.of(0xff)),
+    ],
   ] as const)('is named with the advice to update it when it refuses %s', async (_, kind, call) => {
     const { nodes, dial } = talkative(3);
     const client = clientOf(at(nodes, 0), dial);

@@ -33,7 +33,11 @@ it.each([
   ['transaction', [{ success: [{ ...PUT, delete: 'other' }] }], "'delete'"],
   ['transaction', [{ success: [{ range: { prefix: 'k', type: 'delete' } }] }], "'type'"],
   ['transaction', [{ compare: [{ key: 'k', exists: 'false' }], success: [PUT] }], 'true or false'],
-  ['transaction', [{ compare: [{ key: 'k', version: { above: 0, under: 1 } }], success: [PUT] }], "'under'"],
+  [
+    'transaction',
+    [{ compare: [{ key: 'k', version: { above: 0, under: 1 } }], success: [PUT] }],
+    "'under'",
+  ],
   ['put', ['k', 'new', 'EX', 60], 'grantLease(ttlMs)'],
   ['put', ['k', 'new', 60], 'not a number'],
   ['put', ['k', 'new', () => {}], 'No callback'],
@@ -121,8 +125,18 @@ it.each([
 });
 
 it('has a signature for every public method', () => {
-  const internal = ['constructor', 'call', 'wrap', 'hasTransactions', 'putBatch', 'runtime', 'openSession'];
-  const methods = [RaftKvClient, ClusterClient, KvClient].flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype));
+  const internal = [
+    'constructor',
+    'call',
+    'wrap',
+    'hasTransactions',
+    'putBatch',
+    'runtime',
+    'openSession',
+  ];
+  const methods = [RaftKvClient, ClusterClient, KvClient].flatMap(({ prototype }) =>
+    Object.getOwnPropertyNames(prototype),
+  );
   expect(new Set(methods)).toEqual(new Set([...Object.keys(CLIENT_SIGNATURES), ...internal]));
 });
 
@@ -133,9 +147,15 @@ it('refuses what locks, leases and elections would drop', async () => {
   const election = kv.election('e');
   await expect(Reflect.apply(kv.put, kv, ['k', 'v', lock])).rejects.toThrow('lock.fence');
   await expect(Reflect.apply(kv.put, kv, ['k', 'v', lease])).rejects.toThrow('{ lease }');
-  await expect(Reflect.apply(lock.release, lock, [() => {}])).rejects.toThrow('await lock.release(');
-  await expect(Reflect.apply(lease.revoke, lease, [() => {}])).rejects.toThrow('await lease.revoke(');
-  await expect(Reflect.apply(election.campaign, election, ['me', () => {}])).rejects.toThrow('campaign(value');
+  await expect(Reflect.apply(lock.release, lock, [() => {}])).rejects.toThrow(
+    'await lock.release(',
+  );
+  await expect(Reflect.apply(lease.revoke, lease, [() => {}])).rejects.toThrow(
+    'await lease.revoke(',
+  );
+  await expect(Reflect.apply(election.campaign, election, ['me', () => {}])).rejects.toThrow(
+    'campaign(value',
+  );
   expect(() => Reflect.apply(election.observe, election, [() => {}])).toThrow('for await');
 });
 
@@ -152,7 +172,9 @@ it.each([
 it.each([['prod'], [{ name: 'prod' }], [{ url: 'ws://127.0.0.1:1' }]])(
   'does not take the default cluster for %j',
   async (options) => {
-    await expect(Reflect.apply(RaftKvClient.local, RaftKvClient, [options])).rejects.toThrow('local({ cluster?');
+    await expect(Reflect.apply(RaftKvClient.local, RaftKvClient, [options])).rejects.toThrow(
+      'local({ cluster?',
+    );
   },
 );
 
@@ -160,10 +182,9 @@ it('keeps calls working that have more arguments or options than they need', asy
   const kv = (await startStore()).connect();
   const shared = { deadlineMs: 10_000, consistency: 'linearizable', traceId: 'abc' } as const;
   await kv.put('k', 'v', shared);
-  expect(await Promise.all(Reflect.apply(Array.prototype.map, ['k', 'none'], [kv.get, kv]))).toMatchObject([
-    { kv: { value: 'v' } },
-    { kv: null },
-  ]);
+  expect(
+    await Promise.all(Reflect.apply(Array.prototype.map, ['k', 'none'], [kv.get, kv])),
+  ).toMatchObject([{ kv: { value: 'v' } }, { kv: null }]);
   const lock = await Reflect.apply(kv.lock, kv, [42, { mode: 'exclusive' }, undefined]);
   expect(lock.key).toMatch(/^42\//);
   await lock.release('SIGTERM', 15);
@@ -177,7 +198,9 @@ it.each([
 ])('stores the bytes of %s', async (_, view) => {
   const kv = (await startStore()).connect();
   await kv.put('k', view);
-  expect(await kv.getBytes('k')).toEqual(Buffer.from(view.buffer, view.byteOffset, view.byteLength));
+  expect(await kv.getBytes('k')).toEqual(
+    Buffer.from(view.buffer, view.byteOffset, view.byteLength),
+  );
   expect((await kv.cas('k', view, 'new')).swapped).toBe(true);
 });
 
@@ -187,7 +210,10 @@ it('obeys all relations of a condition, the key that it names, and the lease of 
   const tolerated = { deadlineMs: Number.POSITIVE_INFINITY, traceId: 'abc', ttlMs: undefined };
   for (let version = 1; version <= 3; version += 1) {
     await kv.put('k', '', tolerated);
-    holds.push((await kv.transaction({ compare: [{ key: 'k', version: { above: 1, below: 3 } }] })).succeeded);
+    holds.push(
+      (await kv.transaction({ compare: [{ key: 'k', version: { above: 1, below: 3 } }] }))
+        .succeeded,
+    );
   }
   expect(holds).toEqual([false, true, false]);
   const other = { key: 'other', exists: true };
@@ -208,7 +234,8 @@ it('returns bytes whole from every call', async () => {
     (await kv.cas('k', null, bytes)).current,
     (await kv.cas('k', bytes, bytes)).current,
     (await kv.range({ prefix: 'k' })).kvs[0]?.value,
-    (await kv.transaction({ compare: [{ key: 'k', value: bytes }], success: [{ get: 'k' }] })).results[0]?.kv?.value,
+    (await kv.transaction({ compare: [{ key: 'k', value: bytes }], success: [{ get: 'k' }] }))
+      .results[0]?.kv?.value,
     (await watch[Symbol.asyncIterator]().next()).value.previous.value,
     (await kv.election('e').leader())?.value,
   ];

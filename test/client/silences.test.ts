@@ -44,10 +44,13 @@ it('leaves a hung node to which a client with stale reads has never connected', 
 it('does not search for a leader because a program aborts its calls before a healthy one can answer', () =>
   inCluster(async ({ cluster, pause }) => {
     const methods = new Set<string>();
-    const kv = new ClientMachine(cluster, 'hasty', createSeededRandom(1)).connect((_, send) => (method, ...rest) => {
-      methods.add(method);
-      return send(method, ...rest);
-    });
+    const kv = new ClientMachine(cluster, 'hasty', createSeededRandom(1)).connect(
+      (_, send) =>
+        (method, ...rest) => {
+          methods.add(method);
+          return send(method, ...rest);
+        },
+    );
     await kv.get('k');
     methods.clear();
     for (let round = 0; round < 20; round += 1) {

@@ -1,7 +1,10 @@
 import { expect, it } from 'vitest';
 import { clientMachine, simCluster } from '../support/sim-cluster.ts';
 
-/** Three simulated nodes, and a client whose put waits while the leader and one follower are down for `outageMs`. */
+/**
+ * Three simulated nodes, and a client whose put waits while the leader and one follower are down
+ * for `outageMs`.
+ */
 async function waitOutOutage(outageMs: number) {
   const cluster = simCluster({ valuesRepeat: true });
   let questions = 0;
@@ -37,6 +40,9 @@ it('asks a node that has promised news only twice a second', async () => {
   expect((await waitOutOutage(2_000)).questionsInOutage).toBeLessThanOrEqual(5);
 });
 
-it.each([10_000, 10_150, 10_300])('writes at once when a leader is elected after an outage of %i ms', async (outageMs) => {
-  expect((await waitOutOutage(outageMs)).delayMs).toBeLessThan(50);
-});
+it.each([10_000, 10_150, 10_300])(
+  'writes at once when a leader is elected after an outage of %i ms',
+  async (outageMs) => {
+    expect((await waitOutOutage(outageMs)).delayMs).toBeLessThan(50);
+  },
+);

@@ -47,9 +47,22 @@ describe('transactions on their way to the store', () => {
 
   it('gives each step its result, with bytes as they were written', () => {
     const request = {
-      success: [{ get: 'a' }, { get: 'b' }, { range: { prefix: '' } }, { delete: 'a' }, { put: 'b', value: '' }],
+      success: [
+        { get: 'a' },
+        { get: 'b' },
+        { range: { prefix: '' } },
+        { delete: 'a' },
+        { put: 'b', value: '' },
+      ],
     };
-    const kv = { key: 'a', value: '', base64: '/w==', createRevision: 1, modRevision: 1, version: 1 };
+    const kv = {
+      key: 'a',
+      value: '',
+      base64: '/w==',
+      createRevision: 1,
+      modRevision: 1,
+      version: 1,
+    };
     const answer = parseRpcResult('kv.txn', {
       succeeded: true,
       revision: 4,
@@ -65,7 +78,13 @@ describe('transactions on their way to the store', () => {
     expect(decodeTransactionResult(request, answer)).toEqual({
       succeeded: true,
       revision: 4,
-      results: [{ kv: decoded }, { kv: null }, { kvs: [decoded], count: 2, more: true }, { deleted: 1 }, {}],
+      results: [
+        { kv: decoded },
+        { kv: null },
+        { kvs: [decoded], count: 2, more: true },
+        { deleted: 1 },
+        {},
+      ],
     });
   });
 });

@@ -5,7 +5,11 @@ import { decodeWireKeyValue, encodeWireValue } from '../../src/client/values.ts'
 const stored = (value: string | Uint8Array): Uint8Array => {
   const sent = encodeWireValue(value);
   const kv = { key: 'k', createRevision: 1, modRevision: 1, version: 1, value: '', ...sent };
-  return new Uint8Array(textToBytes(decodeWireKeyValue(kv as Parameters<typeof decodeWireKeyValue>[0])?.value ?? 'none'));
+  return new Uint8Array(
+    textToBytes(
+      decodeWireKeyValue(kv as Parameters<typeof decodeWireKeyValue>[0])?.value ?? 'none',
+    ),
+  );
 };
 
 describe('values on the wire', () => {

@@ -1,4 +1,7 @@
-/** Plays simulated elections with late and lost votes, returning nodes and log conflicts, and compares them with the truth. */
+/**
+ * Plays simulated elections with late and lost votes, returning nodes and log conflicts, and
+ * compares them with the truth.
+ */
 
 import { describe, expect, it } from 'vitest';
 import type { NodeId } from '../../src/base/brand.ts';
@@ -10,7 +13,11 @@ import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { findContradictions, isTrueClaim } from '../support/claim-rules.ts';
 import { ConsoleSession } from '../support/console-session.ts';
 import { searchCases, searchSize } from '../support/search-size.ts';
-import { listMoments, WatchedSimulation, type WatchOptions } from '../support/watched-simulation.ts';
+import {
+  listMoments,
+  WatchedSimulation,
+  type WatchOptions,
+} from '../support/watched-simulation.ts';
 
 interface Case extends WatchOptions {
   run(simulation: WatchedSimulation, seed: number): Promise<void>;
@@ -20,7 +27,9 @@ interface Case extends WatchOptions {
 
 type LinkRule = (from: NodeId, to: NodeId) => string | null;
 
-/** Kills the leader while the other nodes have these links, which are healed after three seconds. */
+/**
+ * Kills the leader while the other nodes have these links, which are healed after three seconds.
+ */
 async function failOver(simulation: WatchedSimulation, ...rules: LinkRule[]): Promise<void> {
   const faults: (number | null)[] = [];
   for (const rule of rules) faults.push(...(await simulation.setLinks(rule)));
@@ -38,20 +47,38 @@ const delayOf = (seed: number, from: NodeId, to: NodeId): number =>
 const slowPreVotes = (): string => '--delay 40ms --only pre-vote-reply';
 
 const withUnevenVotes: Case['run'] = (simulation, seed) =>
-  failOver(simulation, slowPreVotes, (from, to) => `--delay ${delayOf(seed, from, to)}ms --only vote`);
+  failOver(
+    simulation,
+    slowPreVotes,
+    (from, to) => `--delay ${delayOf(seed, from, to)}ms --only vote`,
+  );
 
-/** Two nodes campaign at once. The requests of the first reach the voters sooner, and the second hears of it late. */
+/**
+ * Two nodes campaign at once. The requests of the first reach the voters sooner, and the second
+ * hears of it late.
+ */
 function withTwoRivals(replyDelayMs: number): Case['run'] {
   return async (simulation, seed) => {
     const { env, firstLeader, firstFollowers } = simulation;
     const rivals = firstFollowers.slice(0, 2);
     const [first, second] = rivals;
-    await simulation.setLinks((from) => (rivals.includes(from) ? null : '--drop 1 --only pre-vote'));
-    await simulation.setLinks((from) => `--delay ${from === first ? 40 : 100 + 10 * seed}ms --only vote`);
-    await simulation.setLinks((from, to) => (from === first && to === second ? '--delay 700ms' : null));
-    const slowReplies = await simulation.setLinks(() => `--delay ${replyDelayMs}ms --only vote-reply`);
-    // The first attempts after a kill have short timeouts, so the rivals are held back until those are over.
-    const holds = await simulation.setLinks((from) => (rivals.includes(from) ? '--drop 1 --only pre-vote' : null));
+    await simulation.setLinks((from) =>
+      rivals.includes(from) ? null : '--drop 1 --only pre-vote',
+    );
+    await simulation.setLinks(
+      (from) => `--delay ${from === first ? 40 : 100 + 10 * seed}ms --only vote`,
+    );
+    await simulation.setLinks((from, to) =>
+      from === first && to === second ? '--delay 700ms' : null,
+    );
+    const slowReplies = await simulation.setLinks(
+      () => `--delay ${replyDelayMs}ms --only vote-reply`,
+    );
+    // The first attempts after a kill have short timeouts, so the rivals are held back until those
+    // are over.
+    const holds = await simulation.setLinks((from) =>
+      rivals.includes(from) ? '--drop 1 --only pre-vote' : null,
+    );
     await simulation.pass(500);
     await simulation.inject('kill', firstLeader);
     await simulation.pass(2_000);
@@ -94,14 +121,26 @@ const CASES: Readonly<Record<string, Case>> = {
   },
   'a fault that ends': {
     nodes: 3,
-    run: (simulation) => failOver(simulation, (from, to) => `--drop 1 --only ${from < to ? 'pre-vote' : 'vote'}`),
+    run: (simulation) =>
+      failOver(simulation, (from, to) => `--drop 1 --only ${from < to ? 'pre-vote' : 'vote'}`),
     shows: /2 faults end, including link n\d n\d/,
   },
-  'split votes': { run: (simulation) => failOver(simulation, () => '--delay 60ms'), shows: /are split: n\d has received/ },
-  'requests that arrive after the victory': { run: withTwoRivals(1), shows: /a working leader is not replaced/ },
+  'split votes': {
+    run: (simulation) => failOver(simulation, () => '--delay 60ms'),
+    shows: /are split: n\d has received/,
+  },
+  'requests that arrive after the victory': {
+    run: withTwoRivals(1),
+    shows: /a working leader is not replaced/,
+  },
   'clocks that differ': { run: withUnevenVotes, skewMs: -300, shows: /loses/ },
   'a restarted node': { nodes: 3, hasLinks: true, run: withReturn('kill', 0), shows: /is back/ },
-  'a restart that is noticed late': { nodes: 3, hasLinks: true, run: withReturn('kill', 800), shows: /is back/ },
+  'a restart that is noticed late': {
+    nodes: 3,
+    hasLinks: true,
+    run: withReturn('kill', 800),
+    shows: /is back/,
+  },
   'one survivor': {
     nodes: 3,
     run: async (simulation) => {
@@ -119,8 +158,11 @@ const CASES: Readonly<Record<string, Case>> = {
       await simulation.pass(500);
       await simulation.inject('kill', simulation.firstLeader);
       const findVoter = () =>
-        simulation.trace.find((event) => event.type === 'vote-cast' && event.granted && !event.preVote)?.node;
-      for (let ms = 0; ms < 5_000 && findVoter() === undefined; ms += 5) await simulation.env.pass(5);
+        simulation.trace.find(
+          (event) => event.type === 'vote-cast' && event.granted && !event.preVote,
+        )?.node;
+      for (let ms = 0; ms < 5_000 && findVoter() === undefined; ms += 5)
+        await simulation.env.pass(5);
       await simulation.env.pass(35);
       await simulation.inject('kill', findVoter() as NodeId, 35);
       await simulation.awaitElection();
@@ -129,19 +171,35 @@ const CASES: Readonly<Record<string, Case>> = {
   },
 };
 
-function* checkStep(simulation: WatchedSimulation, { election, status, wall }: Moment): Generator<string> {
+function* checkStep(
+  simulation: WatchedSimulation,
+  { election, status, wall }: Moment,
+): Generator<string> {
   const step = election?.steps.at(-1) ?? expect.fail('the moment is not a step');
   const earlier = election?.steps.slice(0, -1).map(({ claim }) => claim) ?? [];
   const { recording, trace, truths, truthsByTime } = simulation;
-  const current = step.event === null ? [...truthsByTime].find(([time]) => time >= wall)?.[1] : truths.get(step.event.seq);
-  if (current === undefined || !isTrueClaim(step.claim, { trace, current, initial: recording.statusAt(0) })) yield 'it is false';
+  const current =
+    step.event === null
+      ? [...truthsByTime].find(([time]) => time >= wall)?.[1]
+      : truths.get(step.event.seq);
+  if (
+    current === undefined ||
+    !isTrueClaim(step.claim, { trace, current, initial: recording.statusAt(0) })
+  )
+    yield 'it is false';
   yield* findContradictions(step, earlier);
   const header = whyWritesStop(toShownStatus(status, wall)) ?? '';
   if (header.includes('links are cut')) yield 'no link is cut';
   if (step.type === 'victory' && header.includes('connected')) yield `the header says "${header}"`;
 }
 
-const QUICK_CASES = ['late votes', 'a restarted node', 'many failed terms', 'a fault that ends', 'one survivor'];
+const QUICK_CASES = [
+  'late votes',
+  'a restarted node',
+  'many failed terms',
+  'a fault that ends',
+  'one survivor',
+];
 const selectedNames = searchCases(Object.keys(CASES), QUICK_CASES);
 const selectedCases = Object.entries(CASES).filter(([name]) => selectedNames.includes(name));
 
@@ -154,7 +212,8 @@ it.each(selectedCases)('tells an election with %s truly', async (_, { run, shows
     for (const moment of listMoments(new RecordingNavigator(simulation.recording), 'play')) {
       const text = moment.election?.steps.at(-1)?.text ?? '';
       sentences.push(text);
-      for (const problem of checkStep(simulation, moment)) wrong.push(`seed ${seed}, "${text}": ${problem}`);
+      for (const problem of checkStep(simulation, moment))
+        wrong.push(`seed ${seed}, "${text}": ${problem}`);
     }
   }
   expect(wrong).toEqual([]);
@@ -164,31 +223,40 @@ it.each(selectedCases)('tells an election with %s truly', async (_, { run, shows
 it.each([
   ['alone', false],
   ['beside another fault', true],
-])('draws the wall of a played election exactly until a partition heals %s', async (_, hasOtherFault) => {
-  for (let seed = 1; seed <= searchSize(20, 2); seed += 1) {
-    const simulation = await WatchedSimulation.open(seed, { nodes: 3, hasLinks: true });
-    const { env, recording } = simulation;
-    if (hasOtherFault) await simulation.setLinks(() => '--delay 1ms');
-    await simulation.pass(500);
-    const groups = env.driver.status().nodes.map(({ id }) => [id]);
-    const { fault } = await env.run(env.driver.act({ type: 'partition', groups, forMs: null }));
-    await simulation.pass(5_000);
-    await simulation.heal(fault);
-    await simulation.awaitElection();
+])(
+  'draws the wall of a played election exactly until a partition heals %s',
+  async (_, hasOtherFault) => {
+    for (let seed = 1; seed <= searchSize(20, 2); seed += 1) {
+      const simulation = await WatchedSimulation.open(seed, { nodes: 3, hasLinks: true });
+      const { env, recording } = simulation;
+      if (hasOtherFault) await simulation.setLinks(() => '--delay 1ms');
+      await simulation.pass(500);
+      const groups = env.driver.status().nodes.map(({ id }) => [id]);
+      const { fault } = await env.run(env.driver.act({ type: 'partition', groups, forMs: null }));
+      await simulation.pass(5_000);
+      await simulation.heal(fault);
+      await simulation.awaitElection();
 
-    const moments = listMoments(new RecordingNavigator(recording), 'play');
-    const isHealed = moments.map(({ election }) => election?.steps.some(({ claim }) => claim.kind === 'heal'));
-    const isWhole = moments.map(({ status }) =>
-      status.nodes.every((from) => status.nodes.every((to) => !isCut(status, from.id, to.id))),
-    );
-    expect(new Set(isHealed).size).toBe(2);
-    expect(isWhole, `seed ${seed}`).toEqual(isHealed);
-  }
-});
+      const moments = listMoments(new RecordingNavigator(recording), 'play');
+      const isHealed = moments.map(({ election }) =>
+        election?.steps.some(({ claim }) => claim.kind === 'heal'),
+      );
+      const isWhole = moments.map(({ status }) =>
+        status.nodes.every((from) => status.nodes.every((to) => !isCut(status, from.id, to.id))),
+      );
+      expect(new Set(isHealed).size).toBe(2);
+      expect(isWhole, `seed ${seed}`).toEqual(isHealed);
+    }
+  },
+);
 
 describe('a log conflict', () => {
   /** Leaves the isolated leader with entries that a newer leader does not have. */
-  async function createConflict(seed: number, entries: number, options: WatchOptions = {}): Promise<WatchedSimulation> {
+  async function createConflict(
+    seed: number,
+    entries: number,
+    options: WatchOptions = {},
+  ): Promise<WatchedSimulation> {
     const simulation = await WatchedSimulation.open(seed, { nodes: 3, ...options });
     const { env, firstLeader } = simulation;
     await simulation.pass(500);
@@ -204,25 +272,34 @@ describe('a log conflict', () => {
     return simulation;
   }
 
-  it.each(searchCases([1, 3, 150], [3]))('shows %i conflicting entries exactly until their deletion', async (entries) => {
-    for (let seed = 1; seed <= searchSize(20, 2); seed += 1) {
-      const simulation = await createConflict(seed, entries, { areEventsLate: seed % 4 > 1 });
-      const logOf = ({ nodes }: ClusterStatus) => nodes.find(({ id }) => id === simulation.firstLeader)?.status;
-      const conflicting = logOf(simulation.env.driver.status());
-      const healedAt = simulation.env.now;
-      await simulation.heal(null);
-      await simulation.pass(2_000);
-      const moments = listMoments(new RecordingNavigator(simulation.recording), 'event-back').filter(
-        ({ wall }) => wall >= healedAt,
-      );
-      const isStored = moments.map(({ events }) => events.every(({ raft }) => raft?.type !== 'truncated'));
-      const isShown = moments.map(
-        ({ status }) => logOf(status)?.lastIndex === conflicting?.lastIndex && logOf(status)?.lastTerm === conflicting?.lastTerm,
-      );
-      expect(new Set(isStored).size).toBe(2);
-      expect(isShown, `seed ${seed}`).toEqual(isStored);
-    }
-  });
+  it.each(searchCases([1, 3, 150], [3]))(
+    'shows %i conflicting entries exactly until their deletion',
+    async (entries) => {
+      for (let seed = 1; seed <= searchSize(20, 2); seed += 1) {
+        const simulation = await createConflict(seed, entries, { areEventsLate: seed % 4 > 1 });
+        const logOf = ({ nodes }: ClusterStatus) =>
+          nodes.find(({ id }) => id === simulation.firstLeader)?.status;
+        const conflicting = logOf(simulation.env.driver.status());
+        const healedAt = simulation.env.now;
+        await simulation.heal(null);
+        await simulation.pass(2_000);
+        const moments = listMoments(
+          new RecordingNavigator(simulation.recording),
+          'event-back',
+        ).filter(({ wall }) => wall >= healedAt);
+        const isStored = moments.map(({ events }) =>
+          events.every(({ raft }) => raft?.type !== 'truncated'),
+        );
+        const isShown = moments.map(
+          ({ status }) =>
+            logOf(status)?.lastIndex === conflicting?.lastIndex &&
+            logOf(status)?.lastTerm === conflicting?.lastTerm,
+        );
+        expect(new Set(isStored).size).toBe(2);
+        expect(isShown, `seed ${seed}`).toEqual(isStored);
+      }
+    },
+  );
 
   it('shows no partition once the former leader has heard from the other side', async () => {
     const simulation = await createConflict(1, 1, { hasLinks: true });
@@ -230,10 +307,12 @@ describe('a log conflict', () => {
     const healedAt = simulation.env.now;
     await simulation.heal(null);
     await simulation.pass(2_000);
-    const moments = listMoments(new RecordingNavigator(simulation.recording), 'event-back').filter(({ wall, events }) => {
-      const type = events.at(-1)?.raft?.type;
-      return wall >= healedAt && (type === 'role' || type === 'truncated');
-    });
+    const moments = listMoments(new RecordingNavigator(simulation.recording), 'event-back').filter(
+      ({ wall, events }) => {
+        const type = events.at(-1)?.raft?.type;
+        return wall >= healedAt && (type === 'role' || type === 'truncated');
+      },
+    );
     const groupCounts = moments.map(({ status }) => groupNodes(status).length);
     expect(new Set(groupCounts)).toEqual(new Set([1]));
   });

@@ -12,16 +12,39 @@ import { searchSample } from '../support/search-size.ts';
 beforeAll(() => void vi.stubEnv('TZ', 'UTC'));
 afterAll(() => void vi.unstubAllEnvs());
 
-/** What each picture must tell in words: which node leads, whether writes work, and what is broken. */
+/**
+ * What each picture must tell in words: which node leads, whether writes work, and what is broken.
+ */
 const FACTS: Readonly<Record<string, readonly RegExp[]>> = {
   idle: [/n\d leads term 1/, /all logs are equal/, /LEADER/, /Writes survive 2/, /Write a key/],
-  traffic: [/n\d leads term 1/, /all 5 .* k\d=#\d+/, /\d\d commits\/s/, /user:42 +ann.*\n. traffic\/1fce\/k1 +#\d+/],
+  traffic: [
+    /n\d leads term 1/,
+    /all 5 .* k\d=#\d+/,
+    /\d\d commits\/s/,
+    /user:42 +ann.*\n. traffic\/1fce\/k1 +#\d+/,
+  ],
   election: [/WRITES STOPPED: no leader/, /down/, /candidate/, /2, needs 3/],
-  partitioned: [/n\d leads term \d/, /majority: serves/, /minority/, /conflicts/, /color +blue +\S red/, /n\d \(?stale/],
-  'no-quorum': [/WRITES STOPPED for \ds: 2 of 5 nodes/, /down.*down.*down.*pre-vote/, /2, needs 3/, /Next: heal/],
+  partitioned: [
+    /n\d leads term \d/,
+    /majority: serves/,
+    /minority/,
+    /conflicts/,
+    /color +blue +\S red/,
+    /n\d \(?stale/,
+  ],
+  'no-quorum': [
+    /WRITES STOPPED for \ds: 2 of 5 nodes/,
+    /down.*down.*down.*pre-vote/,
+    /2, needs 3/,
+    /Next: heal/,
+  ],
 };
 const CASES = Object.keys(FACTS).flatMap((name) =>
-  [[80, 24] as const, [120, 40] as const, [200, 60] as const].map(([columns, rows]) => ({ name, columns, rows })),
+  [[80, 24] as const, [120, 40] as const, [200, 60] as const].map(([columns, rows]) => ({
+    name,
+    columns,
+    rows,
+  })),
 );
 
 it.each(process.env['UPDATE_GOLDENS'] === '1' ? CASES : searchSample(CASES, 2))(
@@ -30,9 +53,12 @@ it.each(process.env['UPDATE_GOLDENS'] === '1' ? CASES : searchSample(CASES, 2))(
     const { state, text } = await playScene(name, { columns, rows });
     const ascii = renderFrame(state, ASCII_GLYPHS).rows.map(plainText).join('\n');
     expect(ascii).toMatch(/^[ -~\n]+$/);
-    for (const fact of FACTS[name] ?? []) for (const drawn of [text, ascii]) expect(drawn).toMatch(fact);
+    for (const fact of FACTS[name] ?? [])
+      for (const drawn of [text, ascii]) expect(drawn).toMatch(fact);
     const terminal = new FakeOutput(columns, rows);
-    const lines = renderFrame(state, UTF8_GLYPHS).rows.map((row) => toAnsi(row, selectTheme('dark', false)));
+    const lines = renderFrame(state, UTF8_GLYPHS).rows.map((row) =>
+      toAnsi(row, selectTheme('dark', false)),
+    );
     await new Promise((resolve) => terminal.write(lines.join('\n'), resolve));
     const file = `dashboard-${name}-${columns}x${rows}`;
     expectScreen(text, file);

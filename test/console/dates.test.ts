@@ -22,12 +22,16 @@ describe.each([
     const event = fakeEvent(1, 'a note', { time: Date.parse('2026-03-02T23:58:00Z') });
     const line = formatEventLine(event, true, Date.parse(`${now}Z`));
     expect([line.slice(0, 12), line.slice(26)]).toEqual(['23:58:00.000', text]);
-    expect(formatEventLine(event, false, Date.parse(`${now}Z`))).toBe(formatEventLine(event, false, event.time));
+    expect(formatEventLine(event, false, Date.parse(`${now}Z`))).toBe(
+      formatEventLine(event, false, event.time),
+    );
   });
 
   it(`is ${local} in the note on a read`, () => {
     const get = COMMAND_REGISTRY.find(({ name }) => name === 'get') ?? null;
-    expect(markAsPast({ lines: [], json: {}, exit: 0 }, get, moment, wall).trailer).toContain(`at ${local}, revision`);
+    expect(markAsPast({ lines: [], json: {}, exit: 0 }, get, moment, wall).trailer).toContain(
+      `at ${local}, revision`,
+    );
   });
 
   it(`is ${local} in the error of a read in a recording`, async () => {

@@ -1,4 +1,7 @@
-/** Every frame of a console on simulated nodes under traffic, whose statuses have different ages as those of real nodes do. */
+/**
+ * Every frame of a console on simulated nodes under traffic, whose statuses have different ages as
+ * those of real nodes do.
+ */
 
 import { expect, it } from 'vitest';
 import { readRangePages } from '../../src/client/range-pages.ts';
@@ -38,10 +41,18 @@ it('draws only states that Raft can reach and that the faults allow', async () =
     await cluster.pass(1_200);
   }
   // A busy console sees no status between the kill and the election.
-  await env.run(driver.act({ type: 'kill', nodes: [driver.status().leader ?? expect.fail('no leader')], forMs: null }));
+  await env.run(
+    driver.act({
+      type: 'kill',
+      nodes: [driver.status().leader ?? expect.fail('no leader')],
+      forMs: null,
+    }),
+  );
   await env.pass(3_000);
   cluster.look();
-  expect(session.state.events.items.at(-1)?.text).toMatch(/^as predicted: .* writes paused for 0\.\d s/);
+  expect(session.state.events.items.at(-1)?.text).toMatch(
+    /^as predicted: .* writes paused for 0\.\d s/,
+  );
   await cluster.type('pause followers');
   expect(await cluster.pass(3_000)).toMatch(/WRITES STOPPED.*writes are stopped/s);
   expect([...claims, ...findFalseEvents(session.state.events.items)]).toEqual([]);
@@ -56,10 +67,16 @@ it.each([10, 5_000])(
     await cluster.type('transfer n1');
     const names = Array.from({ length: count }, (_, i) => `app/${i}`);
     for (let at = 0; at < count; at += 100)
-      await env.run(driver.kv.transaction({ success: names.slice(at, at + 100).map((put) => ({ put, value: 'old' })) }));
+      await env.run(
+        driver.kv.transaction({
+          success: names.slice(at, at + 100).map((put) => ({ put, value: 'old' })),
+        }),
+      );
     const rewrite = async (key: string, value: string): Promise<void> => {
       await env.run(driver.kv.put(key, value));
-      await env.run(Promise.all(Array.from({ length: 92 }, () => driver.kv.put('heartbeat', 'alive'))));
+      await env.run(
+        Promise.all(Array.from({ length: 92 }, () => driver.kv.put('heartbeat', 'alive'))),
+      );
     };
     /** A console that opens now has seen none of the changes. */
     const check = async (): Promise<string> => {
@@ -72,7 +89,10 @@ it.each([10, 5_000])(
         rows = rows + ((result as { kvs?: unknown[] }).kvs?.length ?? 1);
         return result;
       });
-      const late = new ConsoleSession({ size: cluster.session.state.size, now: env.now }, { ...driver, kv });
+      const late = new ConsoleSession(
+        { size: cluster.session.state.size, now: env.now },
+        { ...driver, kv },
+      );
       late.take({ type: 'clock', now: env.now, wall: env.now });
       await cluster.pass(3_500);
       const stores = new Map<string, KeyValue[]>();
@@ -100,7 +120,9 @@ it.each([10, 5_000])(
     await cluster.type('isolate n3');
     await cluster.pass(200);
     await rewrite('zone', 'blue');
-    expect(await check()).toMatch(/n3 \(stale\).*\n│.zone +blue +╳ red .*\n│.heartbeat +alive +╳ alive \(rev \d+\)/);
+    expect(await check()).toMatch(
+      /n3 \(stale\).*\n│.zone +blue +╳ red .*\n│.heartbeat +alive +╳ alive \(rev \d+\)/,
+    );
   },
   60_000,
 );

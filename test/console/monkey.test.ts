@@ -19,7 +19,14 @@ import { withMembers } from '../support/any-members.ts';
 import { ConsoleBench } from '../support/console-bench.ts';
 import { consoleState, keys } from '../support/console-state.ts';
 import { EVERY_CAPABILITY } from '../support/fake-driver.ts';
-import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeFault, fakeLog, withNode } from '../support/fake-picture.ts';
+import {
+  FAKE_NOW,
+  fakeClusterStatus,
+  fakeEvent,
+  fakeFault,
+  fakeLog,
+  withNode,
+} from '../support/fake-picture.ts';
 import { HOSTILE, sceneDriver, sceneStatus } from '../support/fake-scene.ts';
 import { searchSize } from '../support/search-size.ts';
 import { BYTES, strayBytes } from '../support/terminal-bytes.ts';
@@ -36,26 +43,54 @@ const pick = <T>(random: RandomSource, items: readonly T[]): T => {
 /** Any state a cluster may be seen in, sound or not. */
 function anyClusterStatus(random: RandomSource): ClusterStatus {
   const count = random.integer(0, 10);
-  if (count === 0) return random.next() < 0.5 ? sceneStatus() : { ...fakeClusterStatus(1), nodes: [], leader: null };
+  if (count === 0)
+    return random.next() < 0.5
+      ? sceneStatus()
+      : { ...fakeClusterStatus(1), nodes: [], leader: null };
   const terms = Array.from({ length: random.integer(0, 300) }, (_, i) => 1 + Math.floor(i / 40));
-  let status = fakeClusterStatus(count, terms.length === 0 ? [1] : terms, random.integer(0, terms.length + 1));
+  let status = fakeClusterStatus(
+    count,
+    terms.length === 0 ? [1] : terms,
+    random.integer(0, terms.length + 1),
+  );
   for (const { id } of status.nodes) {
-    if (random.next() < 0.3) status = withNode(status, id, { state: pick(random, ['up', 'down', 'paused']) });
-    if (random.next() < 0.2) status = withNode(status, id, {}, fakeLog(terms.slice(0, random.integer(0, terms.length + 1)), 0));
+    if (random.next() < 0.3)
+      status = withNode(status, id, { state: pick(random, ['up', 'down', 'paused']) });
+    if (random.next() < 0.2)
+      status = withNode(
+        status,
+        id,
+        {},
+        fakeLog(terms.slice(0, random.integer(0, terms.length + 1)), 0),
+      );
     if (random.next() < 0.1) status = withNode(status, id, { seenAt: null }, null);
     if (random.next() < 0.2)
-      status = withNode(status, id, {}, { role: pick(random, ['candidate', 'pre-candidate', 'follower', 'leader']) });
+      status = withNode(
+        status,
+        id,
+        {},
+        { role: pick(random, ['candidate', 'pre-candidate', 'follower', 'leader']) },
+      );
     if (random.next() < 0.1) status = withNode(status, id, { url: pick(random, HOSTILE) });
   }
   const faults = Array.from({ length: random.integer(0, 6) }, (_, i) =>
     fakeFault(
       i + 1,
-      pick(random, ['kill n1', 'isolate n2', 'link n1 n2 --drop 1', 'partition n1 / n2,n3', pick(random, HOSTILE)]),
+      pick(random, [
+        'kill n1',
+        'isolate n2',
+        'link n1 n2 --drop 1',
+        'partition n1 / n2,n3',
+        pick(random, HOSTILE),
+      ]),
     ),
   );
   if (random.next() < 0.5) {
     const outgoing = random.next() < 0.3 ? random.integer(1, count + 1) : 0;
-    status = withMembers(status, random.integer(1, count + 1), { outgoing, from: random.integer(1, 9) });
+    status = withMembers(status, random.integer(1, count + 1), {
+      outgoing,
+      from: random.integer(1, 9),
+    });
   }
   return { ...status, faults, leader: random.next() < 0.3 ? null : (status.nodes[0]?.id ?? null) };
 }
@@ -72,7 +107,14 @@ function anyEvent(random: RandomSource, wall: number): ClusterEvent {
   const raft = pick(random, [
     null,
     { type: 'election', term: at, preVote: true, reason: 'silence' },
-    { type: 'vote-received', from: asNodeId('n2'), term: at, preVote: true, granted: false, refusal: 'leader-is-alive' },
+    {
+      type: 'vote-received',
+      from: asNodeId('n2'),
+      term: at,
+      preVote: true,
+      granted: false,
+      refusal: 'leader-is-alive',
+    },
     { type: 'role', role: 'leader', term: at, leader: asNodeId('n1'), reason: '' },
   ] as const);
   return fakeEvent(seq, text, {
@@ -86,19 +128,57 @@ function anyEvent(random: RandomSource, wall: number): ClusterEvent {
 
 const KEYS = [
   ...'abcdefghijklmnopqrstuvwxyzABCDEFGHJLPRSTW()0123456789 /:?!"\'{}[]<>,.-+_*%=漢é',
-  ...['up', 'down', 'left', 'right', 'home', 'end', 'page-up', 'page-down', 'enter', 'escape', 'tab', 'shift-tab'],
-  ...['backspace', 'delete', 'ctrl-c', 'ctrl-p', 'ctrl-r', 'ctrl-s', 'ctrl-u', 'ctrl-w', 'ctrl-y', 'ctrl-l', 'alt-b', 'alt-.'],
+  ...[
+    'up',
+    'down',
+    'left',
+    'right',
+    'home',
+    'end',
+    'page-up',
+    'page-down',
+    'enter',
+    'escape',
+    'tab',
+    'shift-tab',
+  ],
+  ...[
+    'backspace',
+    'delete',
+    'ctrl-c',
+    'ctrl-p',
+    'ctrl-r',
+    'ctrl-s',
+    'ctrl-u',
+    'ctrl-w',
+    'ctrl-y',
+    'ctrl-l',
+    'alt-b',
+    'alt-.',
+  ],
 ];
 
 /** What stands in for effects: the past is travelled, everything else gets some answer or none. */
-function answer(effect: Effect, navigator: RecordingNavigator, random: RandomSource, { now, wall }: State): Message | null {
+function answer(
+  effect: Effect,
+  navigator: RecordingNavigator,
+  random: RandomSource,
+  { now, wall }: State,
+): Message | null {
   switch (effect.type) {
     case 'travel':
       return { type: 'moment', move: effect.move, moment: navigator.go(effect.move) };
     case 'run-line':
     case 'act': {
-      const lines = Array.from({ length: random.integer(0, 5) }, () => pick(random, [...HOSTILE, 'one', 'two words']));
-      const result = { lines, json: null, exit: pick(random, [0, 1, 3, 4] as const), prose: random.next() < 0.5 };
+      const lines = Array.from({ length: random.integer(0, 5) }, () =>
+        pick(random, [...HOSTILE, 'one', 'two words']),
+      );
+      const result = {
+        lines,
+        json: null,
+        exit: pick(random, [0, 1, 3, 4] as const),
+        prose: random.next() < 0.5,
+      };
       return {
         type: 'finished',
         id: effect.id,
@@ -109,7 +189,12 @@ function answer(effect: Effect, navigator: RecordingNavigator, random: RandomSou
       };
     }
     case 'preview':
-      return { type: 'previewed', line: effect.line, text: pick(random, HOSTILE), severity: 'warn' };
+      return {
+        type: 'previewed',
+        line: effect.line,
+        text: pick(random, HOSTILE),
+        severity: 'warn',
+      };
     case 'complete':
       return {
         type: 'completed',
@@ -131,7 +216,8 @@ function answer(effect: Effect, navigator: RecordingNavigator, random: RandomSou
         ['logs', new Map()],
         ['tree', problem],
       ]);
-      if (effect.name === 'link-edit' ? random.next() < 0.5 : !results.has(effect.name)) return null;
+      if (effect.name === 'link-edit' ? random.next() < 0.5 : !results.has(effect.name))
+        return null;
       return { type: 'task-done', task: effect, result: results.get(effect.name), now, wall };
     }
     default:
@@ -158,14 +244,27 @@ describe(`a monkey with seed ${SEED}`, () => {
       const now = state.now + random.integer(0, 400);
       const wall = FAKE_NOW + now;
       const chance = random.next();
-      if (chance < 0.08) send({ type: 'resize', size: { columns: random.integer(1, 230), rows: random.integer(1, 70) } });
+      if (chance < 0.08)
+        send({
+          type: 'resize',
+          size: { columns: random.integer(1, 230), rows: random.integer(1, 70) },
+        });
       else if (chance < 0.2) {
         const status = anyClusterStatus(random);
         const events = Array.from({ length: random.integer(0, 6) }, () => anyEvent(random, wall));
         recording.append(status, events, now, wall);
-        send({ type: 'data', status, ownsNodes: random.next() < 0.5, events, dropped: random.integer(0, 2), now, wall });
+        send({
+          type: 'data',
+          status,
+          ownsNodes: random.next() < 0.5,
+          events,
+          dropped: random.integer(0, 2),
+          now,
+          wall,
+        });
       } else if (chance < 0.25) send({ type: 'clock', now, wall });
-      else if (chance < 0.27) send({ type: 'key', key: { type: 'paste', text: pick(random, HOSTILE) }, now, wall });
+      else if (chance < 0.27)
+        send({ type: 'key', key: { type: 'paste', text: pick(random, HOSTILE) }, now, wall });
       else for (const key of keys(pick(random, KEYS))) send({ type: 'key', key, now, wall });
       const { columns, rows } = state.size;
       const drawn = renderFrame(state, random.next() < 0.5 ? UTF8_GLYPHS : ASCII_GLYPHS).rows;
@@ -211,7 +310,9 @@ async function play(random: RandomSource, end: number): Promise<void> {
     else if (chance < 0.18) driver.emit(anyEvent(random, FAKE_NOW));
     else {
       bench.clock.forward(random.integer(0, 400));
-      bench.input.write(Array.from({ length: random.integer(1, 4) }, () => pick(random, BYTES)).join(''));
+      bench.input.write(
+        Array.from({ length: random.integer(1, 4) }, () => pick(random, BYTES)).join(''),
+      );
     }
     await new Promise((resolve) => setTimeout(resolve, 2));
     const rest = strayBytes(bench.output.written.slice(checked));

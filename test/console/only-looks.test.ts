@@ -9,7 +9,10 @@ import { consoleState } from '../support/console-state.ts';
 import { fakeClusterStatus } from '../support/fake-picture.ts';
 
 const screen = (change: Partial<State>): string =>
-  renderFrame({ ...consoleState({ columns: 120, rows: 40 }, fakeClusterStatus(3)), ...change }, UTF8_GLYPHS)
+  renderFrame(
+    { ...consoleState({ columns: 120, rows: 40 }, fakeClusterStatus(3)), ...change },
+    UTF8_GLYPHS,
+  )
     .rows.map(plainText)
     .join('\n');
 

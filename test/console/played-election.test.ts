@@ -27,11 +27,14 @@ afterAll(() => {
 });
 
 const LARGE = { columns: 200, rows: 60 };
-const afterKill = (changes: Partial<State> = {}): ConsoleSession => watchElections(changes, 'kill leader');
-const stepOf = ({ state }: ConsoleSession): number | undefined => state.moment?.election?.steps.length;
+const afterKill = (changes: Partial<State> = {}): ConsoleSession =>
+  watchElections(changes, 'kill leader');
+const stepOf = ({ state }: ConsoleSession): number | undefined =>
+  state.moment?.election?.steps.length;
 
 async function stepTo(session: ConsoleSession, text: string): Promise<string> {
-  const isThere = (): boolean => session.state.moment?.election?.steps.at(-1)?.text.includes(text) === true;
+  const isThere = (): boolean =>
+    session.state.moment?.election?.steps.at(-1)?.text.includes(text) === true;
   if (session.state.moment === null) await session.press('<');
   while (!isThere() && stepOf(session) !== undefined) await session.press('.');
   expect(isThere()).toBe(true);
@@ -54,7 +57,11 @@ it('has a sentence for each step of the first election, a kill, a cut, a transfe
   const navigator = new RecordingNavigator(loadElections());
   while (navigator.go('election-back') !== null);
   const elections: string[] = [];
-  for (let moment = navigator.go('here'); moment?.election !== undefined; moment = navigator.go('election-on')) {
+  for (
+    let moment = navigator.go('here');
+    moment?.election !== undefined;
+    moment = navigator.go('election-on')
+  ) {
     for (let left = moment.election.of - 1; left > 0; left -= 1) moment = navigator.go('play');
     elections.push(moment?.election?.steps.map(({ text }) => text).join('\n') ?? '');
   }
@@ -71,7 +78,9 @@ describe('P', () => {
       expect(session.text).toMatch(/WRITES STOPPED.*PAST/);
       expect(await session.expireTimers()).toContain(`PAST  ELECTION, STEP ${step} OF ${of}`);
     }
-    expect(await session.expireTimers()).toMatch(/n2 leads term 2[\s\S]*Esc returns to the present/);
+    expect(await session.expireTimers()).toMatch(
+      /n2 leads term 2[\s\S]*Esc returns to the present/,
+    );
     expect(await session.press('escape')).toContain('LIVE');
     expect(await session.expireTimers()).toContain('LIVE');
   });
@@ -120,9 +129,20 @@ describe('P', () => {
     const session = afterKill();
     const { status, now, wall } = session.state;
     expect(await session.press('P')).toContain('in the present, writes work');
-    const nodes = status.nodes.map((node) => (node.id === 'n1' ? node : { ...node, state: 'down' as const }));
-    const data = { status: { ...status, nodes, leader: null }, ownsNodes: true, events: [], dropped: 0, now, wall };
-    expect(await session.send({ type: 'data', ...data })).toContain('in the present, WRITES ARE STOPPED');
+    const nodes = status.nodes.map((node) =>
+      node.id === 'n1' ? node : { ...node, state: 'down' as const },
+    );
+    const data = {
+      status: { ...status, nodes, leader: null },
+      ownsNodes: true,
+      events: [],
+      dropped: 0,
+      now,
+      wall,
+    };
+    expect(await session.send({ type: 'data', ...data })).toContain(
+      'in the present, WRITES ARE STOPPED',
+    );
   });
 
   it('is a step of the first experiment', async () => {
@@ -157,8 +177,20 @@ describe('P', () => {
     await bench.type('p', has('Esc live'));
     expect(bench.output.text).not.toContain('P play');
     await bench.type('p', has('LIVE'));
-    const raft = { type: 'election', term: asTerm(3), preVote: true, reason: 'no leader in sight' } as const;
-    driver.emit(fakeEvent(1_000, 'asks for pre-votes', { time: FAKE_NOW + 1, node: asNodeId('n1'), kind: 'election', raft }));
+    const raft = {
+      type: 'election',
+      term: asTerm(3),
+      preVote: true,
+      reason: 'no leader in sight',
+    } as const;
+    driver.emit(
+      fakeEvent(1_000, 'asks for pre-votes', {
+        time: FAKE_NOW + 1,
+        node: asNodeId('n1'),
+        kind: 'election',
+        raft,
+      }),
+    );
     await bench.output.until(has('P plays it step by step'));
     await bench.type('P', has('STEP 1 OF'));
     await bench.detach();
@@ -181,7 +213,10 @@ describe('a step', () => {
     [120, 40],
     [200, 60],
   ])('is drawn at %ix%i', async (columns, rows) => {
-    expectScreen(await stepTo(afterKill({ size: { columns, rows } }), 'n4 refuses n2'), `played-election-${columns}x${rows}`);
+    expectScreen(
+      await stepTo(afterKill({ size: { columns, rows } }), 'n4 refuses n2'),
+      `played-election-${columns}x${rows}`,
+    );
   });
 
   it.each([
@@ -191,7 +226,9 @@ describe('a step', () => {
   ])('is marked in a diagram at %ix%i, which goes at Esc', async (columns, rows) => {
     const session = afterKill({ size: { columns, rows } });
     for (const round of [1, 2]) {
-      expect(await stepTo(session, 'n4 refuses n2'), `round ${round}`).toMatch(/▼ .*<─+•.* n4 refuses n2: has voted/);
+      expect(await stepTo(session, 'n4 refuses n2'), `round ${round}`).toMatch(
+        /▼ .*<─+•.* n4 refuses n2: has voted/,
+      );
       expect(await session.press('escape')).toMatch(/TIMELINE.*KEYS/s);
     }
   });
@@ -209,15 +246,20 @@ describe('a step', () => {
     const session = watchElections({ size: LARGE }, 'kill leader');
     await stepTo(session, 'n1 votes for n2');
     for (const view of '123567m')
-      expect(await session.press(view)).not.toMatch(/n2 leads|n2 won|n2 wins|LEADER|n2 leader|n2 T2|T2 no-op/);
+      expect(await session.press(view)).not.toMatch(
+        /n2 leads|n2 won|n2 wins|LEADER|n2 leader|n2 T2|T2 no-op/,
+      );
   });
 
   it('has exactly the votes that have arrived among its messages', async () => {
     const session = afterKill();
     const replies = (): readonly string[] =>
       listTraceLines(session.state).flatMap((line) => {
-        const message = line.type === 'row' && line.row.type === 'message' ? line.row.message : null;
-        return message?.kind === 'vote-reply' && message.to === 'n2' && message.fields['term'] === 2 ? message.from : [];
+        const message =
+          line.type === 'row' && line.row.type === 'message' ? line.row.message : null;
+        return message?.kind === 'vote-reply' && message.to === 'n2' && message.fields['term'] === 2
+          ? message.from
+          : [];
       });
     await stepTo(session, 'n3 votes for n2');
     expect(replies()).toEqual(['n3']);
@@ -242,15 +284,21 @@ it('tells a screen reader the steps of the last election', () => {
 describe('the line that asks the minority', () => {
   const withKeys = (size: State['size'], ...keys: readonly string[]): State => {
     const { state } = watchElections({ size });
-    const nodes = state.status.nodes.map((node) => ({ ...node, status: node.status && { ...node.status, keys: keys.length } }));
+    const nodes = state.status.nodes.map((node) => ({
+      ...node,
+      status: node.status && { ...node.status, keys: keys.length },
+    }));
     const rows = keys.map((key) => ({ key, value: '1', modRevision: 1 }) as never);
     return recentKeys.set({ ...state, status: { ...state.status, nodes } }, { rows });
   };
 
-  it.each([{ columns: 80, rows: 24 }, LARGE])('names a node behind the wall and an unused key at $columns columns', (size) => {
-    expect(screenText(withKeys(size, 'color'))).toContain('type :at n4 put x 1');
-    expect(screenText(withKeys(size, 'x', 'x2'))).toContain('type :at n4 put x3 1');
-  });
+  it.each([{ columns: 80, rows: 24 }, LARGE])(
+    'names a node behind the wall and an unused key at $columns columns',
+    (size) => {
+      expect(screenText(withKeys(size, 'color'))).toContain('type :at n4 put x 1');
+      expect(screenText(withKeys(size, 'x', 'x2'))).toContain('type :at n4 put x3 1');
+    },
+  );
 
   it('avoids short names if the store has keys that the console has not read', () => {
     const state = recentKeys.set(withKeys(LARGE, 'color', 'x'), { rows: [] });
@@ -259,7 +307,10 @@ describe('the line that asks the minority', () => {
 
   it('is missing without a cut, on etcd, and where it could not be run', () => {
     const state = withKeys(LARGE);
-    const limited = { ...state, status: { ...state.status, limitedToken: { name: 'app', rules: [] } as never } };
+    const limited = {
+      ...state,
+      status: { ...state.status, limitedToken: { name: 'app', rules: [] } as never },
+    };
     for (const each of [afterKill().state, onEtcd(state), { ...state, writable: false }, limited])
       expect(screenText(each)).not.toContain(':at n');
   });

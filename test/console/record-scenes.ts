@@ -1,4 +1,6 @@
-/** Runs simulated clusters, and records the scenes of the golden screens: `npm run screens:record`. */
+/**
+ * Runs simulated clusters, and records the scenes of the golden screens: `npm run screens:record`.
+ */
 
 import { writeFileSync } from 'node:fs';
 import { brotliCompressSync, constants } from 'node:zlib';
@@ -32,7 +34,9 @@ class Run {
   }
 
   static async open(): Promise<Run> {
-    return new Run(await SimulatedConsole.open({ columns: 80, rows: 24 }, 5, 1, { keepsMessages: true }));
+    return new Run(
+      await SimulatedConsole.open({ columns: 80, rows: 24 }, 5, 1, { keepsMessages: true }),
+    );
   }
 
   get leader(): NodeId {
@@ -47,7 +51,8 @@ class Run {
   /** Steps from message to message, for moments that are shorter than a frame. */
   async stepUntil(isReached: () => boolean): Promise<void> {
     const { env } = this.cluster;
-    for (const end = env.now + 5_000; !isReached(); ) if (!(await env.step(end))) throw new Error('the moment did not come');
+    for (const end = env.now + 5_000; !isReached(); )
+      if (!(await env.step(end))) throw new Error('the moment did not come');
     this.cluster.look();
   }
 
@@ -56,7 +61,9 @@ class Run {
     const { driver, env, session } = this.cluster;
     const status = driver.status();
     const last = this.#frames.at(-1);
-    const events = session.state.events.items.filter(({ seq, kind }) => !this.#seen.has(seq) && kind !== 'note');
+    const events = session.state.events.items.filter(
+      ({ seq, kind }) => !this.#seen.has(seq) && kind !== 'note',
+    );
     const isDue = last === undefined || env.now - last.time >= FRAME_MS - 1;
     if (!isScene && !isDue && classifyStatusChange(last.status, status) !== 'state') return;
     for (const { seq } of events) this.#seen.add(seq);
@@ -69,18 +76,39 @@ class Run {
     this.#addFrame(true);
     const { nodes } = driver.status();
     const logOf = (id: NodeId) =>
-      driver.readLog(id, asLogIndex(1), 10_000).map((row) => ({ ...row, time: asWallClockTime(driver.appendedAt(row)) }));
+      driver
+        .readLog(id, asLogIndex(1), 10_000)
+        .map((row) => ({ ...row, time: asWallClockTime(driver.appendedAt(row)) }));
     const promises = CLUSTER_INVARIANTS.map((invariant) => {
       const checked = invariants.checked(invariant.id);
       const lastAt = checked === 0 ? null : asWallClockTime(env.now);
-      return { ...invariant, state: checked === 0 ? 'not-yet' : 'holds', checked, lastAt, detail: null } as const;
+      return {
+        ...invariant,
+        state: checked === 0 ? 'not-yet' : 'holds',
+        checked,
+        lastAt,
+        detail: null,
+      } as const;
     });
-    const checks = { promises, coverage: { from: 1, to: invariants.commitIndex, behind: 0, skipped: 0 }, traffic: NO_TRAFFIC };
+    const checks = {
+      promises,
+      coverage: { from: 1, to: invariants.commitIndex, behind: 0, skipped: 0 },
+      traffic: NO_TRAFFIC,
+    };
     const logs = Object.fromEntries(nodes.map(({ id }) => [id, logOf(id)]));
-    const scene = { run: runs.indexOf(this.#frames), frames: this.#frames.length, logs, checks, ...more };
+    const scene = {
+      run: runs.indexOf(this.#frames),
+      frames: this.#frames.length,
+      logs,
+      checks,
+      ...more,
+    };
     const { kvs } = await env.peek(null)('kv.range', { limit: 1_000, consistency: 'stale' }, {});
-    const cutOff = groupNodes(driver.status()).flatMap((group) => (group.hasQuorum ? [] : group.nodes));
-    const readAll = async ({ id }: ObservedNode) => [id, (await env.peek(id)('kv.range', { limit: 1_000 }, {})).kvs] as const;
+    const cutOff = groupNodes(driver.status()).flatMap((group) =>
+      group.hasQuorum ? [] : group.nodes,
+    );
+    const readAll = async ({ id }: ObservedNode) =>
+      [id, (await env.peek(id)('kv.range', { limit: 1_000 }, {})).kvs] as const;
     const stale = await Promise.all(cutOff.filter(({ state }) => state === 'up').map(readAll));
     scenes[name] = { ...scene, keys: kvs, staleKeys: Object.fromEntries(stale) };
   }
@@ -98,14 +126,21 @@ async function recordOutages(): Promise<void> {
   await run.save('traffic');
   await cluster.env.run(cluster.env.driver.act({ type: 'kill', nodes: [run.leader], forMs: null }));
   await run.stepUntil(() =>
-    cluster.env.driver.status().nodes.some(({ status }) => status?.role === 'candidate' && status.votes?.granted.length === 2),
+    cluster.env.driver
+      .status()
+      .nodes.some(
+        ({ status }) => status?.role === 'candidate' && status.votes?.granted.length === 2,
+      ),
   );
   await run.save('election');
   await cluster.pass(3_000);
   await run.play('heal', 4_000);
   await run.play('put color red', 1_000);
   const others = cluster.driver.status().nodes.flatMap(({ id }) => (id === run.leader ? [] : id));
-  await run.play(`partition ${others.slice(0, 3)} / ${[run.leader, ...others.slice(3)].sort()}`, 10_000);
+  await run.play(
+    `partition ${others.slice(0, 3)} / ${[run.leader, ...others.slice(3)].sort()}`,
+    10_000,
+  );
   await run.play('put color blue', 2_000);
   await run.save('partitioned');
   await run.play('heal', 5_000);
@@ -113,7 +148,10 @@ async function recordOutages(): Promise<void> {
   await run.save('no-quorum');
 }
 
-/** A dead node with conflicting entries, a slow link, an isolated node, and a write that is not committed yet. */
+/**
+ * A dead node with conflicting entries, a slow link, an isolated node, and a write that is not
+ * committed yet.
+ */
 async function recordTrouble(): Promise<void> {
   const run = await Run.open();
   const { env } = run.cluster;
@@ -123,7 +161,12 @@ async function recordTrouble(): Promise<void> {
   await env.run(env.driver.kv.delete('city:ulm'));
   await put('city:ulm', '{"people":126329,"river":"Donau"}');
   for (let i = 0; i < 247; i += 1) {
-    const json = JSON.stringify({ name: `Ann ${i}`, age: i % 90, tags: ['a', 'b'], home: { city: 'Oslo' } });
+    const json = JSON.stringify({
+      name: `Ann ${i}`,
+      age: i % 90,
+      tags: ['a', 'b'],
+      home: { city: 'Oslo' },
+    });
     await put(`user:${String(i).padStart(5, '0')}`, i % 3 === 0 ? `plain value ${i}` : json);
   }
   await run.play('isolate n4', 100);
@@ -148,13 +191,19 @@ async function recordTrouble(): Promise<void> {
   const read = { key: 'city:ulm', consistency: 'stale' } as const;
   const { versions } = await env.peek(null)('kv.history', read, {});
   const running = env.driver.status().nodes.filter(({ state }) => state === 'up');
-  const copies = await Promise.all(running.map(async ({ id }) => [id, await env.peek(id)('kv.get', read, {})] as const));
+  const copies = await Promise.all(
+    running.map(async ({ id }) => [id, await env.peek(id)('kv.get', read, {})] as const),
+  );
   const times = new Map(
-    env.driver.readLog(run.leader, asLogIndex(1), 10_000).map((row) => [row.index, env.driver.appendedAt(row)]),
+    env.driver
+      .readLog(run.leader, asLogIndex(1), 10_000)
+      .map((row) => [row.index, env.driver.appendedAt(row)]),
   );
   const timed = versions.map((version) => {
     const { origin } = version;
-    return origin === null ? version : { ...version, origin: { ...origin, time: asWallClockTime(times.get(origin.index) ?? 0) } };
+    return origin === null
+      ? version
+      : { ...version, origin: { ...origin, time: asWallClockTime(times.get(origin.index) ?? 0) } };
   });
   await run.save('trouble', { key: { versions: timed, copies: Object.fromEntries(copies) } });
 }
@@ -180,7 +229,12 @@ async function recordLesson(language: LessonLanguage): Promise<void> {
       cluster.look();
       const name = `lesson-${page.kind}-${language}`;
       if ((page.kind === 'ask' || page.kind === 'outcome') && !saved.has(name))
-        saved.set(name, run.save(name, { lesson: { page, messages: structuredClone(cluster.messages.trace.rows) } }));
+        saved.set(
+          name,
+          run.save(name, {
+            lesson: { page, messages: structuredClone(cluster.messages.trace.rows) },
+          }),
+        );
       return choosing(0)(page);
     },
   });

@@ -1,4 +1,7 @@
-/** The console after `restore` and `recover`: indexes of 13 digits, empty nodes and outdated folders. */
+/**
+ * The console after `restore` and `recover`: indexes of 13 digits, empty nodes and outdated
+ * folders.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asRevision } from '../../src/base/brand.ts';
@@ -11,7 +14,15 @@ import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { listFindings } from '../../src/ops/explain/findings.ts';
 import { explainNodeState } from '../../src/ops/explain/why-node.ts';
 import { consoleState, press } from '../support/console-state.ts';
-import { FAKE_NOW, fakeClusterStatus, fakeIds, fakeLog, fakePeer, withNode, withoutStatus } from '../support/fake-picture.ts';
+import {
+  FAKE_NOW,
+  fakeClusterStatus,
+  fakeIds,
+  fakeLog,
+  fakePeer,
+  withNode,
+  withoutStatus,
+} from '../support/fake-picture.ts';
 
 const ORIGIN = asLogIndex(9_413_548_809_100);
 const LAST = asLogIndex(ORIGIN + 5);
@@ -36,7 +47,12 @@ const RESTORED = fakeIds(3).reduce(
 );
 const UNHEARD = withNode(RESTORED, 'n1', {}, { peers: [fakePeer('n2', LAST), fakePeer('n3', 0)] });
 const EMPTY = withNode(UNHEARD, 'n3', {}, { ...fakeLog([], 0), compactedIndex: asLogIndex(0) });
-const OUTDATED = withNode(EMPTY, 'n3', {}, { divergence: { index: asLogIndex(0), from: [asNodeId('n1')], stopped: true } });
+const OUTDATED = withNode(
+  EMPTY,
+  'n3',
+  {},
+  { divergence: { index: asLogIndex(0), from: [asNodeId('n1')], stopped: true } },
+);
 
 describe.each([
   [80, 24],
@@ -50,7 +66,9 @@ describe.each([
 
   it.each(['1', '2', 'enter'])('shows whole numbers and the leader after the key %s', (key) => {
     expect(screen(RESTORED, key)).not.toMatch(/[\d,]…|\d{14}|(revision|commit|applied) …/);
-    expect(screen({ ...RESTORED, name: 'default' }, key)).toContain('default  3/3 up  ● n1 leads term 1');
+    expect(screen({ ...RESTORED, name: 'default' }, key)).toContain(
+      'default  3/3 up  ● n1 leads term 1',
+    );
   });
 
   it('does not count the lag of an empty node from index 0', () => {
@@ -68,7 +86,8 @@ describe.each([
 });
 
 it('cuts a row before a long number', () => {
-  const cut = (width: number): string => plainText(truncateRow([span(`entry ${LAST} of n1`)], width, '…'));
+  const cut = (width: number): string =>
+    plainText(truncateRow([span(`entry ${LAST} of n1`)], width, '…'));
   expect([cut(10), cut(20)]).toEqual(['entry …   ', `entry ${LAST}…`]);
 });
 
@@ -81,9 +100,18 @@ it('does not take the first commit index for a rate', () => {
 });
 
 it('explains what a node lacks without counting from index 0', () => {
-  const context = (status: ClusterStatus) => ({ status, events: [], failure: null, wall: FAKE_NOW, now: 0 });
-  const lags = (status: ClusterStatus) => listFindings(context(status)).filter(({ kind }) => kind === 'lag');
+  const context = (status: ClusterStatus) => ({
+    status,
+    events: [],
+    failure: null,
+    wall: FAKE_NOW,
+    now: 0,
+  });
+  const lags = (status: ClusterStatus) =>
+    listFindings(context(status)).filter(({ kind }) => kind === 'lag');
   expect([UNHEARD, OUTDATED].flatMap(lags)).toEqual([]);
   expect(lags(EMPTY)).toMatchObject([{ text: 'n3 has no data yet: it lacks the snapshot.' }]);
-  expect(explainNodeState(context(EMPTY), asNodeId('n3')).join()).toContain('It lacks the snapshot');
+  expect(explainNodeState(context(EMPTY), asNodeId('n3')).join()).toContain(
+    'It lacks the snapshot',
+  );
 });

@@ -12,15 +12,23 @@ async function svgOf(written: string): Promise<string> {
 }
 
 it('keeps text as text, in the colours and at the columns of its cells', async () => {
-  const svg = await svgOf('\x1b[1;32mn1 <leads>\x1b[0m   & \x1b[38;5;214mx\x1b[0m\r\n\x1b[48;5;237m y \x1b[0m');
+  const svg = await svgOf(
+    '\x1b[1;32mn1 <leads>\x1b[0m   & \x1b[38;5;214mx\x1b[0m\r\n\x1b[48;5;237m y \x1b[0m',
+  );
   expect(svg).toContain('<title>a &amp; b</title>');
-  expect(svg).toContain('<text x="12" y="25" textLength="80" fill="#56d364" font-weight="bold">n1 &lt;leads&gt;</text>');
-  expect(svg).toContain('<text x="116" y="25">&amp;</text><text x="132" y="25" fill="#ffaf00">x</text>');
+  expect(svg).toContain(
+    '<text x="12" y="25" textLength="80" fill="#56d364" font-weight="bold">n1 &lt;leads&gt;</text>',
+  );
+  expect(svg).toContain(
+    '<text x="116" y="25">&amp;</text><text x="132" y="25" fill="#ffaf00">x</text>',
+  );
   expect(svg).toContain('<rect x="12" y="29" width="24" height="17" fill="#3a3a3a"/>');
 });
 
 it('draws a cell whose colours are swapped', async () => {
-  expect(await svgOf('\x1b[7mq')).toMatch(/<rect [^>]* fill="#d6dde5"\/><text [^>]* fill="#161b22">q</);
+  expect(await svgOf('\x1b[7mq')).toMatch(
+    /<rect [^>]* fill="#d6dde5"\/><text [^>]* fill="#161b22">q</,
+  );
 });
 
 it('writes each element of an animation once, with the times at which it shows', () => {
@@ -30,10 +38,14 @@ it('writes each element of an animation once, with the times at which it shows',
     { atMs: 500, elements: ['<a/>', '<b/>'] },
   ];
   const svg = animationSvg({ cols: 1, rows: 1 }, '', frames, 1_000, 1);
-  expect(svg).toContain('<g id="g0" opacity="1"><a/></g><g id="g1" opacity="0"><b/></g><g id="g2" opacity="1"><c/></g>');
+  expect(svg).toContain(
+    '<g id="g0" opacity="1"><a/></g><g id="g1" opacity="0"><b/></g><g id="g2" opacity="1"><c/></g>',
+  );
   expect(svg).toContain('@keyframes g1{0%,50%,to{opacity:1}25%{opacity:0}}');
 });
 
 it('is small enough for a page', () => {
-  expect(statSync(resolve(import.meta.dirname, '../../docs/console.svg')).size).toBeLessThan(250_000);
+  expect(statSync(resolve(import.meta.dirname, '../../docs/console.svg')).size).toBeLessThan(
+    250_000,
+  );
 });

@@ -1,4 +1,7 @@
-/** What is longer than its room: it scrolls to its end and not beyond, so that the first key back moves it. */
+/**
+ * What is longer than its room: it scrolls to its end and not beyond, so that the first key back
+ * moves it.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { plainText } from '../../src/console/drawing/rows.ts';
@@ -36,7 +39,9 @@ describe('the shell', () => {
     expect(screen(up)).toMatch(/SHELL.*\n > get k0\n/);
     const down = press(up, ['page-down']).state;
     expect(screen(down)).not.toContain('get k0\n');
-    expect(screen(press(down, Array<string>(30).fill('page-down')).state)).toContain('get k59\n v59\n demo n1>');
+    expect(screen(press(down, Array<string>(30).fill('page-down')).state)).toContain(
+      'get k59\n v59\n demo n1>',
+    );
   });
 
   it('leaves no line out between two pages', () => {
@@ -52,7 +57,10 @@ describe('the shell', () => {
   it('keeps the lines that are read while more is told', () => {
     const shell = longShell();
     const running = { id: 60, prompt: '> ', line: 'watch', soFar: [], result: null };
-    const { state } = press({ ...shell, transcript: [...shell.transcript, running] }, ['page-up', 'page-up']);
+    const { state } = press({ ...shell, transcript: [...shell.transcript, running] }, [
+      'page-up',
+      'page-up',
+    ]);
     const before = screen(state).split('\n').slice(3, 12);
     const after = send(state, { type: 'output', id: 60, lines: ['one', 'two'] }).state;
     expect(screen(after).split('\n').slice(3, 12)).toEqual(before);
@@ -66,7 +74,12 @@ describe('the shell', () => {
 
   it('takes back with the line what was said of it', () => {
     const typed = press(press(consoleState(), ['8']).state, ['kill']).state;
-    const told = send(typed, { type: 'previewed', line: 'kill', text: 'n1: writes stop', severity: 'warn' }).state;
+    const told = send(typed, {
+      type: 'previewed',
+      line: 'kill',
+      text: 'n1: writes stop',
+      severity: 'warn',
+    }).state;
     expect(screen(told)).toContain('n1: writes stop');
     expect(screen(press(told, ['ctrl-c']).state)).not.toContain('n1: writes stop');
   });
@@ -75,7 +88,14 @@ describe('the shell', () => {
 describe('an answer over a view', () => {
   const answered = (lines: readonly string[], prose: boolean): State => {
     const result: CommandResult = { lines, json: null, exit: 0, ...(prose ? { prose } : {}) };
-    return send(consoleState(), { type: 'finished', id: 99, line: 'x', result, where: 'command', change: null }).state;
+    return send(consoleState(), {
+      type: 'finished',
+      id: 99,
+      line: 'x',
+      result,
+      where: 'command',
+      change: null,
+    }).state;
   };
 
   it.each([
@@ -95,6 +115,8 @@ describe('an answer over a view', () => {
 describe('a node in full', () => {
   it('does not scroll where all of it is seen', () => {
     const open = press(consoleState(), ['enter']).state;
-    expect(press(press(open, ['G']).state, ['k']).state.overlay).toEqual(press(open, ['G', 'j', 'j', 'k']).state.overlay);
+    expect(press(press(open, ['G']).state, ['k']).state.overlay).toEqual(
+      press(open, ['G', 'j', 'j', 'k']).state.overlay,
+    );
   });
 });

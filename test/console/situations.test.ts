@@ -1,4 +1,7 @@
-/** What the console tells about simulated nodes in trouble: on the smallest usual screen, in ASCII, and to a screen reader. */
+/**
+ * What the console tells about simulated nodes in trouble: on the smallest usual screen, in ASCII,
+ * and to a screen reader.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { plainText } from '../../src/console/drawing/rows.ts';
@@ -33,18 +36,26 @@ function firstAnnouncement({ driver }: SimulatedConsole): string {
   return sentences[0] ?? '';
 }
 
-async function expectSummary(cluster: SimulatedConsole, shown: readonly RegExp[], spoken: RegExp): Promise<void> {
+async function expectSummary(
+  cluster: SimulatedConsole,
+  shown: readonly RegExp[],
+  spoken: RegExp,
+): Promise<void> {
   // The keys that differ between the nodes take the place of the user's equal ones.
   const keys = /stale/.test(cluster.session.text) ? [/k1 +#\d+ +\S #\d+/] : [/own\/a/, /own\/b/];
   const { session } = cluster;
   const totals = { acknowledged: 1_200, refused: 100, unknown: 10 };
   await session.send({ type: 'traffic', report: { ...NO_TRAFFIC, isRunning: true, totals } });
-  const screens = [session.text, renderFrame(session.state, ASCII_GLYPHS).rows.map(plainText).join('\n')];
+  const screens = [
+    session.text,
+    renderFrame(session.state, ASCII_GLYPHS).rows.map(plainText).join('\n'),
+  ];
   for (const fact of [...shown, /1,200 acknowledged +\S 100 refused +\S 10 unknown/, ...keys])
     for (const text of screens) expect(text).toMatch(fact);
   expect(firstAnnouncement(cluster)).toMatch(spoken);
   // A long key in a block of the log loses its prefix.
-  for (const view of '135679') expect((await cluster.press(view)).replaceAll(/…\/|│ … /g, '')).not.toMatch(/…|--drop/);
+  for (const view of '135679')
+    expect((await cluster.press(view)).replaceAll(/…\/|│ … /g, '')).not.toMatch(/…|--drop/);
   await cluster.press('1');
 }
 
@@ -63,10 +74,18 @@ describe('the console', () => {
       /^n\d leads term 2\. n2 and n5 are cut off .* writes stop\.$/,
     );
     const text = await cluster.session.send({ type: 'resize', size: { columns: 200, rows: 60 } });
-    expect([...text.matchAll(/^│ (n\d) +term 1/gm)].map(([, id]) => id)).toEqual(['n1', 'n3', 'n4', 'n2', 'n5']);
+    expect([...text.matchAll(/^│ (n\d) +term 1/gm)].map(([, id]) => id)).toEqual([
+      'n1',
+      'n3',
+      'n4',
+      'n2',
+      'n5',
+    ]);
     const commits = cluster.driver.status().nodes.map(({ status }) => status?.commitIndex ?? 0);
     expect(text).toContain(`; ${Math.max(...commits) - Math.min(...commits)} behind`);
-    expect(await cluster.press('7')).toMatch(/as predicted.*observed +n\d leads term 2 after \d+ ms, writes paused for/s);
+    expect(await cluster.press('7')).toMatch(
+      /as predicted.*observed +n\d leads term 2 after \d+ ms, writes paused for/s,
+    );
   });
 
   it('summarizes a cut link, gives it no round-trip time, and shows the refused pre-votes of a node in one row', async () => {
@@ -77,27 +96,39 @@ describe('the console', () => {
       /^n2 leads term 1\. n1 gets no messages from n2 \(fault 1: cut n2 n1\)\. Writes survive/,
     );
     expect((await cluster.press('5')).match(/pre-vote|no leader/g)).toHaveLength(1);
-    expect(await cluster.press('3', 'j', 'h')).toMatch(/n2 → n1 is cut: every message is dropped +the other direction works/);
+    expect(await cluster.press('3', 'j', 'h')).toMatch(
+      /n2 → n1 is cut: every message is dropped +the other direction works/,
+    );
   });
 
   it('summarizes a lost quorum, shows no old latency, and counts only the attempts since the last leader', async () => {
     const cluster = await play('kill n3,n4,n5');
     await expectSummary(
       cluster,
-      [/WRITES STOPPED for \ds.* {2}1 fault/, /pre-vote.*down/, /2, needs 3/, /n3, n4 and n5 are down/, /n2 steps down/],
+      [
+        /WRITES STOPPED for \ds.* {2}1 fault/,
+        /pre-vote.*down/,
+        /2, needs 3/,
+        /n3, n4 and n5 are down/,
+        /n2 steps down/,
+      ],
       /^Writes are stopped: .* n3, n4 and n5 are down\. Next: heal 1$/,
     );
     await passWithTraffic(cluster, 2_000);
     expect(await cluster.press('6')).toMatch(/COMMIT TIME ─+ estimated/);
     const { events } = cluster.session.state;
     const since = cluster.driver.status().faults[0]?.since ?? 0;
-    const attempts = events.items.filter(({ node, raft, time }) => node === 'n2' && raft?.type === 'election' && time > since);
+    const attempts = events.items.filter(
+      ({ node, raft, time }) => node === 'n2' && raft?.type === 'election' && time > since,
+    );
     expect(await cluster.type('why n2')).toContain(`after ${attempts.length - 1} failed rounds`);
   });
 
   it('reports a long fault without a panel that would hide its effects', async () => {
     const cluster = await SimulatedConsole.open({ columns: 80, rows: 24 });
-    expect(await cluster.type('link n1 n2 --delay 80ms..120ms --drop 0.25 --duplicate 0.25 --both')).toContain('EVENTS');
+    expect(
+      await cluster.type('link n1 n2 --delay 80ms..120ms --drop 0.25 --duplicate 0.25 --both'),
+    ).toContain('EVENTS');
     expect(cluster.session.state.overlay).toBeNull();
   });
 });

@@ -19,7 +19,13 @@ import { ConsoleBench, has } from '../support/console-bench.ts';
 import { consoleState, finish, lastTask, press, send } from '../support/console-state.ts';
 import { fakeChecks } from '../support/fake-checks.ts';
 import { FakeDriver } from '../support/fake-driver.ts';
-import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeRows, withNode } from '../support/fake-picture.ts';
+import {
+  FAKE_NOW,
+  fakeClusterStatus,
+  fakeEvent,
+  fakeRows,
+  withNode,
+} from '../support/fake-picture.ts';
 import { expectScreen } from '../support/golden.ts';
 import { driverOfScene, loadScene } from '../support/recorded-scenes.ts';
 
@@ -33,7 +39,11 @@ afterAll(() => {
 });
 
 const led = (leader: string, at: number): ClusterStatus => {
-  let status: ClusterStatus = { ...fakeClusterStatus(3), leader: asNodeId(leader), term: asTerm(at) };
+  let status: ClusterStatus = {
+    ...fakeClusterStatus(3),
+    leader: asNodeId(leader),
+    term: asTerm(at),
+  };
   for (const id of ['n1', 'n2', 'n3'])
     status = withNode(
       status,
@@ -70,27 +80,47 @@ function recording(): ClusterRecording {
 describe('time travel', () => {
   it('steps from event to event, each with its status', () => {
     const navigator = new RecordingNavigator(recording());
-    const steps = ['event-back', 'event-back', 'event-back', 'event-back', 'event-back', 'event-on', 'event-on'] as const;
+    const steps = [
+      'event-back',
+      'event-back',
+      'event-back',
+      'event-back',
+      'event-back',
+      'event-on',
+      'event-on',
+    ] as const;
     const seen = steps.map((move) => {
       const moment = navigator.go(move);
-      return moment === null ? null : [moment.events.at(-1)?.seq, moment.status.leader, moment.place.count];
+      return moment === null
+        ? null
+        : [moment.events.at(-1)?.seq, moment.status.leader, moment.place.count];
     });
     // What was told as the past when the recording began has no picture of its own.
-    expect(seen).toEqual([[5, 'n2', 5], [4, 'n2', 4], [3, 'n1', 3], [2, 'n1', 2], null, [3, 'n1', 3], [4, 'n2', 4]]);
+    expect(seen).toEqual([
+      [5, 'n2', 5],
+      [4, 'n2', 4],
+      [3, 'n1', 3],
+      [2, 'n1', 2],
+      null,
+      [3, 'n1', 3],
+      [4, 'n2', 4],
+    ]);
   });
 
   it('jumps from election to election', () => {
     const navigator = new RecordingNavigator(recording());
-    const terms = (['election-back', 'election-back', 'election-back', 'election-on', 'election-on'] as const).map(
-      (move) => navigator.go(move)?.status.term ?? null,
-    );
+    const terms = (
+      ['election-back', 'election-back', 'election-back', 'election-on', 'election-on'] as const
+    ).map((move) => navigator.go(move)?.status.term ?? null);
     expect(terms).toEqual([2, 1, null, 2, null]);
   });
 
   it('scrubs by seconds and stops at both ends', () => {
     const navigator = new RecordingNavigator(recording());
     const back = Array.from({ length: 6 }, () => navigator.go('time-back')?.wall ?? null);
-    expect(back).toEqual([3_000, 2_000, 1_000, 0, null, null].map((ms) => (ms === null ? null : FAKE_NOW + ms)));
+    expect(back).toEqual(
+      [3_000, 2_000, 1_000, 0, null, null].map((ms) => (ms === null ? null : FAKE_NOW + ms)),
+    );
     expect(navigator.go('time-on')?.events.map(({ seq }) => seq)).toEqual([1, 2]);
     expect(navigator.go('end')?.wall).toBe(FAKE_NOW + 4_000);
   });
@@ -108,7 +138,11 @@ describe('time travel', () => {
 describe('the past in the state', () => {
   const frozen = () => {
     const start = consoleState({ columns: 80, rows: 24 }, fakeClusterStatus(3));
-    return send(start, { type: 'moment', move: 'here', moment: new RecordingNavigator(recording()).go('event-back') }).state;
+    return send(start, {
+      type: 'moment',
+      move: 'here',
+      moment: new RecordingNavigator(recording()).go('event-back'),
+    }).state;
   };
 
   it('stays fixed while the cluster changes, and returns to the newest status', () => {
@@ -127,7 +161,11 @@ describe('the past in the state', () => {
     expect(back.state.status.leader).toBe('n3');
     expect(back.state.events.items.map(({ text }) => text)).toContain('meanwhile');
     expect(back.state.moment).toBeNull();
-    expect(back.effects).toMatchObject([{ type: 'present' }, { name: 'recent-keys' }, { name: 'logs' }]);
+    expect(back.effects).toMatchObject([
+      { type: 'present' },
+      { name: 'recent-keys' },
+      { name: 'logs' },
+    ]);
   });
 
   it('reports the start of the recording when the user steps beyond it', () => {
@@ -135,7 +173,9 @@ describe('the past in the state', () => {
     expect(send(frozen(), { ...from, move: 'election-back' }).state.flash?.text).toBe(
       'No earlier election is recorded: the recording starts at 12:04:31.',
     );
-    expect(send(frozen(), { ...from, move: 'event-on' }).state.flash?.text).toBe('No later event is recorded.');
+    expect(send(frozen(), { ...from, move: 'event-on' }).state.flash?.text).toBe(
+      'No later event is recorded.',
+    );
   });
 
   it('refuses changes by key and from the fault menu', () => {
@@ -190,7 +230,9 @@ describe('the past in the state', () => {
       { type: 'open-gate', on: true },
       expect.objectContaining({ type: 'act', line: 'restart n2' }),
     ]);
-    expect(press(attached, ['W', 'W', 'R']).effects).toEqual([true, false].map((on) => ({ type: 'open-gate', on })));
+    expect(press(attached, ['W', 'W', 'R']).effects).toEqual(
+      [true, false].map((on) => ({ type: 'open-gate', on })),
+    );
   });
 });
 
@@ -271,10 +313,17 @@ describe('the past on the screen', () => {
 
 it('shows no heal at a Raft event just before it, although one status has both', () => {
   const recording = new ClusterRecording();
-  const healed = fakeEvent(2, 'healed: isolate n1', { kind: 'fault', severity: 'info', fault: 1, time: FAKE_NOW + 150 });
+  const healed = fakeEvent(2, 'healed: isolate n1', {
+    kind: 'fault',
+    severity: 'info',
+    fault: 1,
+    time: FAKE_NOW + 150,
+  });
   recording.append(led('n1', 1), [], 0, FAKE_NOW);
   recording.append(led('n2', 2), [won(1, 100, 'n2', 2), healed], 200, FAKE_NOW + 200);
-  expect(new RecordingNavigator(recording).go('election-back')?.events.map(({ seq }) => seq)).toEqual([1]);
+  expect(
+    new RecordingNavigator(recording).go('election-back')?.events.map(({ seq }) => seq),
+  ).toEqual([1]);
 });
 
 it('reads the commands of a past log from the nodes, but not those of entries that have replaced them', () => {
@@ -282,12 +331,18 @@ it('reads the commands of a past log from the nodes, but not those of entries th
   const moment = { wall: FAKE_NOW, status, events: [], checks: null, place: { count: 0, of: 0 } };
   const { effects, state } = send(consoleState(), { type: 'moment', moment, move: 'here' });
   const loaded = new Map([[asNodeId('n1'), fakeRows([1, 1, 2, 2])]]);
-  const rows = logsOf(finish(state, lastTask(effects, 'logs'), loaded).state).loaded.get(asNodeId('n1'));
+  const rows = logsOf(finish(state, lastTask(effects, 'logs'), loaded).state).loaded.get(
+    asNodeId('n1'),
+  );
   expect(rows?.map(({ index }) => index)).toEqual([1, 2]);
 });
 
 it('does not recommend reading revision 0 of a recorded cluster that had no keys', async () => {
   const status = withNode(fakeClusterStatus(1), 'n1', {}, { revision: asRevision(0) });
-  const kv = clientAt({ replay: true, wall: 0 }, { status, wall: 0 } as never, new FakeDriver(status).kv);
+  const kv = clientAt(
+    { replay: true, wall: 0 },
+    { status, wall: 0 } as never,
+    new FakeDriver(status).kv,
+  );
   await expect(kv.get('k')).rejects.toThrow(/nothing had been written yet\.$/);
 });

@@ -9,7 +9,8 @@ import { consoleState, press, screenText } from '../support/console-state.ts';
 import { fakeClusterStatus, withNode } from '../support/fake-picture.ts';
 
 const LISTED = VIEWS.filter(({ onKey }) => onKey === undefined);
-const keysOf = (state: State): readonly string[] => screenText(state).split('\n').at(-1)?.trim().split(/ {2,}/) ?? [];
+const keysOf = (state: State): readonly string[] =>
+  screenText(state).split('\n').at(-1)?.trim().split(/ {2,}/) ?? [];
 
 describe.each(LISTED)('in the view $title', ({ id }) => {
   const state = { ...consoleState({ columns: 200, rows: 60 }), view: id };
@@ -29,7 +30,10 @@ it('leaves an open page for the problems, and for an earlier moment', () => {
   const problems = press(consoleState(), ['enter', '!']).state;
   expect(problems.overlay?.type).toBe('findings');
   expect(press(problems, ['!']).state.overlay).toBeNull();
-  expect(press(problems, [','])).toMatchObject({ state: { overlay: null }, effects: [{ type: 'travel', move: 'event-back' }] });
+  expect(press(problems, [','])).toMatchObject({
+    state: { overlay: null },
+    effects: [{ type: 'travel', move: 'event-back' }],
+  });
 });
 
 it.each(['tab', 'shift-tab'])('reaches every view with %s', (key) => {
@@ -38,15 +42,23 @@ it.each(['tab', 'shift-tab'])('reaches every view with %s', (key) => {
 });
 
 it('completes a begun command in the shell with Tab', () => {
-  expect(press(consoleState(), ['8', 'get 2', 'tab']).effects.at(-1)).toMatchObject({ type: 'complete', line: 'get 2' });
+  expect(press(consoleState(), ['8', 'get 2', 'tab']).effects.at(-1)).toMatchObject({
+    type: 'complete',
+    line: 'get 2',
+  });
 });
 
 it('keeps the line of a prompt that Esc closes in the history', () => {
-  expect(press(consoleState(), [':', 'put a 1', 'escape']).effects.at(-1)).toEqual({ type: 'remember', line: 'put a 1' });
+  expect(press(consoleState(), [':', 'put a 1', 'escape']).effects.at(-1)).toEqual({
+    type: 'remember',
+    line: 'put a 1',
+  });
 });
 it('wraps a long result between words', () => {
   const lines = [`${'word '.repeat(14)}ends: undo, or heal 5`];
-  expect(screenText(show(consoleState(), 'output', { title: 'kill', lines, prose: false }))).toContain('undo, or heal 5');
+  expect(
+    screenText(show(consoleState(), 'output', { title: 'kill', lines, prose: false })),
+  ).toContain('undo, or heal 5');
 });
 
 it('says that a read-only console cannot heal, also without a fault', () => {
@@ -55,7 +67,14 @@ it('says that a read-only console cannot heal, also without a fault', () => {
 });
 
 it('names the learners on the page of a node', () => {
-  const configuration = { voters: ['n1', 'n2'].map(asNodeId), outgoing: [], learners: [asNodeId('n3')] };
-  const state = consoleState(undefined, withNode(fakeClusterStatus(3), 'n1', {}, { configuration }));
+  const configuration = {
+    voters: ['n1', 'n2'].map(asNodeId),
+    outgoing: [],
+    learners: [asNodeId('n3')],
+  };
+  const state = consoleState(
+    undefined,
+    withNode(fakeClusterStatus(3), 'n1', {}, { configuration }),
+  );
   expect(screenText(press(state, ['enter']).state)).toContain('members n1, n2 and n3 (learner)');
 });

@@ -1,4 +1,6 @@
-/** Plays the fault menu on simulated nodes. Whatever the console says must be true, in every view. */
+/**
+ * Plays the fault menu on simulated nodes. Whatever the console says must be true, in every view.
+ */
 
 import { expect, it } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
@@ -18,11 +20,18 @@ function* checkAccount(
   item: FaultMenuItem,
   since: number,
 ): Generator<string> {
-  const hasElection = events.some(({ raft, time }) => time > since && raft?.type === 'role' && raft.role === 'leader');
+  const hasElection = events.some(
+    ({ raft, time }) => time > since && raft?.type === 'role' && raft.role === 'leader',
+  );
   if (hasElection && !/election|new leader|becomes leader/.test(item.preview))
     yield 'the preview names no election, but one followed';
-  const gapMs = Math.max(...commits.map((at, i) => (at > since ? at - (commits[i - 1] ?? at) - FRAME_MS : 0)));
-  const outageMs = listOutages(state.metrics.phases).reduce((sum, { from, to }) => sum + (to ?? state.wall) - (from ?? 0), 0);
+  const gapMs = Math.max(
+    ...commits.map((at, i) => (at > since ? at - (commits[i - 1] ?? at) - FRAME_MS : 0)),
+  );
+  const outageMs = listOutages(state.metrics.phases).reduce(
+    (sum, { from, to }) => sum + (to ?? state.wall) - (from ?? 0),
+    0,
+  );
   if (Math.abs(outageMs - gapMs) > 2 * FRAME_MS + 1)
     yield `the outage is ${Math.round(outageMs)} ms, but the gap in commits ${Math.round(gapMs)} ms`;
   if (item.group === 'cluster') return;
@@ -36,7 +45,9 @@ const ITEMS = ['leader', 'follower'].flatMap((role) =>
   sample.menu(sample.find(role)).map(({ key, label }) => ({ key, label, role })),
 );
 /** `npm test` plays each item once, on the two roles in turn. */
-const ONCE_EACH = [...Map.groupBy(ITEMS, ({ key }) => key).values()].flatMap((plays, i) => plays[i % plays.length] ?? []);
+const ONCE_EACH = [...Map.groupBy(ITEMS, ({ key }) => key).values()].flatMap(
+  (plays, i) => plays[i % plays.length] ?? [],
+);
 
 it.each(searchCases(ITEMS, ONCE_EACH))(
   'tells the truth about $label on a $role, and about its end',
@@ -50,7 +61,10 @@ it.each(searchCases(ITEMS, ONCE_EACH))(
     await play.run(item.line);
     play.note(checkAccount(cluster, item, since));
     // The fault has added its end to the menu: restart, resume or heal.
-    const end = role === 'leader' ? 'undo' : play.menu(node).find((each) => menu.every((old) => old.key !== each.key))?.line;
+    const end =
+      role === 'leader'
+        ? 'undo'
+        : play.menu(node).find((each) => menu.every((old) => old.key !== each.key))?.line;
     if (cluster.status.faults.length > 0) await play.run(end ?? 'heal');
     await play.finish();
   },
@@ -60,13 +74,17 @@ it.each(searchCases(ITEMS, ONCE_EACH))(
 const SPARE_CASES = ITEMS.flatMap((item) => [true, false].map((isIdle) => ({ ...item, isIdle })));
 
 it.each(
-  RUNS_LONG_SEARCHES ? SPARE_CASES : SPARE_CASES.filter(({ key, role, isIdle }) => key === 'w' && role === 'follower' && isIdle),
+  RUNS_LONG_SEARCHES
+    ? SPARE_CASES
+    : SPARE_CASES.filter(({ key, role, isIdle }) => key === 'w' && role === 'follower' && isIdle),
 )(
   'survives as many failures as it says after $label on a $role (idle: $isIdle)',
   async ({ key, role, isIdle }) => {
     const play = await open();
     play.cluster.isIdle = isIdle;
-    await play.cluster.type(play.menu(play.find(role)).find((each) => each.key === key)?.line ?? expect.fail(key));
+    await play.cluster.type(
+      play.menu(play.find(role)).find((each) => each.key === key)?.line ?? expect.fail(key),
+    );
     await play.settle(6_000);
     play.note(await checkSpares(play.cluster));
     await play.finish();
@@ -79,7 +97,8 @@ it(
   async () => {
     const play = await open();
     for (const line of ['kill all', 'undo']) await play.run(line);
-    if (listOutages(play.cluster.session.state.metrics.phases).length !== 1) play.note(['the outage is counted in parts']);
+    if (listOutages(play.cluster.session.state.metrics.phases).length !== 1)
+      play.note(['the outage is counted in parts']);
     await play.run('restart all');
     await play.finish();
   },
@@ -90,7 +109,8 @@ it(
   'agrees with doctor after several faults on leaders',
   async () => {
     const play = await open();
-    for (const fault of ['isolate', 'pause', 'isolate']) for (const line of [`${fault} leader`, 'heal']) await play.run(line);
+    for (const fault of ['isolate', 'pause', 'isolate'])
+      for (const line of [`${fault} leader`, 'heal']) await play.run(line);
     await play.finish();
   },
   TIMEOUT_MS,
@@ -115,15 +135,19 @@ it.each(Array.from({ length: searchSize(30, 1) }, (_, i) => i + 1))(
   async (seed) => {
     const play = await open(seed);
     const random = createSeededRandom(seed);
-    const pick = <T>(list: readonly T[]): T => list[random.integer(0, list.length)] ?? expect.fail('The list is empty.');
+    const pick = <T>(list: readonly T[]): T =>
+      list[random.integer(0, list.length)] ?? expect.fail('The list is empty.');
     const lines: string[] = [];
     for (let i = 0; i < 2; i += 1) {
-      const { line } = pick(play.menu(pick(play.cluster.status.nodes).id).filter(({ group }) => group !== 'cluster'));
+      const { line } = pick(
+        play.menu(pick(play.cluster.status.nodes).id).filter(({ group }) => group !== 'cluster'),
+      );
       lines.push(line);
       await play.run(line);
     }
     if (seed % 2 === 0) play.note(await followAdvice(play.cluster));
-    while (play.cluster.status.faults.length > 0) await play.run(`heal ${pick(play.cluster.status.faults).id}`);
+    while (play.cluster.status.faults.length > 0)
+      await play.run(`heal ${pick(play.cluster.status.faults).id}`);
     if (play.claims.size > 0) play.note([`after ${lines.join(' and ')}`]);
     await play.finish();
   },

@@ -1,6 +1,6 @@
 /**
- * Repeats each recipe of the client's guide on one client, as a service would, and checks that it leaves nothing behind.
- * test/process/guide-blocks.test.ts runs them with their own imports.
+ * Repeats each recipe of the client's guide on one client, as a service would, and checks that it
+ * leaves nothing behind. test/process/guide-blocks.test.ts runs them with their own imports.
  */
 import { compileFunction } from 'node:vm';
 import { expect, it } from 'vitest';
@@ -14,7 +14,8 @@ import { readPage } from './pages.ts';
 /** The counts are exact, so a few repetitions show a leak. */
 const REPETITIONS = Number(process.env['RECIPE_REPETITIONS'] ?? searchSize(500, 10));
 const TIMEOUT_MS = 60_000 + 200 * REPETITIONS;
-const SET_UP = /^(?:import .*|const client = await .*|await client\.end\(\);|client\.close\(\);)$/gm;
+const SET_UP =
+  /^(?:import .*|const client = await .*|await client\.end\(\);|client\.close\(\);)$/gm;
 const RECIPES = [...readPage('docs/guides/client.md').matchAll(/^```js.*?\n(.*?)^```/gms)]
   .map(([, code = '']) => code.replace(SET_UP, '').trim())
   .filter((code) => !code.includes('new RaftKvClient'))

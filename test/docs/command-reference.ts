@@ -14,10 +14,16 @@ const GROUPS = Map.groupBy(
 
 /** These forms are translated to another command before they are parsed, so no spec has them. */
 const TRANSLATED_ROWS: Readonly<Record<string, readonly (readonly string[])[]>> = {
-  get: [[code('--prefix'), 'show all keys that begin with the key, as in etcdctl; this runs [`range`](#range)']],
+  get: [
+    [
+      code('--prefix'),
+      'show all keys that begin with the key, as in etcdctl; this runs [`range`](#range)',
+    ],
+  ],
 };
 
-const nameOf = (spec: CommandSpec): string => (spec.surfaces.includes('argv') ? argvName(spec) : `:${spec.name}`);
+const nameOf = (spec: CommandSpec): string =>
+  spec.surfaces.includes('argv') ? argvName(spec) : `:${spec.name}`;
 
 function placeOf({ surfaces }: CommandSpec): readonly string[] {
   if (surfaces.length > 1) return [];
@@ -68,6 +74,9 @@ export function commandSections(): string {
     link(titleOf(group), group),
     specs.map((spec) => link(code(nameOf(spec)), nameOf(spec))).join(', '),
   ]);
-  const sections = [...GROUPS].flatMap(([group, specs]) => [`## ${titleOf(group)}`, ...specs.flatMap(commandSection)]);
+  const sections = [...GROUPS].flatMap(([group, specs]) => [
+    `## ${titleOf(group)}`,
+    ...specs.flatMap(commandSection),
+  ]);
   return ['## All commands', table(['group', 'commands'], index), ...sections].join('\n\n');
 }

@@ -1,4 +1,6 @@
-/** Every public method, option, command, flag and action of the console is in a page of the manual. */
+/**
+ * Every public method, option, command, flag and action of the console is in a page of the manual.
+ */
 import { expect, it } from 'vitest';
 import { RaftKvClient } from '../../src/cli/client-library.ts';
 import { GLOBAL_FLAGS } from '../../src/cli/global-flags.ts';
@@ -7,13 +9,22 @@ import { DEFAULT_KEYMAP } from '../../src/console/panes/all.ts';
 import { argvName } from '../../src/ops/commands/command.ts';
 import { listFlags } from '../../src/ops/commands/flag.ts';
 import { COMMAND_REGISTRY } from '../../src/ops/commands/registry.ts';
-import { CLIENT_ENTRY, hasCalls, isError, isInput, listClassMembers, listExports, TESTING_ENTRY } from './declarations.ts';
+import {
+  CLIENT_ENTRY,
+  hasCalls,
+  isError,
+  isInput,
+  listClassMembers,
+  listExports,
+  TESTING_ENTRY,
+} from './declarations.ts';
 import { MANUAL_PAGES, readPage } from './pages.ts';
 
 const ADVICE = 'Run `npm run docs`, or describe these in a page';
 
 /** The texts in backticks. Examples do not count, because they explain nothing. */
-const codeIn = (text: string): readonly string[] => text.replace(/```.*?```/gs, '').match(/`[^`\n]+`/g) ?? [];
+const codeIn = (text: string): readonly string[] =>
+  text.replace(/```.*?```/gs, '').match(/`[^`\n]+`/g) ?? [];
 
 function missingFrom(text: string, names: readonly string[]): readonly string[] {
   const words = new Set(codeIn(text).flatMap((span) => span.split(/[^\w-]+/)));
@@ -24,10 +35,14 @@ const MANUAL = MANUAL_PAGES.map(readPage).join('\n');
 
 it('names every function, class, method and option of the libraries', () => {
   const exported = [CLIENT_ENTRY, TESTING_ENTRY].flatMap(listExports);
-  const members = exported.flatMap((each) => (hasCalls(each) || isError(each) || isInput(each) ? listClassMembers(each) : []));
+  const members = exported.flatMap((each) =>
+    hasCalls(each) || isError(each) || isInput(each) ? listClassMembers(each) : [],
+  );
   const values = exported.filter(({ kind }) => kind === 'class' || kind === 'function');
   const names = [...values, ...members].map(({ name }) => name);
-  expect(names).toEqual(expect.arrayContaining(['ordered', 'readFrom', 'release', 'startCluster', 'budgetMs', 'spawn']));
+  expect(names).toEqual(
+    expect.arrayContaining(['ordered', 'readFrom', 'release', 'startCluster', 'budgetMs', 'spawn']),
+  );
   expect(missingFrom(MANUAL, names), ADVICE).toEqual([]);
 });
 

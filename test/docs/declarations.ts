@@ -23,7 +23,10 @@ export interface Declaration extends Member {
 export const CLIENT_ENTRY = 'src/cli/client-library.ts';
 export const TESTING_ENTRY = 'src/cli/testing/testing-library.ts';
 
-/** The types of a node's status and events are left out, because the reference of the protocol has them. */
+/**
+ * The types of a node's status and events are left out, because the reference of the protocol has
+ * them.
+ */
 const FILES = [
   CLIENT_ENTRY,
   TESTING_ENTRY,
@@ -34,7 +37,12 @@ const FILES = [
 ];
 
 /** The published types have these members, but only the client itself calls them. */
-const CLIENT_ONLY = ['KeptLease.validUntil', 'KeptLease.renewAt', 'KeptLease.renewed', 'KeptLease.end'];
+const CLIENT_ONLY = [
+  'KeptLease.validUntil',
+  'KeptLease.renewAt',
+  'KeptLease.renewed',
+  'KeptLease.end',
+];
 
 interface Source {
   readonly file: string;
@@ -63,18 +71,26 @@ function textOf({ text }: Source, node: ESTree.Span | null | undefined): string 
 
 function commentOf({ text, comments }: Source, node: ESTree.Span): string {
   const last = comments.findLast(({ end }) => end <= node.start);
-  if (last === undefined || !last.value.startsWith('*') || !/^\n *$/.test(text.slice(last.end, node.start))) return '';
+  if (
+    last === undefined ||
+    !last.value.startsWith('*') ||
+    !/^\n *$/.test(text.slice(last.end, node.start))
+  )
+    return '';
   const [summary = '', ...tags] = last.value
     .replace(/^\s*\*/gm, '')
     .replace(/\s+/g, ' ')
     .split(/ @(?=param|throws)/);
-  const errors = tags.filter((tag) => tag.startsWith('throws')).map((tag) => `${tag.trim().replace('throws', 'Throws')}.`);
+  const errors = tags
+    .filter((tag) => tag.startsWith('throws'))
+    .map((tag) => `${tag.trim().replace('throws', 'Throws')}.`);
   return [summary.trim(), ...errors].join(' ');
 }
 
 function paramOf(source: Source, param: ESTree.ParamPattern, isLast: boolean): string {
   const pattern = param.type === 'AssignmentPattern' ? param.left : param;
-  if (pattern.type !== 'Identifier' && pattern.type !== 'ObjectPattern') return textOf(source, param);
+  if (pattern.type !== 'Identifier' && pattern.type !== 'ObjectPattern')
+    return textOf(source, param);
   const isOptional = param !== pattern || Boolean(pattern.optional);
   const unnamed = isLast ? 'options' : 'selection';
   const name = pattern.type === 'Identifier' ? pattern.name : unnamed;
@@ -82,7 +98,9 @@ function paramOf(source: Source, param: ESTree.ParamPattern, isLast: boolean): s
 }
 
 function callOf(source: Source, { typeParameters, params, returnType }: Callable): string {
-  const list = params.map((param, at) => paramOf(source, param, at === params.length - 1)).join(', ');
+  const list = params
+    .map((param, at) => paramOf(source, param, at === params.length - 1))
+    .join(', ');
   return `${textOf(source, typeParameters)}(${list})${textOf(source, returnType)}`;
 }
 
@@ -90,7 +108,9 @@ function callOf(source: Source, { typeParameters, params, returnType }: Callable
 function typeOf(source: Source, node: ESTree.ClassElement | ESTree.TSSignature): string | null {
   switch (node.type) {
     case 'MethodDefinition':
-      return node.kind === 'get' ? textOf(source, node.value.returnType) : callOf(source, node.value);
+      return node.kind === 'get'
+        ? textOf(source, node.value.returnType)
+        : callOf(source, node.value);
     case 'TSMethodSignature':
       return callOf(source, node);
     case 'PropertyDefinition':
@@ -101,14 +121,24 @@ function typeOf(source: Source, node: ESTree.ClassElement | ESTree.TSSignature):
   }
 }
 
-function membersOf(source: Source, owner: string, nodes: readonly (ESTree.ClassElement | ESTree.TSSignature)[]): Member[] {
+function membersOf(
+  source: Source,
+  owner: string,
+  nodes: readonly (ESTree.ClassElement | ESTree.TSSignature)[],
+): Member[] {
   return nodes.flatMap((node) => {
     const type = typeOf(source, node);
     if (type === null || !('key' in node) || node.key.type !== 'Identifier') return [];
     const { name } = node.key;
     const comment = commentOf(source, node);
-    const isHidden = 'accessibility' in node && node.accessibility != null && node.accessibility !== 'public';
-    if (isHidden || name === 'constructor' || comment.includes('@internal') || CLIENT_ONLY.includes(`${owner}.${name}`))
+    const isHidden =
+      'accessibility' in node && node.accessibility != null && node.accessibility !== 'public';
+    if (
+      isHidden ||
+      name === 'constructor' ||
+      comment.includes('@internal') ||
+      CLIENT_ONLY.includes(`${owner}.${name}`)
+    )
       return [];
     const prefix = 'static' in node && node.static ? `${owner}.` : '';
     return [{ name, signature: prefix + name + type, comment }];
@@ -121,15 +151,26 @@ function declarationsOf(source: Source, isExported = true): readonly Declaration
     const node = statement.type === 'ExportNamedDeclaration' ? statement.declaration : statement;
     if (node === null || !('id' in node) || node.id?.type !== 'Identifier') return [];
     const { name } = node.id;
-    const common = { name, signature: name, comment: commentOf(source, statement), file: source.file, bases: [], members: [] };
+    const common = {
+      name,
+      signature: name,
+      comment: commentOf(source, statement),
+      file: source.file,
+      bases: [],
+      members: [],
+    };
     switch (node.type) {
       case 'ClassDeclaration': {
         const bases = node.superClass === null ? [] : [textOf(source, node.superClass)];
-        return [{ ...common, kind: 'class', bases, members: membersOf(source, name, node.body.body) }];
+        return [
+          { ...common, kind: 'class', bases, members: membersOf(source, name, node.body.body) },
+        ];
       }
       case 'TSInterfaceDeclaration': {
         const bases = node.extends.map((base) => textOf(source, base));
-        return [{ ...common, kind: 'interface', bases, members: membersOf(source, name, node.body.body) }];
+        return [
+          { ...common, kind: 'interface', bases, members: membersOf(source, name, node.body.body) },
+        ];
       }
       case 'TSTypeAliasDeclaration':
         return [{ ...common, kind: 'type', signature: textOf(source, node.typeAnnotation) }];
@@ -153,7 +194,8 @@ const UNEXPORTED = Map.groupBy(
 
 export function findDeclaration(name: string): Declaration | undefined {
   const [found, other] = DECLARATIONS.get(name) ?? UNEXPORTED.get(name) ?? [];
-  if (other !== undefined) throw new Error(`Both ${found?.file} and ${other.file} declare ${name}. Rename one of them.`);
+  if (other !== undefined)
+    throw new Error(`Both ${found?.file} and ${other.file} declare ${name}. Rename one of them.`);
   return found;
 }
 
@@ -161,9 +203,13 @@ export function findDeclaration(name: string): Declaration | undefined {
 export function listExports(entry: string): readonly Declaration[] {
   const source = parse(entry);
   const names = source.statements.flatMap((statement) =>
-    statement.type === 'ExportNamedDeclaration' ? statement.specifiers.map(({ exported }) => textOf(source, exported)) : [],
+    statement.type === 'ExportNamedDeclaration'
+      ? statement.specifiers.map(({ exported }) => textOf(source, exported))
+      : [],
   );
-  return [...declarationsOf(source), ...names.flatMap((name) => findDeclaration(name) ?? [])].map(resolveAlias);
+  return [...declarationsOf(source), ...names.flatMap((name) => findDeclaration(name) ?? [])].map(
+    resolveAlias,
+  );
 }
 
 /** An alias such as `World = WorldOf<RaftKvClient>` gets the members of its interface. */
@@ -173,19 +219,29 @@ function resolveAlias(declaration: Declaration): Declaration {
   return target?.kind === 'interface' ? { ...target, name: declaration.name } : declaration;
 }
 
-/** The members of a class after those that it inherits. An override without a comment keeps the inherited one. */
+/**
+ * The members of a class after those that it inherits. An override without a comment keeps the
+ * inherited one.
+ */
 export function listClassMembers({ bases: [base = ''], members }: Declaration): readonly Member[] {
   const parent = findDeclaration(base);
-  const all = new Map((parent === undefined ? [] : listClassMembers(parent)).map((member) => [member.name, member]));
+  const all = new Map(
+    (parent === undefined ? [] : listClassMembers(parent)).map((member) => [member.name, member]),
+  );
   for (const member of members)
-    all.set(member.name, { ...member, comment: member.comment || (all.get(member.name)?.comment ?? '') });
+    all.set(member.name, {
+      ...member,
+      comment: member.comment || (all.get(member.name)?.comment ?? ''),
+    });
   return [...all.values()];
 }
 
-export const isError = ({ kind, name }: Declaration): boolean => kind === 'class' && name.endsWith('Error');
+export const isError = ({ kind, name }: Declaration): boolean =>
+  kind === 'class' && name.endsWith('Error');
 
 export const hasCalls = (declaration: Declaration): boolean =>
-  ['TestCluster', 'World'].includes(declaration.name) || (declaration.kind === 'class' && !isError(declaration));
+  ['TestCluster', 'World'].includes(declaration.name) ||
+  (declaration.kind === 'class' && !isError(declaration));
 
 /** Whether programs pass an interface to the library, as opposed to receiving it. */
 export const isInput = ({ kind, name }: Declaration): boolean =>

@@ -9,7 +9,14 @@ it('reads files and commands in the order of the page, and skips other blocks', 
   const page = [
     ...[`${FENCE}js title="a.mjs"`, 'one();', FENCE],
     ...[`${FENCE}sh`, '$ skipped', FENCE],
-    ...[`  ${FENCE}console`, '  $ first \\', '    continued', '  $ second   # exit code 3', '  (nil)', `  ${FENCE}`],
+    ...[
+      `  ${FENCE}console`,
+      '  $ first \\',
+      '    continued',
+      '  $ second   # exit code 3',
+      '  (nil)',
+      `  ${FENCE}`,
+    ],
   ].join('\n');
   expect(parseExamples(page)).toMatchObject([
     { name: 'a.mjs', text: 'one();\n' },
@@ -23,7 +30,9 @@ it('inserts each setup before the next command that matches, or at the end', () 
   const setups = ['get', 'get', null].map((before, at) => ({ before, lines: [`setup ${at}`] }));
   const lines = ['put', 'setup 0', 'get a', 'setup 1', 'get b', 'setup 2'];
   expect(insertSetups(examples, setups)).toMatchObject(lines.map((line) => ({ line })));
-  expect(() => insertSetups(examples, [{ before: 'del', lines: [] }])).toThrow('No command begins with "del"');
+  expect(() => insertSetups(examples, [{ before: 'del', lines: [] }])).toThrow(
+    'No command begins with "del"',
+  );
 });
 
 it.each(Object.entries(SETUPS))('finds the place of every setup of %s', (page, setups) => {
@@ -31,7 +40,8 @@ it.each(Object.entries(SETUPS))('finds the place of every setup of %s', (page, s
 });
 
 it('reads the steps of a tour', () => {
-  const page = '<!-- tour -->\n| type | see |\n|---|---|\n| `:get x` `Enter` | It is `"1"`. |\n\n| `other` | `table` |\n';
+  const page =
+    '<!-- tour -->\n| type | see |\n|---|---|\n| `:get x` `Enter` | It is `"1"`. |\n\n| `other` | `table` |\n';
   expect(parseTours(page)).toEqual([[{ inputs: [':get x', 'Enter'], texts: ['"1"'] }]]);
 });
 
@@ -52,6 +62,8 @@ it.each([
   ['numbers and order vary', 'n1 leader\nn2 follower', 'n1 leader\nn2 leader', false],
   ['numbers and order vary', 'n1 leader', 'n1 leader\nn2 leader', false],
 ])('with "%s", compares %j with the output %j: %s', (varies, shown, printed, expected) => {
-  const [command] = parseExamples(`<!-- ${varies} -->\n${FENCE}console\n$ command\n${shown}\n${FENCE}`);
+  const [command] = parseExamples(
+    `<!-- ${varies} -->\n${FENCE}console\n$ command\n${shown}\n${FENCE}`,
+  );
   expect(command !== undefined && 'line' in command && isAsShown(printed, command)).toBe(expected);
 });

@@ -1,4 +1,7 @@
-/** The text between `<!-- NAME -->` and `<!-- /NAME -->` in the manual comes from the source. `npm run docs` writes it. */
+/**
+ * The text between `<!-- NAME -->` and `<!-- /NAME -->` in the manual comes from the source.
+ * `npm run docs` writes it.
+ */
 
 import { readFileSync, writeFileSync } from 'node:fs';
 import { relative } from 'node:path';

@@ -11,7 +11,8 @@ interface Comparison {
 }
 type Headline = readonly [english: string, chinese: string, comparison: Comparison];
 
-const numbersIn = (cell: string): number[] => (cell.replaceAll(',', '').match(/[\d.]+/g) ?? []).map(Number);
+const numbersIn = (cell: string): number[] =>
+  (cell.replaceAll(',', '').match(/[\d.]+/g) ?? []).map(Number);
 
 const firstFigureIn = (cell: string): string => /^[\d.,]*/.exec(cell)?.[0] ?? '';
 
@@ -20,23 +21,35 @@ function cellOf(results: string, section: string, row: string, column: string): 
   const [head = '', ...rows] = readSection(results, section).match(/(?<=^\| ).*(?= \|$)/gm) ?? [];
   const place = head.split(' | ').findIndex((name) => name.startsWith(column));
   const cell = rows.find((line) => line.startsWith(row))?.split(' | ')[place];
-  if (cell === undefined) throw new Error(`The section ${section} of bench/results.md has no "${column}" for "${row}".`);
+  if (cell === undefined)
+    throw new Error(`The section ${section} of bench/results.md has no "${column}" for "${row}".`);
   return cell;
 }
 
 function headlinesOf(results: string): readonly Headline[] {
   const rate = (section: string, load: string, clients: number): Comparison => {
-    const cell = (column: string) => cellOf(results, section, `3 | ${load} | ${clients} / ${clients} |`, column);
+    const cell = (column: string) =>
+      cellOf(results, section, `3 | ${load} | ${clients} / ${clients} |`, column);
     return { kind: 'rate', ratios: numbersIn(cell('ratio')) };
   };
   const goal = (section: string, row: string, kind: Comparison['kind'] = 'rate'): Comparison => ({
     kind,
     ratios: numbersIn(cellOf(results, section, row, 'ratio to etcd')),
   });
-  const putsPerSecond = firstFigureIn(cellOf(results, 'throughput', '3 | put | 64 / 64 |', 'ops/s'));
+  const putsPerSecond = firstFigureIn(
+    cellOf(results, 'throughput', '3 | put | 64 / 64 |', 'ops/s'),
+  );
   return [
-    ['puts, 1 client, new cluster', '写入，1 个客户端，刚启动的集群', rate('cold', 'the first 2,500 puts', 1)],
-    ['puts, 1 client, warm cluster', '写入，1 个客户端，已预热的集群', rate('throughput', 'put', 1)],
+    [
+      'puts, 1 client, new cluster',
+      '写入，1 个客户端，刚启动的集群',
+      rate('cold', 'the first 2,500 puts', 1),
+    ],
+    [
+      'puts, 1 client, warm cluster',
+      '写入，1 个客户端，已预热的集群',
+      rate('throughput', 'put', 1),
+    ],
     [
       'puts, 64 clients',
       '写入，64 个客户端',
@@ -46,16 +59,34 @@ function headlinesOf(results: string): readonly Headline[] {
     ["puts, 64 clients of etcd's API", '写入，64 个 etcd API 客户端', rate('etcd-api', 'put', 64)],
     ['lease renewals, 64 clients', '续租，64 个客户端', rate('leases', 'keep-alive', 64)],
     ['imports', '导入', goal('import', 'import of')],
-    ['memory of a lightly loaded leader', '轻负载下领导者的内存', goal('memory', 'the leader', 'memory')],
-    ['failover after SIGKILL of the leader', 'SIGKILL 领导者后的故障切换', failoverOf(results, 'SIGKILL')],
-    ['failover from a silent leader (SIGSTOP)', '领导者无响应（SIGSTOP）后的故障切换', failoverOf(results, 'SIGSTOP')],
+    [
+      'memory of a lightly loaded leader',
+      '轻负载下领导者的内存',
+      goal('memory', 'the leader', 'memory'),
+    ],
+    [
+      'failover after SIGKILL of the leader',
+      'SIGKILL 领导者后的故障切换',
+      failoverOf(results, 'SIGKILL'),
+    ],
+    [
+      'failover from a silent leader (SIGSTOP)',
+      '领导者无响应（SIGSTOP）后的故障切换',
+      failoverOf(results, 'SIGSTOP'),
+    ],
   ];
 }
 
-/** These trials are not paired, so the ratio is that of the medians, and the noise comes from the ranges. */
+/**
+ * These trials are not paired, so the ratio is that of the medians, and the noise comes from the
+ * ranges.
+ */
 function failoverOf(results: string, signal: 'SIGKILL' | 'SIGSTOP'): Comparison {
   const cells = ['this store', 'etcd'].map((store) => cellOf(results, 'outages', signal, store));
-  const [[own = 0, ownLeast = own, ownMost = own] = [], [etcd = 0, least = etcd, most = etcd] = []] = cells.map(numbersIn);
+  const [
+    [own = 0, ownLeast = own, ownMost = own] = [],
+    [etcd = 0, least = etcd, most = etcd] = [],
+  ] = cells.map(numbersIn);
   return {
     kind: 'rate',
     ratios: [etcd / own, least / ownMost, most / ownLeast],
@@ -71,12 +102,19 @@ const WORDS = {
     perSecond: ' (# per second)',
     ms: ' (# ms)',
   },
-  zh: { equal: '持平', rate: '速度是其 # 倍', memory: '用量是其 # 倍', perSecond: '（每秒 # 次）', ms: '（# 毫秒）' },
+  zh: {
+    equal: '持平',
+    rate: '速度是其 # 倍',
+    memory: '用量是其 # 倍',
+    perSecond: '（每秒 # 次）',
+    ms: '（# 毫秒）',
+  },
 };
 
 function verdictOf([name, , { kind, own, ratios }]: Headline, language: 'en' | 'zh'): string {
   const [ratio = 0, least = 0, most = Number.NaN] = ratios;
-  if (!Number.isFinite(most)) throw new Error(`bench/results.md has no ratio with an interval for "${name}".`);
+  if (!Number.isFinite(most))
+    throw new Error(`bench/results.md has no ratio with an interval for "${name}".`);
   const rounded = Number(ratio.toPrecision(2));
   const words = WORDS[language];
   const isEqual = (least <= 1 && most >= 1) || rounded === 1;
@@ -86,7 +124,13 @@ function verdictOf([name, , { kind, own, ratios }]: Headline, language: 'en' | '
 
 export function headlineTable(results: string, language: 'en' | 'zh'): string {
   const [etcd = 'etcd'] = /etcd \d+(?:\.\d+)+/.exec(readSection(results, 'throughput')) ?? [];
-  const heads = { en: ['what', `this store, compared with ${etcd}`], zh: ['项目', `本存储与 ${etcd} 相比`] };
-  const rows = headlinesOf(results).map((headline) => [headline[language === 'en' ? 0 : 1], verdictOf(headline, language)]);
+  const heads = {
+    en: ['what', `this store, compared with ${etcd}`],
+    zh: ['项目', `本存储与 ${etcd} 相比`],
+  };
+  const rows = headlinesOf(results).map((headline) => [
+    headline[language === 'en' ? 0 : 1],
+    verdictOf(headline, language),
+  ]);
   return table(heads[language], rows);
 }

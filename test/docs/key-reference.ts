@@ -27,6 +27,9 @@ function row(binding: KeyBinding): readonly string[] {
 export function keySections(): string {
   const groups = Map.groupBy(DEFAULT_KEYMAP, placeOf);
   return [...new Set([EVERYWHERE, MOST_VIEWS, SOME_VIEWS, ...groups.keys()])]
-    .flatMap((place) => [`## ${place}`, table(['key', 'does', 'action'], (groups.get(place) ?? []).map(row))])
+    .flatMap((place) => [
+      `## ${place}`,
+      table(['key', 'does', 'action'], (groups.get(place) ?? []).map(row)),
+    ])
     .join('\n\n');
 }

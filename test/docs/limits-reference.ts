@@ -19,7 +19,10 @@ import { MAX_BYTES as MAX_SCENARIO_BYTES } from '../../src/lab/commands/scenario
 import { MAX_CALLS, MAX_SAVED_VALUE_LENGTH } from '../../src/lab/explore/explore-run.ts';
 import { MAX_COMMANDS } from '../../src/lab/explore/saved-run.ts';
 import { MAX_REPEATS } from '../../src/lab/scenario/statement.ts';
-import { MAX_ACTIVE_FAULTS, MAX_LINK_FAULT_UNDO_STEPS } from '../../src/ops/cluster/faults/active-fault.ts';
+import {
+  MAX_ACTIVE_FAULTS,
+  MAX_LINK_FAULT_UNDO_STEPS,
+} from '../../src/ops/cluster/faults/active-fault.ts';
 import { MAX_ROWS } from '../../src/ops/cluster/trace/message-log.ts';
 import { MAX_WAITING } from '../../src/ops/cluster/watch/linearizability-monitor.ts';
 import { MAX_TRAFFIC_RATE } from '../../src/ops/commands/console-commands.ts';
@@ -56,18 +59,32 @@ import { LOGIN_MS } from '../../src/store/net/etcd-api/port.ts';
 import { BUDGET_BYTES, CONNECTION_BYTES } from '../../src/store/net/etcd-api/request-budget.ts';
 import { MAX_TOKEN_FILE_BYTES, MAX_TOKENS } from '../../src/store/node/config/access-tokens.ts';
 import { MAX_BYTES as MAX_OPERATION_LOG_BYTES } from '../../src/store/node/faults/operation-log.ts';
-import { CONNECTION_COST, MEMORY_SHARE, OWN_FILES, WATCH_COST } from '../../src/store/node/process/capacity.ts';
+import {
+  CONNECTION_COST,
+  MEMORY_SHARE,
+  OWN_FILES,
+  WATCH_COST,
+} from '../../src/store/node/process/capacity.ts';
 import { MAX_REMOVED } from '../../src/store/raft/members/change.ts';
 import { REFUSE_RATIO } from '../../src/store/replica/growth-guard.ts';
 import { WINDOW } from '../../src/store/wire/session-numbers.ts';
 
 /** Uses the first unit that shows the amount exactly. */
-function inUnits(amount: number, units: Readonly<Record<string, number>>, smallest: string): string {
-  const fitting = Object.entries(units).find(([, each]) => amount >= each && Number.isInteger((4 * amount) / each));
-  return fitting === undefined ? `${count(amount)} ${smallest}` : `${amount / fitting[1]} ${fitting[0]}`;
+function inUnits(
+  amount: number,
+  units: Readonly<Record<string, number>>,
+  smallest: string,
+): string {
+  const fitting = Object.entries(units).find(
+    ([, each]) => amount >= each && Number.isInteger((4 * amount) / each),
+  );
+  return fitting === undefined
+    ? `${count(amount)} ${smallest}`
+    : `${amount / fitting[1]} ${fitting[0]}`;
 }
 
-const size = (bytes: number): string => inUnits(bytes, { GiB: 2 ** 30, MiB: 2 ** 20, KiB: 2 ** 10 }, 'bytes');
+const size = (bytes: number): string =>
+  inUnits(bytes, { GiB: 2 ** 30, MiB: 2 ** 20, KiB: 2 ** 10 }, 'bytes');
 const time = (ms: number): string => inUnits(ms, { h: 3_600_000, s: 1_000 }, 'ms');
 const percent = (share: number): string => `${Math.round(100 * share)} %`;
 

@@ -20,8 +20,8 @@ export const OPERATOR_PAGES: readonly string[] = [
 export const readPage = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 
 /**
- * A reader follows these on one computer, in the order of the index. The page on attaching to etcd is not among them, because it
- * needs a cluster on other machines.
+ * A reader follows these on one computer, in the order of the index. The page on attaching to etcd
+ * is not among them, because it needs a cluster on other machines.
  */
 export const GUIDE_PAGES: readonly string[] = [
   ...new Set(readPage('docs/README.md').match(/(?<=\()(start|guides|etcd|reference)\/[\w-]+\.md/g)),

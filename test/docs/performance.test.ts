@@ -1,4 +1,7 @@
-/** `npm run bench -- report` can write each of its sections into bench/results.md, from which the READMEs take their figures. */
+/**
+ * `npm run bench -- report` can write each of its sections into bench/results.md, from which the
+ * READMEs take their figures.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { BENCHMARKS } from '../../bench/benchmarks.ts';
@@ -7,18 +10,26 @@ import { sectionsFor } from '../../bench/report/sections.ts';
 import { formatRatios, medianInterval, samplesTable } from '../../bench/samples.ts';
 import { headlineTable } from './headlines.ts';
 
-const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
+const read = (path: string): string =>
+  readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 const sections = sectionsFor({ rounds: 5, seconds: 3, keys: 1_000_000 });
 
 it('has no table that the report does not write', () => {
-  const page = Object.keys(sections).reduce((text, name) => replaceSection(text, name, `(${name})`), read('bench/results.md'));
+  const page = Object.keys(sections).reduce(
+    (text, name) => replaceSection(text, name, `(${name})`),
+    read('bench/results.md'),
+  );
   expect(page.split('\n').filter((line) => line.startsWith('|'))).toEqual([]);
   expect(Object.keys(sections).filter((name) => !page.includes(`\n(${name})\n`))).toEqual([]);
 });
 
 function withRenewals(ratio: string): string {
   const row = `| 3 | keep-alive | 64 / 64 | ${ratio} |`;
-  return replaceSection(read('bench/results.md'), 'leases', `| nodes | load | clients | ratio |\n${row}`);
+  return replaceSection(
+    read('bench/results.md'),
+    'leases',
+    `| nodes | load | clients | ratio |\n${row}`,
+  );
 }
 
 it.each([
@@ -30,10 +41,11 @@ it.each([
 });
 
 it('shows memory as an amount', () => {
-  const section = '| what | this build | etcd | ratio to etcd |\n| the leader | 100 | 50 | 2.00 (1.90 to 2.10) |';
-  expect(headlineTable(replaceSection(read('bench/results.md'), 'memory', section), 'en')).toContain(
-    'leader | 2 times as much |',
-  );
+  const section =
+    '| what | this build | etcd | ratio to etcd |\n| the leader | 100 | 50 | 2.00 (1.90 to 2.10) |';
+  expect(
+    headlineTable(replaceSection(read('bench/results.md'), 'memory', section), 'en'),
+  ).toContain('leader | 2 times as much |');
 });
 
 it('shows a shorter outage as a faster failover, with its time', () => {
@@ -52,13 +64,21 @@ it('refuses a ratio without an interval', () => {
 });
 
 it('refuses results that lack a figure of the README', () => {
-  expect(() => headlineTable(replaceSection(read('bench/results.md'), 'memory', ''), 'en')).toThrow('The section memory');
+  expect(() => headlineTable(replaceSection(read('bench/results.md'), 'memory', ''), 'en')).toThrow(
+    'The section memory',
+  );
 });
 
 it('runs only benchmarks that exist', () => {
-  const names = Object.values(sections).flatMap((runs) => runs.map(({ command }) => command.split(' ')[0] ?? ''));
+  const names = Object.values(sections).flatMap((runs) =>
+    runs.map(({ command }) => command.split(' ')[0] ?? ''),
+  );
   expect(names.filter((name) => !BENCHMARKS.has(name))).toEqual([]);
-  expect([...BENCHMARKS.values()].filter((file) => !existsSync(new URL(`../../bench/${file}`, import.meta.url)))).toEqual([]);
+  expect(
+    [...BENCHMARKS.values()].filter(
+      (file) => !existsSync(new URL(`../../bench/${file}`, import.meta.url)),
+    ),
+  ).toEqual([]);
 });
 
 it('shows the median and the range of the samples of each figure', () => {
@@ -68,7 +88,8 @@ it('shows the median and the range of the samples of each figure', () => {
 });
 
 it('gives the median the interval of the sign test', () => {
-  const ranks = (count: number) => medianInterval(Array.from({ length: count }, (_, at) => count - at));
+  const ranks = (count: number) =>
+    medianInterval(Array.from({ length: count }, (_, at) => count - at));
   expect([5, 6, 12, 20, 100].map(ranks)).toEqual([null, [1, 6], [3, 10], [6, 15], [40, 61]]);
 });
 

@@ -1,6 +1,13 @@
-/** Generates the lists of methods and errors in docs/reference/protocol.md. The types of the fields are left to `rpc.discover`. */
+/**
+ * Generates the lists of methods and errors in docs/reference/protocol.md. The types of the fields
+ * are left to `rpc.discover`.
+ */
 import { type ErrorKind, RPC_ERRORS } from '../../src/base/errors.ts';
-import { RPC_METHODS, type RpcMethodCallerRole, type RpcMethodSpec } from '../../src/store/wire/methods.ts';
+import {
+  RPC_METHODS,
+  type RpcMethodCallerRole,
+  type RpcMethodSpec,
+} from '../../src/store/wire/methods.ts';
 import { COMMON_RPC_ERRORS, zodToJsonSchema } from '../../src/store/wire/openrpc.ts';
 import { code, table } from './markdown.ts';
 
@@ -8,12 +15,27 @@ type Schema = Readonly<Record<string, unknown>>;
 
 const SECTIONS: readonly (readonly [role: RpcMethodCallerRole, title: string, intro: string])[] = [
   ['client', 'Methods for clients', 'These methods accept the client token or the admin token.'],
-  ['admin', 'Methods for admins', 'These methods need the admin token. Other callers get FORBIDDEN.'],
-  ['server', 'Notifications from a node', 'A node sends these after `node.subscribe` and `kv.watch`.'],
+  [
+    'admin',
+    'Methods for admins',
+    'These methods need the admin token. Other callers get FORBIDDEN.',
+  ],
+  [
+    'server',
+    'Notifications from a node',
+    'A node sends these after `node.subscribe` and `kv.watch`.',
+  ],
 ];
 
 /** The prose of the page explains these once, for all methods. */
-const CALL_FIELDS: readonly string[] = ['session', 'sequence', 'acknowledged', 'after', 'deadlineMs', 'forward'];
+const CALL_FIELDS: readonly string[] = [
+  'session',
+  'sequence',
+  'acknowledged',
+  'after',
+  'deadlineMs',
+  'forward',
+];
 
 const methodsFor = (role: RpcMethodCallerRole): readonly (readonly [string, RpcMethodSpec])[] =>
   Object.entries(RPC_METHODS).filter(([, spec]) => spec.role === role);
@@ -25,8 +47,13 @@ export function renderProtocolMarkdown(): string {
   return `${[...sections, peerSection(), errorSection()].join('\n\n')}\n`;
 }
 
-function methodRow([name, { params, result, summary }]: readonly [string, RpcMethodSpec]): readonly string[] {
-  const input = fieldsOf(zodToJsonSchema(params, 'input')).filter((field) => !CALL_FIELDS.includes(field.replace('?', '')));
+function methodRow([name, { params, result, summary }]: readonly [
+  string,
+  RpcMethodSpec,
+]): readonly string[] {
+  const input = fieldsOf(zodToJsonSchema(params, 'input')).filter(
+    (field) => !CALL_FIELDS.includes(field.replace('?', '')),
+  );
   const output = result === null ? [] : fieldsOf(zodToJsonSchema(result, 'output'));
   // A long result, such as the status of a node, would fill the page.
   const shown = output.length > 8 ? [...output.slice(0, 4), '…'] : output;

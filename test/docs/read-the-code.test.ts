@@ -6,7 +6,8 @@ import { ROOT, readPage } from './pages.ts';
 
 const PAGE = readPage('docs/read-the-code.md');
 
-const findAll = (text: string, pattern: RegExp): readonly string[] => [...text.matchAll(pattern)].map(([, found = '']) => found);
+const findAll = (text: string, pattern: RegExp): readonly string[] =>
+  [...text.matchAll(pattern)].map(([, found = '']) => found);
 
 const TEN_FILES = findAll(PAGE, /^\| ((?:[\w/]+\.ts(?:, )?)+) \|/gm)
   .flatMap((cell) => cell.split(', '))
@@ -16,7 +17,9 @@ const FILES = [...new Set([...TEN_FILES, ...findAll(PAGE, /`((?:src|test)\/[\w/.
 /** A call or a comment does not count, since it may stay behind when a function moves. */
 function isDeclared(name: string, file: string): boolean {
   const member = `  (?:override |get |readonly )*${name}(?:\\(.*\\).* \\{$|: )`;
-  return new RegExp(`^(?:${member}|(?:export )?(?:function|class|interface) ${name}\\b)`, 'm').test(readPage(file));
+  return new RegExp(`^(?:${member}|(?:export )?(?:function|class|interface) ${name}\\b)`, 'm').test(
+    readPage(file),
+  );
 }
 
 it('names only files that exist', () => {
@@ -25,8 +28,8 @@ it('names only files that exist', () => {
 });
 
 it('names each function together with the file that declares it', () => {
-  const places = [...PAGE.matchAll(/((?:`#?\w+`(?:, | and )?)+) in `(src\/[^`]+)`/g)].flatMap(([, names = '', file = '']) =>
-    findAll(names, /`(#?\w+)`/g).map((name) => ({ name, file })),
+  const places = [...PAGE.matchAll(/((?:`#?\w+`(?:, | and )?)+) in `(src\/[^`]+)`/g)].flatMap(
+    ([, names = '', file = '']) => findAll(names, /`(#?\w+)`/g).map((name) => ({ name, file })),
   );
   expect(places.length).toBeGreaterThan(40);
   expect(places.filter(({ name, file }) => !isDeclared(name, file))).toEqual([]);

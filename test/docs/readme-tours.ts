@@ -1,6 +1,9 @@
 import type { TourStep } from './examples.ts';
 
-/** The keys of the README's tours, with the texts that they must bring onto the screen. The README says those in its own words. */
+/**
+ * The keys of the README's tours, with the texts that they must bring onto the screen. The README
+ * says those in its own words.
+ */
 export const README_TOURS: readonly (readonly TourStep[])[] = [
   [
     { inputs: ['npx raftkv-tui start 5'], texts: ['5/5 up', 'leads'] },

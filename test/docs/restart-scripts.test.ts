@@ -1,6 +1,7 @@
 /**
- * Runs the manual's scripts that restart a node, with one step failing at a time. One small script stands in for all programs that
- * they call. test/process/operate.test.ts and test/executable/servers.test.ts run the scripts for systemd on real nodes.
+ * Runs the manual's scripts that restart a node, with one step failing at a time. One small script
+ * stands in for all programs that they call. test/process/operate.test.ts and
+ * test/executable/servers.test.ts run the scripts for systemd on real nodes.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -12,7 +13,10 @@ import { readPage } from './pages.ts';
 
 const PROGRAMS = ['docker', 'kubectl', 'raftkv-tui', 'scp', 'sleep', 'ssh', 'sudo'];
 
-/** A call that contains FAILING fails. The file `states` lists the states through which the node has gone. */
+/**
+ * A call that contains FAILING fails. The file `states` lists the states through which the node has
+ * gone.
+ */
 const STAND_IN = `#!/bin/sh
 call="\${0##*/} $*"
 state() { tail -n 1 "$SITE/states"; }
@@ -44,9 +48,24 @@ const SCRIPTS = [
     checks: ['--version', '--check'],
     steps: ['npm install', 'systemctl start'],
   },
-  { page: 'executable', line: `upgrade.sh n1 host1 '${EXECUTABLE}'`, checks: ['--version', '--check'], steps: ['restart'] },
-  { page: 'executable', line: `switch.sh n1 host1 '${PACKAGE}'`, checks: ['--version', 'install.sh'], steps: ['npm install'] },
-  { page: 'executable', line: `switch.sh n1 host1 '${EXECUTABLE}'`, checks: ['--version', 'npm'], steps: ['sudo install'] },
+  {
+    page: 'executable',
+    line: `upgrade.sh n1 host1 '${EXECUTABLE}'`,
+    checks: ['--version', '--check'],
+    steps: ['restart'],
+  },
+  {
+    page: 'executable',
+    line: `switch.sh n1 host1 '${PACKAGE}'`,
+    checks: ['--version', 'install.sh'],
+    steps: ['npm install'],
+  },
+  {
+    page: 'executable',
+    line: `switch.sh n1 host1 '${EXECUTABLE}'`,
+    checks: ['--version', 'npm'],
+    steps: ['sudo install'],
+  },
   { page: 'containers', line: 'restart-container.sh n1', checks: [], steps: [' up '] },
   { page: 'containers', line: 'restart-pod.sh kv-0', checks: [], steps: [' wait '] },
 ];
@@ -67,7 +86,11 @@ function openDesk(page: string) {
   return (line: string, failing = 'no call') => {
     const env = { FAILING: failing, PATH: `${join(site, 'bin')}:/usr/bin:/bin`, SITE: site };
     const { status, stderr } = spawnSync('sh', ['-c', line], { cwd, encoding: 'utf8', env });
-    return { hasSucceeded: status === 0, stderr, states: readFileSync(join(site, 'states'), 'utf8').trim().split('\n') };
+    return {
+      hasSucceeded: status === 0,
+      stderr,
+      states: readFileSync(join(site, 'states'), 'utf8').trim().split('\n'),
+    };
   };
 }
 
@@ -79,7 +102,11 @@ describe.each(SCRIPTS)('$line of $page', ({ page, line, checks, steps }) => {
   });
 
   it.each(['can-stop', ...checks])('leaves the node running if %s fails', (check) => {
-    expect(openDesk(page)(`sh ${line}`, check)).toEqual({ hasSucceeded: false, stderr: 'This is the cause.\n', states: ['up'] });
+    expect(openDesk(page)(`sh ${line}`, check)).toEqual({
+      hasSucceeded: false,
+      stderr: 'This is the cause.\n',
+      states: ['up'],
+    });
   });
 
   it.each(steps)('shows the cause and a line that brings the node back if %s fails', (step) => {
@@ -98,13 +125,24 @@ it.each(SCRIPTS.filter(({ line }) => line.includes('downloads')))(
   'leaves the node running without the file of $line',
   ({ page, line }) => {
     const result = openDesk(page)(`sh ${line.replace('downloads', 'missing')}`);
-    expect(result).toEqual({ hasSucceeded: false, stderr: expect.stringContaining('missing'), states: ['up'] });
+    expect(result).toEqual({
+      hasSucceeded: false,
+      stderr: expect.stringContaining('missing'),
+      states: ['up'],
+    });
   },
 );
 
-it.each(['deploy', 'executable', 'upgrades'])('uses npm in %s without a registry, and installs for all users', (page) => {
-  const calls =
-    readPage(`docs/operate/${page}.md`).match(/(?:umask 022 && )?npm (?:exec|install|uninstall)(?: --[\w-]+)+/g) ?? [];
-  expect(calls).not.toEqual([]);
-  expect(calls.filter((call) => !call.includes('--offline') || call.startsWith('npm install'))).toEqual([]);
-});
+it.each(['deploy', 'executable', 'upgrades'])(
+  'uses npm in %s without a registry, and installs for all users',
+  (page) => {
+    const calls =
+      readPage(`docs/operate/${page}.md`).match(
+        /(?:umask 022 && )?npm (?:exec|install|uninstall)(?: --[\w-]+)+/g,
+      ) ?? [];
+    expect(calls).not.toEqual([]);
+    expect(
+      calls.filter((call) => !call.includes('--offline') || call.startsWith('npm install')),
+    ).toEqual([]);
+  },
+);

@@ -1,4 +1,7 @@
-/** Commands that run between the examples of the operator's pages. Most cause the trouble that the page then repairs. */
+/**
+ * Commands that run between the examples of the operator's pages. Most cause the trouble that the
+ * page then repairs.
+ */
 import type { Setup } from './examples.ts';
 
 const loseDisks = (hosts: string): readonly string[] => [
@@ -16,7 +19,10 @@ const addToProd2 = (id: string, host: string, voters: number): readonly string[]
   `raftkv-tui member ls --cluster ./prod2 | grep '^${voters} voters, quorum 2'`,
 ];
 
-/** The pages restart a node so often that it would look like a restart loop, so this also clears the record of its runs. */
+/**
+ * The pages restart a node so often that it would look like a restart loop, so this also clears the
+ * record of its runs.
+ */
 function switchAllTo(version: string): string {
   const steps = [
     'systemctl stop raftkv',
@@ -30,7 +36,10 @@ function switchAllTo(version: string): string {
 export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
   'docs/operate/deploy.md': [
     // The service must come back after a crash.
-    { before: 'ssh host1 sudo journalctl', lines: ['ssh host2 sudo systemctl kill --signal=KILL raftkv'] },
+    {
+      before: 'ssh host1 sudo journalctl',
+      lines: ['ssh host2 sudo systemctl kill --signal=KILL raftkv'],
+    },
   ],
   'docs/operate/security.md': [
     // A node loads the new token without a restart.
@@ -39,7 +48,9 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
       lines: [`ssh host3 sudo journalctl -u raftkv -o cat -g reloaded -n 1 | grep '"tokens":4'`],
     },
   ],
-  'docs/operate/monitoring.md': [{ before: 'raftkv-tui doctor', lines: ['ssh host3 sudo systemctl stop raftkv'] }],
+  'docs/operate/monitoring.md': [
+    { before: 'raftkv-tui doctor', lines: ['ssh host3 sudo systemctl stop raftkv'] },
+  ],
   'docs/operate/upgrades.md': [
     // Begin with the previous release, and with n3 as the leader.
     {
@@ -67,7 +78,9 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
     // The folder comes from a computer that has Node in another place.
     {
       before: 'sh push.sh prod n4=host4',
-      lines: ["sed -i 's|^ExecStart=[^ ]*|ExecStart=/opt/homebrew/bin/node|' prod/n4/raftkv.service"],
+      lines: [
+        "sed -i 's|^ExecStart=[^ ]*|ExecStart=/opt/homebrew/bin/node|' prod/n4/raftkv.service",
+      ],
     },
     {
       before: 'raftkv-tui can-stop n2 --cluster',
@@ -79,19 +92,26 @@ export const SETUPS: Readonly<Record<string, readonly Setup[]>> = {
   'docs/operate/recovery.md': [
     {
       before: 'raftkv-tui doctor',
-      lines: ['raftkv-tui can-stop n2 --wait 1m --cluster ./prod && ssh host1 sudo rm -r /var/lib/raftkv/data/wal'],
+      lines: [
+        'raftkv-tui can-stop n2 --wait 1m --cluster ./prod && ssh host1 sudo rm -r /var/lib/raftkv/data/wal',
+      ],
     },
     // The halted node can still be saved.
     {
       before: "ssh host1 'sudo systemctl stop raftkv",
-      lines: ["raftkv-tui backup rescue.backup --from n2 --cluster ./prod 2>&1 | grep 'saved 1 key'"],
+      lines: [
+        "raftkv-tui backup rescue.backup --from n2 --cluster ./prod 2>&1 | grep 'saved 1 key'",
+      ],
     },
     // The refilled node must have caught up, since it is the one that remains.
     {
       before: 'raftkv-tui recover --live',
       lines: ['raftkv-tui can-stop n4 --wait 1m --cluster ./prod', ...loseDisks('host3 host4')],
     },
-    { before: 'raftkv-tui restore monday.backup --live --yes --cluster', lines: loseDisks('host1 host3 host4') },
+    {
+      before: 'raftkv-tui restore monday.backup --live --yes --cluster',
+      lines: loseDisks('host1 host3 host4'),
+    },
     // A machine that has another node refuses the folder.
     {
       before: 'sh push.sh prod2',

@@ -12,27 +12,51 @@ import { RUNS_LONG_SEARCHES } from '../support/search-size.ts';
 
 const home = freshHome();
 
-it.runIf(RUNS_LONG_SEARCHES)('builds the file for arm64, whose node serves under qemu', needs('qemu-aarch64'), async () => {
-  const file = join(home.path, 'raftkv-tui');
-  const prod = join(home.path, 'prod');
-  await promisify(execFile)(process.execPath, [join(ROOT, 'build/executable.mjs'), file, 'linux-arm64']);
-  const [port] = await findFreePorts(1);
-  await runCommand(['init', '--node', `n1=127.0.0.1:${port}`, '--out', prod], {});
-  const args = ['-L', '/usr/aarch64-linux-gnu', file, 'node', '--config', join(prod, 'n1/node.json')];
-  const node = spawn('qemu-aarch64', args, { env: { PATH: process.env['PATH'], HOME: home.path } });
-  const closed = once(node, 'close');
-  onTestFinished(async () => {
-    node.kill('SIGKILL');
-    await closed;
-  });
-  let log = '';
-  for (const stream of [node.stdout, node.stderr])
-    stream.on('data', (text) => {
-      log += text;
+it.runIf(RUNS_LONG_SEARCHES)(
+  'builds the file for arm64, whose node serves under qemu',
+  needs('qemu-aarch64'),
+  async () => {
+    const file = join(home.path, 'raftkv-tui');
+    const prod = join(home.path, 'prod');
+    await promisify(execFile)(process.execPath, [
+      join(ROOT, 'build/executable.mjs'),
+      file,
+      'linux-arm64',
+    ]);
+    const [port] = await findFreePorts(1);
+    await runCommand(['init', '--node', `n1=127.0.0.1:${port}`, '--out', prod], {});
+    const args = [
+      '-L',
+      '/usr/aarch64-linux-gnu',
+      file,
+      'node',
+      '--config',
+      join(prod, 'n1/node.json'),
+    ];
+    const node = spawn('qemu-aarch64', args, {
+      env: { PATH: process.env['PATH'], HOME: home.path },
     });
-  await until(() => log.includes('"serving"') || node.exitCode !== null || node.signalCode !== null);
-  expect(log).toContain('"serving"');
-  // The first calls can time out while the emulator translates their code.
-  await until(async () => (await runCommand(['put', 'color', 'red', '--cluster', prod], {})).exit === 0);
-  expect(await runCommand(['get', 'color', '--cluster', prod], {})).toMatchObject({ exit: 0, out: 'red' });
-});
+    const closed = once(node, 'close');
+    onTestFinished(async () => {
+      node.kill('SIGKILL');
+      await closed;
+    });
+    let log = '';
+    for (const stream of [node.stdout, node.stderr])
+      stream.on('data', (text) => {
+        log += text;
+      });
+    await until(
+      () => log.includes('"serving"') || node.exitCode !== null || node.signalCode !== null,
+    );
+    expect(log).toContain('"serving"');
+    // The first calls can time out while the emulator translates their code.
+    await until(
+      async () => (await runCommand(['put', 'color', 'red', '--cluster', prod], {})).exit === 0,
+    );
+    expect(await runCommand(['get', 'color', '--cluster', prod], {})).toMatchObject({
+      exit: 0,
+      out: 'red',
+    });
+  },
+);

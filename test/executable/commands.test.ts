@@ -1,6 +1,18 @@
-/** The executable on one computer, with no Node on the PATH. A wrong read of a package file fails only here. */
+/**
+ * The executable on one computer, with no Node on the PATH. A wrong read of a package file fails
+ * only here.
+ */
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, mkdirSync, readFileSync, renameSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
@@ -24,7 +36,10 @@ beforeEach(() => {
   mkdirSync(at('.bin'));
   symlinkSync(EXECUTABLE, at('.bin/raftkv-tui'));
   for (const tool of TOOLS)
-    symlinkSync(execFileSync('sh', ['-c', `command -v ${tool}`], { encoding: 'utf8' }).trim(), at(`.bin/${tool}`));
+    symlinkSync(
+      execFileSync('sh', ['-c', `command -v ${tool}`], { encoding: 'utf8' }).trim(),
+      at(`.bin/${tool}`),
+    );
   const env = { PATH: at('.bin'), HOME: home.path, RAFTKV_HOME: home.path };
   shell = openShell({ enter: [], env, cwd: home.path, outputFile: '.output' });
 });
@@ -37,7 +52,11 @@ async function run(line: string, exitCode = 0): Promise<string> {
 
 function openConsole(command: string): PtyScreen {
   // The shell ignores the Node and the script that follow its line.
-  const screen = new PtyScreen([], home.path, 80, 24, ['sh', '-c', `PATH='${at('.bin')}'; exec raftkv-tui ${command}`]);
+  const screen = new PtyScreen([], home.path, 80, 24, [
+    'sh',
+    '-c',
+    `PATH='${at('.bin')}'; exec raftkv-tui ${command}`,
+  ]);
   onTestFinished(() => screen.close());
   return screen;
 }
@@ -49,14 +68,20 @@ it.each(README_TOURS.map((steps) => ({ start: steps[0]?.inputs[0], steps })))(
 
 it('starts a lesson', async () => {
   const screen = openConsole('learn first-election');
-  expect(await screen.until((text) => text.includes('five real processes'), 60_000)).toContain('LESSON First election');
+  expect(await screen.until((text) => text.includes('five real processes'), 60_000)).toContain(
+    'LESSON First election',
+  );
 });
 
 it('is the package, file for file, with the licences and a checksum', async () => {
   expect(statSync(EXECUTABLE).size).toBeLessThan(150e6);
-  expect(await run(`(cd '${join(EXECUTABLE, '..')}'; sha256sum --check raftkv-tui.sha256)`)).toBe('raftkv-tui: OK\n');
+  expect(await run(`(cd '${join(EXECUTABLE, '..')}'; sha256sum --check raftkv-tui.sha256)`)).toBe(
+    'raftkv-tui: OK\n',
+  );
   execFileSync('tar', ['-xf', await packInto(home.path), '-C', home.path]);
-  expect(await run('raftkv-tui unpack files')).toContain('LICENSE, LICENSE-node.txt, dist/NOTICES.txt');
+  expect(await run('raftkv-tui unpack files')).toContain(
+    'LICENSE, LICENSE-node.txt, dist/NOTICES.txt',
+  );
   expect(await run('diff -r package files', 1)).toBe('Only in files: LICENSE-node.txt\n');
   expect(readFileSync(at('files/LICENSE-node.txt'), 'utf8')).toContain('Node.js is licensed');
 });
@@ -64,10 +89,18 @@ it('is the package, file for file, with the licences and a checksum', async () =
 it("takes none of Node's arguments, but its NODE_OPTIONS", async () => {
   writeFileSync(at('a b.mjs'), 'console.log("imported");');
   writeFileSync(at('a.cjs'), 'console.log("required");');
-  for (const words of ['-e "process.exit(0)"', '-p 1', '--require ./a.cjs', './a.cjs', '/raftkv-tui.executable/dist/client.js'])
+  for (const words of [
+    '-e "process.exit(0)"',
+    '-p 1',
+    '--require ./a.cjs',
+    './a.cjs',
+    '/raftkv-tui.executable/dist/client.js',
+  ])
     expect(await run(`raftkv-tui ${words}`, 2)).toMatch(/^raftkv-tui: (?!.*required)/);
   const options = `--import "${at('a b.mjs')}" --require ./a.cjs`;
-  expect(await run(`NODE_OPTIONS='${options}' raftkv-tui start 1 --detach`)).toMatch(/^required\nimported\n/);
+  expect(await run(`NODE_OPTIONS='${options}' raftkv-tui start 1 --detach`)).toMatch(
+    /^required\nimported\n/,
+  );
   expect(readFileSync(at('default/n1/node.log'), 'utf8')).toMatch(/^imported\n/);
 });
 
@@ -75,7 +108,9 @@ it('prints pages of the manual, and steps that need only the file', async () => 
   expect(await run('raftkv-tui --help')).toContain('Manual: "help manual"');
   expect(await run('raftkv-tui help manual')).toBe(readPage('docs/README.md'));
   expect(await run('raftkv-tui help tutorial')).toMatch(/^# (?!.*<!--).*raftkv-tui start 5/s);
-  const [cited = ''] = /raftkv-tui help \S+\.md/.exec((await run('raftkv-tui check --help')).replace(/\s+/g, ' ')) ?? [];
+  const [cited = ''] =
+    /raftkv-tui help \S+\.md/.exec((await run('raftkv-tui check --help')).replace(/\s+/g, ' ')) ??
+    [];
   expect(await run(cited)).toBe(readPage('docs/reference/history-format.md'));
   expect(await run('raftkv-tui scenario figure-8 --update', 2)).toContain('raftkv-tui unpack');
 
@@ -84,8 +119,11 @@ it('prints pages of the manual, and steps that need only the file', async () => 
   const complete = `eval "$(./kv completion bash)"; COMP_LINE='./kv help tuto' COMP_POINT=14 _raftkv_tui ./kv tuto; echo $COMPREPLY`;
   expect(await run(complete)).toBe('tutorial\n');
   expect(await run('./kv --help')).toContain(`sudo install `);
-  expect(await run('./kv init --for systemd --node n1=host1:7000 --out prod')).toContain('help executable');
-  const [imageSteps = ''] = /(?<=Build the image.*\n).*\n.*/.exec(await run('./kv init --for compose --out dev')) ?? [];
+  expect(await run('./kv init --for systemd --node n1=host1:7000 --out prod')).toContain(
+    'help executable',
+  );
+  const [imageSteps = ''] =
+    /(?<=Build the image.*\n).*\n.*/.exec(await run('./kv init --for compose --out dev')) ?? [];
   await run(`docker() { [ -f "$4/Dockerfile" ]; }\n${imageSteps}`);
 });
 
@@ -96,10 +134,18 @@ it('runs a scenario, and simulations in threads', async () => {
 
 it('explores a command, and prints a line that repeats the failure', needs('curl'), async () => {
   const curl = execFileSync('sh', ['-c', 'command -v curl'], { encoding: 'utf8' }).trim();
-  writeFileSync(at('put.sh'), `${curl} -s --noproxy '*' -m 2 "$ETCDCTL_ENDPOINTS/v3/kv/put" -d '{"key": "YQ=="}'`);
+  writeFileSync(
+    at('put.sh'),
+    `${curl} -s --noproxy '*' -m 2 "$ETCDCTL_ENDPOINTS/v3/kv/put" -d '{"key": "YQ=="}'`,
+  );
   // A script of npm must not make the line begin with npx.
-  const printed = await run('npm_execpath=npm raftkv-tui explore --check false --only 1 -- sh put.sh', 5);
-  expect(printed).toContain('Repeat only this run:  raftkv-tui explore --check false --only 1 -- sh put.sh');
+  const printed = await run(
+    'npm_execpath=npm raftkv-tui explore --check false --only 1 -- sh put.sh',
+    5,
+  );
+  expect(printed).toContain(
+    'Repeat only this run:  raftkv-tui explore --check false --only 1 -- sh put.sh',
+  );
 });
 
 it('runs a node from the folder of init, also after its file was replaced', async () => {
@@ -109,10 +155,14 @@ it('runs a node from the folder of init, also after its file was replaced', asyn
   await run(': >node.log; ./server node --config prod/n1/node.json >node.log 2>&1 & server=$!');
   // A test that fails must not leave the node behind.
   onTestFinished(async () => void (await shell.run('kill -9 $server')));
-  await expect.poll(() => readFileSync(at('node.log'), 'utf8'), { timeout: 60_000 }).toContain('"serving"');
+  await expect
+    .poll(() => readFileSync(at('node.log'), 'utf8'), { timeout: 60_000 })
+    .toContain('"serving"');
   writeFileSync(at('next'), 'another release');
   renameSync(at('next'), at('server'));
-  await run('raftkv-tui put color red --cluster ./prod && raftkv-tui backup a.backup --cluster ./prod');
+  await run(
+    'raftkv-tui put color red --cluster ./prod && raftkv-tui backup a.backup --cluster ./prod',
+  );
   expect(await run('raftkv-tui get color --cluster ./prod')).toBe('red');
   await run('kill $server && wait $server && server=');
 });

@@ -1,4 +1,6 @@
-/** What an exhibit is. Data alone: nothing here may load the source before the bug is planted in it. */
+/**
+ * What an exhibit is. Data alone: nothing here may load the source before the bug is planted in it.
+ */
 
 import type { ScheduledSimFault } from '../../src/lab/sim/faults/faults.ts';
 import type { SimOptionOverrides, SimOptions } from '../../src/lab/sim/options.ts';
@@ -26,12 +28,18 @@ export type Catcher =
       readonly by: 'simulation';
       /** The promises that may be seen broken; any other failure does not count. */
       readonly breaks: RegExp;
-      /** The scenario that tells its story: it is what catches the bug when the remembered seed does not, or none is known. */
+      /**
+       * The scenario that tells its story: it is what catches the bug when the remembered seed does
+       * not, or none is known.
+       */
       readonly scenario?: string;
     })
   /** Random walks on the core (test/walks). `breaks` is as for the simulator. */
   | { readonly by: 'walks'; readonly breaks: RegExp }
-  /** A scenario's file under test/store/raft/scenarios, without its ending: what comes out is not what is written there. */
+  /**
+   * A scenario's file under test/store/raft/scenarios, without its ending: what comes out is not
+   * what is written there.
+   */
   | { readonly by: 'scenario'; readonly name: string }
   /** A unit test: its file under test, and the beginning of its full name. */
   | { readonly by: 'test'; readonly file: string; readonly name: string };

@@ -1,6 +1,7 @@
 /**
- * One exhibit in a process of its own: plants the bug named in argv, then lets its catcher loose. `control` is the code as
- * it is. Prints lines of JSON: how many seeds were run, and in the end the verdict.
+ * One exhibit in a process of its own: plants the bug named in argv, then lets its catcher loose.
+ * `control` is the code as it is. Prints lines of JSON: how many seeds were run, and in the end the
+ * verdict.
  */
 import { parseArgs } from 'node:util';
 import type { Bug, Catcher } from './bug.ts';
@@ -18,7 +19,12 @@ async function hunt(bug: Bug, most: number, searches: boolean): Promise<Verdict>
   const { caught } = bug;
   if (caught.by === 'test') {
     const [failure] = await failuresOf(bug, [caught]);
-    return { caught: failure !== undefined, seeds: null, seed: null, how: failure ?? `${caught.file} passes` };
+    return {
+      caught: failure !== undefined,
+      seeds: null,
+      seed: null,
+      how: failure ?? `${caught.file} passes`,
+    };
   }
   plant(bug);
   if (caught.by === 'scenario') {
@@ -54,13 +60,19 @@ async function huntBySlowness(seeds: number): Promise<Verdict> {
   for (let seed = 1; seed <= seeds; seed += 1) {
     if (await isSeedSlow(seed)) slow += 1;
     const how = `${slow} of ${seed} seeds take over ${RECOVERY_P99_LIMIT_MS} ms to recover`;
-    if (slow > seeds / 100 || seed === seeds) return { caught: slow > seeds / 100, seeds: seed, seed: null, how };
+    if (slow > seeds / 100 || seed === seeds)
+      return { caught: slow > seeds / 100, seeds: seed, seed: null, how };
     say({ type: 'progress', seeds: seed });
   }
   throw new Error('no seeds to run');
 }
 
-async function huntBySeeds(caught: BySimulation, remembered: number | null, most: number, searches: boolean): Promise<Verdict> {
+async function huntBySeeds(
+  caught: BySimulation,
+  remembered: number | null,
+  most: number,
+  searches: boolean,
+): Promise<Verdict> {
   const { scenarioDiffers } = await import('./scenarios.ts');
   const { simulateSeed, suitableSeeds } = await import('./seeds.ts');
   const others = new Map<string, number>();
@@ -74,9 +86,11 @@ async function huntBySeeds(caught: BySimulation, remembered: number | null, most
     const how = await fails(remembered);
     if (how !== null) return { caught: true, seeds: 1, seed: remembered, how };
   }
-  const story = (): string | null => (caught.scenario === undefined ? null : scenarioDiffers(caught.scenario));
+  const story = (): string | null =>
+    caught.scenario === undefined ? null : scenarioDiffers(caught.scenario);
   const told = searches ? null : story();
-  if (told !== null) return { caught: true, seeds: remembered === null ? 0 : 1, seed: null, how: told };
+  if (told !== null)
+    return { caught: true, seeds: remembered === null ? 0 : 1, seed: null, how: told };
   let seeds = 0;
   for (const seed of suitableSeeds(caught)) {
     if (++seeds > most) break;
@@ -105,9 +119,11 @@ async function control(): Promise<Verdict> {
     let scenario: string | undefined;
     if (caught.by === 'scenario') scenario = caught.name;
     else if (caught.by === 'simulation') scenario = caught.scenario;
-    if (scenario !== undefined) failed.push(...[scenarioDiffers(scenario)].flatMap((how) => how ?? []));
+    if (scenario !== undefined)
+      failed.push(...[scenarioDiffers(scenario)].flatMap((how) => how ?? []));
     const seed = rememberedSeed(name);
-    if (caught.by === 'walks' && seed !== null) failed.push(...[walk(seed)].flatMap((how) => how ?? []));
+    if (caught.by === 'walks' && seed !== null)
+      failed.push(...[walk(seed)].flatMap((how) => how ?? []));
     if (caught.by !== 'simulation' || seed === null) continue;
     const run = JSON.stringify(optionsOf(seed, caught));
     if (ran.has(run)) continue;
@@ -117,14 +133,26 @@ async function control(): Promise<Verdict> {
     seeds += 1;
     say({ type: 'progress', seeds });
   }
-  return { caught: failed.length > 0, seeds, seed: null, how: failed.join('; ') || 'nothing fails' };
+  return {
+    caught: failed.length > 0,
+    seeds,
+    seed: null,
+    how: failed.join('; ') || 'nothing fails',
+  };
 }
 
 const { positionals, values } = parseArgs({
   allowPositionals: true,
-  options: { seeds: { type: 'string', default: '300' }, search: { type: 'boolean', default: false } },
+  options: {
+    seeds: { type: 'string', default: '300' },
+    search: { type: 'boolean', default: false },
+  },
 });
 const bug = BUGS.find(({ name }) => name === positionals[0]);
-if (bug === undefined && positionals[0] !== 'control') throw new Error(`there is no exhibit ${positionals[0]}`);
-say({ type: 'verdict', ...(bug === undefined ? await control() : await hunt(bug, Number(values.seeds), values.search)) });
+if (bug === undefined && positionals[0] !== 'control')
+  throw new Error(`there is no exhibit ${positionals[0]}`);
+say({
+  type: 'verdict',
+  ...(bug === undefined ? await control() : await hunt(bug, Number(values.seeds), values.search)),
+});
 process.exit(0);

@@ -1,5 +1,6 @@
 /**
- * `npm run museum`: plants each famous bug in turn and shows that our checks catch it. Exit code 1 when one is not caught.
+ * `npm run museum`: plants each famous bug in turn and shows that our checks catch it. Exit code 1
+ * when one is not caught.
  *
  *   --only NAME    this one alone (may be repeated)      --jobs N    processes at a time (default: the processors)
  *   --seeds N      the most seeds for each (300)         --search    search from seed 1, not from the remembered one
@@ -30,11 +31,25 @@ const { values } = parseArgs({
 /** Runs one exhibit's process to its end; null is the control. */
 function show(bug: Bug | null, onSeeds: (seeds: number) => void): Promise<Verdict> {
   return new Promise((resolve) => {
-    const args = [bug?.name ?? 'control', '--seeds', values.seeds, ...(values.search ? ['--search'] : [])];
-    const child = spawn(process.execPath, ['--no-warnings', join(import.meta.dirname, 'exhibit.ts'), ...args], {
-      env: { ...process.env, FULL_SEARCHES: '1' },
-    });
-    let verdict: Verdict = { caught: bug === null, seeds: null, seed: null, how: 'its process ended without a verdict' };
+    const args = [
+      bug?.name ?? 'control',
+      '--seeds',
+      values.seeds,
+      ...(values.search ? ['--search'] : []),
+    ];
+    const child = spawn(
+      process.execPath,
+      ['--no-warnings', join(import.meta.dirname, 'exhibit.ts'), ...args],
+      {
+        env: { ...process.env, FULL_SEARCHES: '1' },
+      },
+    );
+    let verdict: Verdict = {
+      caught: bug === null,
+      seeds: null,
+      seed: null,
+      how: 'its process ended without a verdict',
+    };
     let errors = '';
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       errors = `${errors}${text}`.slice(-2_000);
@@ -87,20 +102,25 @@ class Progress {
 
   #draw(): void {
     if (!process.stderr.isTTY) return;
-    const running = [...this.#running].map(([name, seeds]) => (seeds === 0 ? name : `${name} (${seeds} seeds)`));
+    const running = [...this.#running].map(([name, seeds]) =>
+      seeds === 0 ? name : `${name} (${seeds} seeds)`,
+    );
     const text = `${this.#done} of ${this.#of}  ${running.join(', ')}`;
     process.stderr.write(`\r\x1b[K${text.slice(0, (process.stderr.columns ?? 80) - 1)}`);
   }
 }
 
 async function main(): Promise<number> {
-  const unknown = values.only.filter((name) => name !== 'control' && !BUGS.some((bug) => bug.name === name));
+  const unknown = values.only.filter(
+    (name) => name !== 'control' && !BUGS.some((bug) => bug.name === name),
+  );
   if (unknown.length > 0) {
     process.stderr.write(`no such bug: ${unknown.join(', ')}\n`);
     return 2;
   }
   const chosen = BUGS.filter(({ name }) => values.only.length === 0 || values.only.includes(name));
-  const waiting: (Bug | null)[] = values.only.length === 0 || values.only.includes('control') ? [null, ...chosen] : [...chosen];
+  const waiting: (Bug | null)[] =
+    values.only.length === 0 || values.only.includes('control') ? [null, ...chosen] : [...chosen];
   const progress = new Progress(waiting.length);
   const controls: Verdict[] = [];
   const verdicts = new Map<Bug, Verdict>();
@@ -113,13 +133,18 @@ async function main(): Promise<number> {
       progress.end(name);
       if (bug === null) controls.push(verdict);
       else verdicts.set(bug, verdict);
-      if (bug !== null && verdict.seed !== null && values.remember) remember(bug.name, verdict.seed);
-      if (bug !== null || verdict.caught) process.stdout.write(`${values.json ? jsonRow(bug, verdict) : row(bug, verdict)}\n`);
+      if (bug !== null && verdict.seed !== null && values.remember)
+        remember(bug.name, verdict.seed);
+      if (bug !== null || verdict.caught)
+        process.stdout.write(`${values.json ? jsonRow(bug, verdict) : row(bug, verdict)}\n`);
     }
   };
   await Promise.all(Array.from({ length: Math.max(1, Number(values.jobs)) }, work));
   process.stdout.write(values.json ? '' : `\n${summary(verdicts, controls[0] ?? null)}\n`);
-  return controls.some(({ caught }) => caught) || [...verdicts.values()].some(({ caught }) => !caught) ? 1 : 0;
+  return controls.some(({ caught }) => caught) ||
+    [...verdicts.values()].some(({ caught }) => !caught)
+    ? 1
+    : 0;
 }
 
 process.exitCode = await main();

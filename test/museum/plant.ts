@@ -32,7 +32,9 @@ export function mutatedFiles(bug: Bug): ReadonlyMap<string, string> {
 
 /** From here on this process loads the source with the bug in it. */
 export function plant(bug: Bug): void {
-  const texts = new Map([...mutatedFiles(bug)].map(([path, text]) => [pathToFileURL(path).href, text]));
+  const texts = new Map(
+    [...mutatedFiles(bug)].map(([path, text]) => [pathToFileURL(path).href, text]),
+  );
   registerHooks({
     load: (url, context, nextLoad) => {
       const loaded = nextLoad(url, context);

@@ -12,16 +12,24 @@ describe('the museum', () => {
 
   it('names nothing in a planted bug that is not there', () => {
     const planted = BUGS.flatMap((bug) =>
-      [...mutatedFiles(bug)].map(([path, text]) => [`${bug.name}/${basename(path)}`, text] as const),
+      [...mutatedFiles(bug)].map(
+        ([path, text]) => [`${bug.name}/${basename(path)}`, text] as const,
+      ),
     );
     expect(undeclaredIn(new Map(planted))).toBe('');
-    expect(undeclaredIn(new Map([['moved.ts', 'export const found = () => moved;']]))).toContain('moved');
+    expect(undeclaredIn(new Map([['moved.ts', 'export const found = () => moved;']]))).toContain(
+      'moved',
+    );
   });
 
   it('uses only private members that the planted file declares', () => {
     const findMissing = (text: string) =>
-      [...new Set(text.match(/(?<=this\.)#\w+/g))].filter((name) => !new RegExp(`[\\s*]${name}\\b`).test(text));
-    const missing = BUGS.flatMap((bug) => [...mutatedFiles(bug).values()].flatMap(findMissing).map((name) => [bug.name, name]));
+      [...new Set(text.match(/(?<=this\.)#\w+/g))].filter(
+        (name) => !new RegExp(`[\\s*]${name}\\b`).test(text),
+      );
+    const missing = BUGS.flatMap((bug) =>
+      [...mutatedFiles(bug).values()].flatMap(findMissing).map((name) => [bug.name, name]),
+    );
     expect(missing).toEqual([]);
   });
 
@@ -33,7 +41,11 @@ describe('the museum', () => {
   it('says so when the code has moved, or has the place twice', () => {
     const edit = { file: 'store/raft/log/log.ts', find: 'here', replace: 'there' };
     expect(mutated({ name: 'bug' }, 'it is here.', [edit])).toBe('it is there.');
-    expect(() => mutated({ name: 'bug' }, 'it is gone.', [edit])).toThrow('bug must be planted anew');
-    expect(() => mutated({ name: 'bug' }, 'here and here.', [edit])).toThrow('stands 2 times in src/store/raft/log/log.ts');
+    expect(() => mutated({ name: 'bug' }, 'it is gone.', [edit])).toThrow(
+      'bug must be planted anew',
+    );
+    expect(() => mutated({ name: 'bug' }, 'here and here.', [edit])).toThrow(
+      'stands 2 times in src/store/raft/log/log.ts',
+    );
   });
 });

@@ -1,4 +1,6 @@
-/** Loaded after the bug was planted: the scenarios of test/store/raft, which say what must come out. */
+/**
+ * Loaded after the bug was planted: the scenarios of test/store/raft, which say what must come out.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runScenario } from '../support/scenario.ts';
@@ -16,5 +18,7 @@ export function scenarioDiffers(name: string): string | null {
   }
   const lines = written.split('\n');
   const place = output.split('\n').findIndex((line, i) => line !== lines[i]);
-  return place < 0 ? null : `${name}, line ${place + 1}: ${output.split('\n')[place]?.trim()}, not ${lines[place]?.trim()}`;
+  return place < 0
+    ? null
+    : `${name}, line ${place + 1}: ${output.split('\n')[place]?.trim()}, not ${lines[place]?.trim()}`;
 }

@@ -43,7 +43,14 @@ export function* suitableSeeds(aim: Aim): Generator<number> {
   for (let seed = 1; seed <= MAX_SEED; seed += 1) {
     const options = optionsOf(seed, aim);
     if (aim.folders && options.folders === 'none') continue;
-    if (aim.suits?.(options, randomFaultSchedule(options, createSeededRandom(seed).fork('nemesis'))) ?? true) yield seed;
+    if (
+      aim.suits?.(
+        options,
+        randomFaultSchedule(options, createSeededRandom(seed).fork('nemesis')),
+      ) ??
+      true
+    )
+      yield seed;
   }
 }
 

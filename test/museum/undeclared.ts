@@ -12,8 +12,9 @@ const ONLY_NAMES = {
 };
 
 /**
- * What the linter says of names that nothing declares in these texts of TypeScript, by a path for each; empty when all are declared.
- * A planted bug that stumbles over such a name is caught by whatever runs, which proves nothing of the tests.
+ * What the linter says of names that nothing declares in these texts of TypeScript, by a path for
+ * each; empty when all are declared. A planted bug that stumbles over such a name is caught by
+ * whatever runs, which proves nothing of the tests.
  */
 export function undeclaredIn(texts: ReadonlyMap<string, string>): string {
   const folder = mkdtempSync(join(tmpdir(), 'raftkv-planted-'));
@@ -23,7 +24,11 @@ export function undeclaredIn(texts: ReadonlyMap<string, string>): string {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), text);
     }
-    const { status, stdout, stderr } = spawnSync(BIOME, ['lint', `--config-path=${folder}`, folder], { encoding: 'utf8' });
+    const { status, stdout, stderr } = spawnSync(
+      BIOME,
+      ['lint', `--config-path=${folder}`, folder],
+      { encoding: 'utf8' },
+    );
     return status === 0 ? '' : stdout + stderr;
   } finally {
     rmSync(folder, { recursive: true });

@@ -9,7 +9,10 @@ type NamedTest = Extract<Catcher, { by: 'test' }>;
 const ROOT = join(import.meta.dirname, '../..');
 
 /** What failed of the named tests, one line each. Throws when a name fits no test. */
-export async function failuresOf(bug: Bug | null, tests: readonly NamedTest[]): Promise<readonly string[]> {
+export async function failuresOf(
+  bug: Bug | null,
+  tests: readonly NamedTest[],
+): Promise<readonly string[]> {
   if (tests.length === 0) return [];
   const texts = bug === null ? new Map<string, string>() : mutatedFiles(bug);
   const plugin = {
@@ -43,10 +46,13 @@ export async function failuresOf(bug: Bug | null, tests: readonly NamedTest[]): 
     for (const test of module.children.allTests()) {
       const { state, errors } = test.result();
       if (state !== 'skipped') ran.push(test.fullName);
-      if (state === 'failed') failures.push(`${test.fullName}: ${errors[0]?.message.split('\n')[0]}`);
+      if (state === 'failed')
+        failures.push(`${test.fullName}: ${errors[0]?.message.split('\n')[0]}`);
     }
   }
-  const idle = tests.find(({ name }) => failures.length === 0 && !ran.some((full) => full.startsWith(name)));
+  const idle = tests.find(
+    ({ name }) => failures.length === 0 && !ran.some((full) => full.startsWith(name)),
+  );
   if (idle !== undefined) throw new Error(`no test of ${idle.file} is called "${idle.name}"`);
   await vitest.close();
   process.exitCode = 0;

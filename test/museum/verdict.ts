@@ -10,10 +10,15 @@ export interface Verdict {
 }
 
 /** What an exhibit's process prints. */
-export type ExhibitLine = { readonly type: 'progress'; readonly seeds: number } | ({ readonly type: 'verdict' } & Verdict);
+export type ExhibitLine =
+  | { readonly type: 'progress'; readonly seeds: number }
+  | ({ readonly type: 'verdict' } & Verdict);
 
 export function isExhibitLine(value: unknown): value is ExhibitLine {
   return (
-    typeof value === 'object' && value !== null && 'type' in value && (value.type === 'progress' || value.type === 'verdict')
+    typeof value === 'object' &&
+    value !== null &&
+    'type' in value &&
+    (value.type === 'progress' || value.type === 'verdict')
   );
 }

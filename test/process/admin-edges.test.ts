@@ -15,7 +15,9 @@ import { embeddedCluster } from './embedded-cluster.ts';
 import { restartAll } from './embedded-nodes.ts';
 
 const SEEDS = (process.env['EDGE_SEEDS'] ?? '1').split(',').map(Number);
-const METHODS = (Object.keys(RPC_METHODS) as RpcMethodName[]).filter((method) => RPC_METHODS[method].role === 'admin');
+const METHODS = (Object.keys(RPC_METHODS) as RpcMethodName[]).filter(
+  (method) => RPC_METHODS[method].role === 'admin',
+);
 
 interface Params {
   readonly id?: string;
@@ -23,7 +25,11 @@ interface Params {
   readonly plan?: { readonly disks?: { node: string }[] };
 }
 
-async function isAccepted(cluster: RawCluster, method: RpcMethodName, params: Params): Promise<boolean> {
+async function isAccepted(
+  cluster: RawCluster,
+  method: RpcMethodName,
+  params: Params,
+): Promise<boolean> {
   const expected = [
     'INVALID_PARAMS',
     'MEMBERSHIP_REFUSED',
@@ -41,7 +47,10 @@ async function isAccepted(cluster: RawCluster, method: RpcMethodName, params: Pa
 
 async function remove(cluster: RawCluster, id: string): Promise<void> {
   const members = async (): Promise<string[]> => {
-    await isAccepted(cluster, 'cluster.removeMember', { id, deadlineMs: LIMITS.maxRequestDeadlineMs });
+    await isAccepted(cluster, 'cluster.removeMember', {
+      id,
+      deadlineMs: LIMITS.maxRequestDeadlineMs,
+    });
     return (await cluster.settle()).flatMap(({ configuration: { voters, outgoing, learners } }) => [
       ...voters,
       ...outgoing,
@@ -52,7 +61,10 @@ async function remove(cluster: RawCluster, id: string): Promise<void> {
 }
 
 async function stateOf(cluster: RawCluster): Promise<object[]> {
-  return (await cluster.settle()).map(({ configuration, checkpoints }) => ({ configuration, hash: checkpoints.at(-1)?.hash }));
+  return (await cluster.settle()).map(({ configuration, checkpoints }) => ({
+    configuration,
+    hash: checkpoints.at(-1)?.hash,
+  }));
 }
 
 it.each(SEEDS)(
@@ -72,24 +84,39 @@ it.each(SEEDS)(
       deadlineMs: () => LIMITS.maxRequestDeadlineMs,
     });
     const calls = METHODS.flatMap((method) =>
-      searchSample(edges.of(RPC_METHODS[method].params), 4).map((params) => ({ method, params: params as Params })),
+      searchSample(edges.of(RPC_METHODS[method].params), 4).map((params) => ({
+        method,
+        params: params as Params,
+      })),
     );
     // Link faults may delay messages for a minute, so they come last.
     calls.sort((a, b) => Number(a.method === 'fault.set') - Number(b.method === 'fault.set'));
 
     const accepted = new Set<string>();
     for (const [at, { method, params }] of calls.entries()) {
-      // The id of a removed member cannot be used again, and a node whose disk fails stops by design.
+      // The id of a removed member cannot be used again, and a node whose disk fails stops by
+      // design.
       const id = params.id && `${at}`.padEnd(params.id.length, 'x');
       for (const rule of params.plan?.disks ?? []) if (rule.node === '*') rule.node = 'absent';
       if (id && method !== 'cluster.addMember')
-        await cluster.call('cluster.addMember', { id, url: `${url}/before`, learner: true, force: true });
+        await cluster.call('cluster.addMember', {
+          id,
+          url: `${url}/before`,
+          learner: true,
+          force: true,
+        });
       if (await isAccepted(cluster, method, id ? { ...params, id } : params)) accepted.add(method);
       await cluster.call('fault.clear', {});
       await (id ? remove(cluster, id) : cluster.settle());
     }
     expect([...accepted]).toEqual(
-      expect.arrayContaining(['fault.set', 'fault.stall', 'cluster.addMember', 'cluster.updateMember', 'cluster.removeMember']),
+      expect.arrayContaining([
+        'fault.set',
+        'fault.stall',
+        'cluster.addMember',
+        'cluster.updateMember',
+        'cluster.removeMember',
+      ]),
     );
 
     await cluster.snapshot();

@@ -7,8 +7,16 @@ import { runEmbeddedNodes } from './embedded-nodes.ts';
 
 type Change = readonly [revision: number, key: string, value: string | null];
 
-/** Puts and deletes from several callers until it is stopped; resolves with all changes and their revisions. */
-function writeAll(client: ClusterClient, callers: number, keys: number, isDone: () => boolean): Promise<readonly Change[]> {
+/**
+ * Puts and deletes from several callers until it is stopped; resolves with all changes and their
+ * revisions.
+ */
+function writeAll(
+  client: ClusterClient,
+  callers: number,
+  keys: number,
+  isDone: () => boolean,
+): Promise<readonly Change[]> {
   const changes: Change[] = [];
   const caller = async (own: number): Promise<void> => {
     for (let i = 0; !isDone(); i += 1) {
@@ -43,7 +51,10 @@ describe('a backup of a cluster under load', () => {
     expect(rate, 'writes a second').toBeGreaterThan(500);
 
     const [file = '', made = {}] = [files.at(-1), backups.at(-1)];
-    expect(await cli('backup', '--verify', file)).toMatchObject({ valid: true, hash: made['hash'] });
+    expect(await cli('backup', '--verify', file)).toMatchObject({
+      valid: true,
+      hash: made['hash'],
+    });
     const revision = Number(made['revision']);
     const expected = new Map<string, string>();
     for (const [at, key, value] of [...earlier, ...changes].toSorted(([a], [b]) => a - b)) {
@@ -54,11 +65,17 @@ describe('a backup of a cluster under load', () => {
     expect(changes.some(([at]) => at > revision)).toBe(true);
 
     const restored = await cli('restore', file, '3', '--cluster', 'second');
-    expect(restored).toMatchObject({ cluster: 'second', hash: made['hash'], backupRevision: revision });
+    expect(restored).toMatchObject({
+      cluster: 'second',
+      hash: made['hash'],
+      backupRevision: revision,
+    });
     await runEmbeddedNodes(cluster.home, 'second');
     const second = await clientOf(cluster.home, 'second');
     expect(await contentOf(second)).toEqual([...expected].toSorted());
-    expect(await cli('backup', join(cluster.home, 'd.backup'), '--cluster', 'second')).toMatchObject({ hash: made['hash'] });
+    expect(
+      await cli('backup', join(cluster.home, 'd.backup'), '--cluster', 'second'),
+    ).toMatchObject({ hash: made['hash'] });
 
     const past = second.watch({ prefix: '', fromRevision: revision + 1 })[Symbol.asyncIterator]();
     await expect(past.next()).rejects.toMatchObject({ kind: 'COMPACTED' });

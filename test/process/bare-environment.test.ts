@@ -1,4 +1,7 @@
-/** The program as a container or a service runs it: with another user, mounted secrets, and no home folder. */
+/**
+ * The program as a container or a service runs it: with another user, mounted secrets, and no home
+ * folder.
+ */
 
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -30,40 +33,59 @@ function temporaryFolder(): string {
 const AS_STRANGER = ['--map-user=54321', '--map-group=54321'];
 const canBeStranger = spawnSync('unshare', [...AS_STRANGER, 'true']).status === 0;
 
-it.each(['--version', 'config'])('runs %s without a home folder', needsRoot(['unshare'], canBeStranger), async (command) => {
-  const { HOME: _, XDG_CACHE_HOME: _cache, XDG_CONFIG_HOME: _config, ...env } = process.env;
-  const { stdout, stderr } = await run('unshare', [...AS_STRANGER, process.execPath, PROGRAM, command], { env });
-  expect({ hasOutput: stdout !== '', stderr }).toEqual({ hasOutput: true, stderr: '' });
-});
+it.each(['--version', 'config'])(
+  'runs %s without a home folder',
+  needsRoot(['unshare'], canBeStranger),
+  async (command) => {
+    const { HOME: _, XDG_CACHE_HOME: _cache, XDG_CONFIG_HOME: _config, ...env } = process.env;
+    const { stdout, stderr } = await run(
+      'unshare',
+      [...AS_STRANGER, process.execPath, PROGRAM, command],
+      { env },
+    );
+    expect({ hasOutput: stdout !== '', stderr }).toEqual({ hasOutput: true, stderr: '' });
+  },
+);
 
 const AS_FIRST_PROCESS = ['--map-root-user', '--pid', '--kill-child'];
 const canBeFirst = spawnSync('unshare', [...AS_FIRST_PROCESS, 'true']).status === 0;
 
-it('ends a restore at Ctrl-C as the first process of a container', needsRoot(['unshare'], canBeFirst), async () => {
-  const home = temporaryFolder();
-  const words = [...AS_FIRST_PROCESS, process.execPath, PROGRAM, 'restore', '-', '--home', home];
-  const parent = spawn('unshare', words, { detached: true, stdio: ['pipe', 'ignore', 'inherit'] });
-  onTestFinished(() => void parent.kill('SIGKILL'));
-  const exited = once(parent, 'exit');
-  const revision = asRevision(1);
-  const encoder = new BackupEncoder(revision, asWallClockTime(1));
-  const kv = {
-    key: 'k',
-    value: randomBytes(400_000).toString('hex'),
-    createRevision: revision,
-    modRevision: revision,
-    version: 1,
-  };
-  // This does not fit into the pipe, so the write ends only when the command reads.
-  await new Promise((resolve) => parent.stdin.write(Buffer.concat([encoder.begin(), encoder.add([kv])]), resolve));
-  process.kill(-(parent.pid ?? expect.fail('unshare has not started')), 'SIGINT');
-  expect(await exited).toEqual([130, null]);
-});
+it(
+  'ends a restore at Ctrl-C as the first process of a container',
+  needsRoot(['unshare'], canBeFirst),
+  async () => {
+    const home = temporaryFolder();
+    const words = [...AS_FIRST_PROCESS, process.execPath, PROGRAM, 'restore', '-', '--home', home];
+    const parent = spawn('unshare', words, {
+      detached: true,
+      stdio: ['pipe', 'ignore', 'inherit'],
+    });
+    onTestFinished(() => void parent.kill('SIGKILL'));
+    const exited = once(parent, 'exit');
+    const revision = asRevision(1);
+    const encoder = new BackupEncoder(revision, asWallClockTime(1));
+    const kv = {
+      key: 'k',
+      value: randomBytes(400_000).toString('hex'),
+      createRevision: revision,
+      modRevision: revision,
+      version: 1,
+    };
+    // This does not fit into the pipe, so the write ends only when the command reads.
+    await new Promise((resolve) =>
+      parent.stdin.write(Buffer.concat([encoder.begin(), encoder.add([kv])]), resolve),
+    );
+    process.kill(-(parent.pid ?? expect.fail('unshare has not started')), 'SIGINT');
+    expect(await exited).toEqual([130, null]);
+  },
+);
 
 it('keeps no compiled code in a folder that other users can write', async () => {
   const cache = temporaryFolder();
   chmodSync(cache, 0o777);
-  await run(process.execPath, [PROGRAM, '--version'], { env: { ...process.env, XDG_CACHE_HOME: cache } });
+  await run(process.execPath, [PROGRAM, '--version'], {
+    env: { ...process.env, XDG_CACHE_HOME: cache },
+  });
   expect(readdirSync(cache)).toEqual([]);
 });
 

@@ -1,4 +1,7 @@
-/** The product is told nothing: for each trouble, `doctor` and the console must name it, and the printed remedy must fix it. */
+/**
+ * The product is told nothing: for each trouble, `doctor` and the console must name it, and the
+ * printed remedy must fix it.
+ */
 
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { needsRoot } from '../support/programs.ts';
@@ -21,7 +24,10 @@ import {
 } from './blind-troubles.ts';
 
 const PATIENCE = { timeout: 60_000, interval: 700 };
-/** The troubles of a group restart the same nodes within minutes. This finding is then true, and outlasts each of them. */
+/**
+ * The troubles of a group restart the same nodes within minutes. This finding is then true, and
+ * outlasts each of them.
+ */
 const RESTARTS = 'restarts';
 /** A busy machine causes these, and so do the elections and restarts of earlier troubles. */
 const NOISE = ['slow-disk', 'busy-node', 'poor-link', 'leader-flaps', 'clock', RESTARTS];
@@ -35,7 +41,9 @@ interface Reported {
 
 async function untilHealthy(site: Site): Promise<Roles> {
   return vi.waitFor(async () => {
-    const { leader, troubles } = JSON.parse(await site.must(`raftkv-tui status --json ${site.flags}`));
+    const { leader, troubles } = JSON.parse(
+      await site.must(`raftkv-tui status --json ${site.flags}`),
+    );
     expect(troubles.filter(({ id }: Reported) => id !== RESTARTS)).toEqual([]);
     const [one = '', two = ''] = IDS.filter((id) => id !== leader);
     return { leader, one, two };
@@ -43,10 +51,16 @@ async function untilHealthy(site: Site): Promise<Roles> {
 }
 
 /** Resolves with the first finding of `doctor`, once its findings are the expected ones. */
-function untilDiagnosed(site: Site, { exit, kind, says }: Trouble, nodes: readonly string[]): Promise<Reported> {
+function untilDiagnosed(
+  site: Site,
+  { exit, kind, says }: Trouble,
+  nodes: readonly string[],
+): Promise<Reported> {
   return vi.waitFor(async () => {
     const run = await site.run(`raftkv-tui doctor --json ${site.flags}`);
-    const troubles: Reported[] = JSON.parse(run.out).troubles.filter(({ id }: Reported) => !NOISE.includes(id));
+    const troubles: Reported[] = JSON.parse(run.out).troubles.filter(
+      ({ id }: Reported) => !NOISE.includes(id),
+    );
     const found = troubles.find(({ id }) => id === kind);
     expect({ exit: run.exit, nodes: found?.nodes.toSorted(), text: found?.text }, run.out).toEqual({
       exit,
@@ -97,7 +111,10 @@ describe.concurrent.each(searchCases(GROUPS, SAMPLES))('%s', (_, kind, troubles)
           await screen.until((text) => text.includes('leads'), PATIENCE.timeout);
           screen.keys(':doctor\r');
         }
-        await screen.until((text) => new RegExp(trouble.says, 'i').test(asProse(text)), PATIENCE.timeout);
+        await screen.until(
+          (text) => new RegExp(trouble.says, 'i').test(asProse(text)),
+          PATIENCE.timeout,
+        );
         if (!trouble.isOnlyInDoctor) expect(screen.text).not.toContain('All nodes follow');
       } finally {
         await screen.close();
@@ -106,7 +123,8 @@ describe.concurrent.each(searchCases(GROUPS, SAMPLES))('%s', (_, kind, troubles)
       roles = await untilHealthy(site);
       if (trouble.isOnlyInDoctor)
         await vi.waitFor(
-          async () => expect(await site.must(`raftkv-tui doctor ${site.flags}`)).not.toMatch(trouble.says),
+          async () =>
+            expect(await site.must(`raftkv-tui doctor ${site.flags}`)).not.toMatch(trouble.says),
           PATIENCE,
         );
       await site.must(`raftkv-tui put works yes ${site.flags}`);

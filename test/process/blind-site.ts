@@ -1,6 +1,6 @@
 /**
- * Three nodes that a test breaks from outside. As root, each machine and the operator's desk is a network namespace, with a
- * firewall of its own; otherwise all share the loopback address.
+ * Three nodes that a test breaks from outside. As root, each machine and the operator's desk is a
+ * network namespace, with a firewall of its own; otherwise all share the loopback address.
  */
 
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
@@ -17,12 +17,14 @@ const ROOT = resolve(import.meta.dirname, '../..');
 export const IDS = ['n1', 'n2', 'n3'] as const;
 
 /** Whether this process may create namespaces with firewalls, and mount file systems. */
-export const IS_PRIVILEGED = spawnSync('unshare', ['--net', '--mount', 'nft', 'list', 'ruleset']).status === 0;
+export const IS_PRIVILEGED =
+  spawnSync('unshare', ['--net', '--mount', 'nft', 'list', 'ruleset']).status === 0;
 
 /** On a local cluster, these commands need neither a shell nor a process of their own. */
 const PLAIN_COMMAND = /^raftkv-tui (?:status|doctor|put|start|stop)(?: [\w-]+)*$/;
 
-const sh = (line: string, input = ''): string => execFileSync('sh', ['-ec', line], { input, encoding: 'utf8' });
+const sh = (line: string, input = ''): string =>
+  execFileSync('sh', ['-ec', line], { input, encoding: 'utf8' });
 
 export class Site {
   readonly root = mkdtempSync(join(tmpdir(), 'blind-'));
@@ -43,10 +45,14 @@ export class Site {
 
   async open(): Promise<void> {
     if (this.isLocal)
-      return void (await this.must(`raftkv-tui start 3 --detach --quota 1MiB --snapshot-entries 20 ${this.flags}`));
+      return void (await this.must(
+        `raftkv-tui start 3 --detach --quota 1MiB --snapshot-entries 20 ${this.flags}`,
+      ));
     if (this.#isIsolated) this.#network.open();
     const ports = await findFreePorts(IDS.length);
-    await this.must(`raftkv-tui init --out prod ${IDS.map((id, i) => `--node ${id}=${this.host(id)}:${ports[i]}`).join(' ')}`);
+    await this.must(
+      `raftkv-tui init --out prod ${IDS.map((id, i) => `--node ${id}=${this.host(id)}:${ports[i]}`).join(' ')}`,
+    );
     for (const id of IDS) this.#machines.copy(id);
     for (const id of IDS) this.start(id);
   }
@@ -69,8 +75,11 @@ export class Site {
   }
 
   /** Runs a line at the operator's desk. */
-  run(line: string): Promise<{ readonly exit: number; readonly out: string; readonly err: string }> {
-    if (this.isLocal && PLAIN_COMMAND.test(line)) return runCommand(line.split(' ').slice(1), this.#env);
+  run(
+    line: string,
+  ): Promise<{ readonly exit: number; readonly out: string; readonly err: string }> {
+    if (this.isLocal && PLAIN_COMMAND.test(line))
+      return runCommand(line.split(' ').slice(1), this.#env);
     const [program = '', ...words] = [...this.#enter(DESK), 'sh', '-c', line];
     return new Promise((done) => {
       execFile(program, words, { cwd: this.root, env: this.#machines.env }, (error, out, err) =>
@@ -86,7 +95,13 @@ export class Site {
   }
 
   attach(): PtyScreen {
-    return new PtyScreen(['attach', ...this.flags.split(' ')], this.root, 80, 24, this.#enter(DESK));
+    return new PtyScreen(
+      ['attach', ...this.flags.split(' ')],
+      this.root,
+      80,
+      24,
+      this.#enter(DESK),
+    );
   }
 
   start(id: string, machine: string = id): void {
@@ -98,7 +113,8 @@ export class Site {
   }
 
   signal(id: string, signal: NodeJS.Signals): void {
-    if (this.isLocal) process.kill(JSON.parse(readFileSync(this.path(id, 'pid.json'), 'utf8')).pid, signal);
+    if (this.isLocal)
+      process.kill(JSON.parse(readFileSync(this.path(id, 'pid.json'), 'utf8')).pid, signal);
     else this.#machines.processOf(id)?.kill(signal);
   }
 
@@ -111,10 +127,16 @@ export class Site {
     this.start(id);
   }
 
-  /** Adds rules to the firewall of a machine, for what arrives from each of `sources`: nodes, or `desk`. */
+  /**
+   * Adds rules to the firewall of a machine, for what arrives from each of `sources`: nodes, or
+   * `desk`.
+   */
   block(id: string, sources: readonly string[], rule = 'drop'): void {
     const rules = sources.map((source) => `ip saddr ${this.host(source)} ${rule};`).join(' ');
-    sh(`${this.#enter(id).join(' ')} nft -f -`, `table ip test { chain in { type filter hook input priority 0; ${rules} }; }`);
+    sh(
+      `${this.#enter(id).join(' ')} nft -f -`,
+      `table ip test { chain in { type filter hook input priority 0; ${rules} }; }`,
+    );
   }
 
   unblock(id: string): void {

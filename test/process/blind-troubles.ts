@@ -1,10 +1,24 @@
-/** Troubles that are caused without the fault commands, and an operator who follows printed remedies to the letter. */
+/**
+ * Troubles that are caused without the fault commands, and an operator who follows printed remedies
+ * to the letter.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { appendFileSync, copyFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  copyFileSync,
+  cpSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect } from 'vitest';
-import { createCertificateAuthority, issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
+import {
+  createCertificateAuthority,
+  issueNodeCertificate,
+} from '../../src/ops/cluster/files/certificates.ts';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import { removeLiveFolder } from '../support/live-folder.ts';
 import { IDS, type Site } from './blind-site.ts';
@@ -43,7 +57,13 @@ function unplug(site: Site, id: string): readonly string[] {
   return [id];
 }
 
-const asRoot = (name: string, kind: string, says: RegExp, exit: Trouble['exit'], cause: Trouble['cause']): Trouble => ({
+const asRoot = (
+  name: string,
+  kind: string,
+  says: RegExp,
+  exit: Trouble['exit'],
+  cause: Trouble['cause'],
+): Trouble => ({
   name,
   kind,
   says,
@@ -51,7 +71,13 @@ const asRoot = (name: string, kind: string, says: RegExp, exit: Trouble['exit'],
   cause,
   needsRoot: true,
 });
-const trouble = (name: string, kind: string, says: RegExp, exit: Trouble['exit'], cause: Trouble['cause']): Trouble => ({
+const trouble = (
+  name: string,
+  kind: string,
+  says: RegExp,
+  exit: Trouble['exit'],
+  cause: Trouble['cause'],
+): Trouble => ({
   name,
   kind,
   says,
@@ -60,15 +86,33 @@ const trouble = (name: string, kind: string, says: RegExp, exit: Trouble['exit']
 });
 
 export const FIREWALLS: readonly Trouble[] = [
-  asRoot('a firewall between all nodes', 'cut-off', /n1, n2 and n3 cannot reach each other/, 4, (site) =>
-    IDS.flatMap((id) => isolate(site, id)),
+  asRoot(
+    'a firewall between all nodes',
+    'cut-off',
+    /n1, n2 and n3 cannot reach each other/,
+    4,
+    (site) => IDS.flatMap((id) => isolate(site, id)),
   ),
-  asRoot('a follower behind a firewall', 'cut-off', /n\d is cut off from n\d and n\d/, 0, (site, { one }) => isolate(site, one)),
-  asRoot('the leader behind a firewall', 'cut-off', /n\d is cut off from n\d and n\d/, 0, (site, { leader }) =>
-    isolate(site, leader),
+  asRoot(
+    'a follower behind a firewall',
+    'cut-off',
+    /n\d is cut off from n\d and n\d/,
+    0,
+    (site, { one }) => isolate(site, one),
   ),
-  asRoot('a firewall that rejects', 'cut-off', /n\d is cut off from n\d and n\d/, 0, (site, { one }) =>
-    isolate(site, one, 'meta l4proto tcp reject with tcp reset'),
+  asRoot(
+    'the leader behind a firewall',
+    'cut-off',
+    /n\d is cut off from n\d and n\d/,
+    0,
+    (site, { leader }) => isolate(site, leader),
+  ),
+  asRoot(
+    'a firewall that rejects',
+    'cut-off',
+    /n\d is cut off from n\d and n\d/,
+    0,
+    (site, { one }) => isolate(site, one, 'meta l4proto tcp reject with tcp reset'),
   ),
   asRoot(
     'a firewall between two idle followers',
@@ -80,19 +124,33 @@ export const FIREWALLS: readonly Trouble[] = [
       return [one, two];
     },
   ),
-  asRoot('a port that is closed to peers only', 'cut-off', /n\d gets no messages from n\d and n\d/, 0, (site, { one }) => {
-    const { port } = JSON.parse(readFileSync(site.path(one, 'node.json'), 'utf8')).listen;
-    return isolate(site, one, `tcp dport ${port} drop`);
-  }),
+  asRoot(
+    'a port that is closed to peers only',
+    'cut-off',
+    /n\d gets no messages from n\d and n\d/,
+    0,
+    (site, { one }) => {
+      const { port } = JSON.parse(readFileSync(site.path(one, 'node.json'), 'utf8')).listen;
+      return isolate(site, one, `tcp dport ${port} drop`);
+    },
+  ),
 ];
 
 export const SILENCES: readonly Trouble[] = [
-  asRoot('a machine off the network', 'unknown', /state of n\d is unknown/, 0, (site, { one }) => unplug(site, one)),
-  asRoot('two machines off the network', 'no-leader', /No leader is known to n\d/, 4, (site, { one, two }) => {
-    unplug(site, one);
-    unplug(site, two);
-    return [];
-  }),
+  asRoot('a machine off the network', 'unknown', /state of n\d is unknown/, 0, (site, { one }) =>
+    unplug(site, one),
+  ),
+  asRoot(
+    'two machines off the network',
+    'no-leader',
+    /No leader is known to n\d/,
+    4,
+    (site, { one, two }) => {
+      unplug(site, one);
+      unplug(site, two);
+      return [];
+    },
+  ),
   asRoot(
     'a leader that only the operator cannot reach',
     'unknown',
@@ -103,10 +161,16 @@ export const SILENCES: readonly Trouble[] = [
       return [leader];
     },
   ),
-  trouble('a stopped process on another machine', 'unknown', /state of n\d is unknown/, 0, (site, { one }) => {
-    site.signal(one, 'SIGSTOP');
-    return [one];
-  }),
+  trouble(
+    'a stopped process on another machine',
+    'unknown',
+    /state of n\d is unknown/,
+    0,
+    (site, { one }) => {
+      site.signal(one, 'SIGSTOP');
+      return [one];
+    },
+  ),
 ];
 
 function writeToken(site: Site, id: string, role: string): string {
@@ -136,7 +200,8 @@ async function expire(site: Site, id: string): Promise<string> {
     id,
     site.host(id),
   ]);
-  // A reload would refuse it. Together with those of the next troubles, this restart would look like a loop.
+  // A reload would refuse it. Together with those of the next troubles, this restart would look
+  // like a loop.
   await site.end(id, 'SIGTERM');
   rmSync(site.path(id, 'data/runs.json'));
   site.start(id);
@@ -149,136 +214,268 @@ function configure(site: Site, id: string, change: object): void {
 }
 
 export const CREDENTIALS: readonly Trouble[] = [
-  trouble('another peer token on one node', 'refused', /peer token of n\d differs/, 1, (site, { one }) => [
-    writeToken(site, one, 'peer'),
-  ]),
-  trouble('another peer token on each node', 'refused', /peer tokens of n1, n2 and n3 differ/, 4, (site) =>
-    IDS.map((id) => writeToken(site, id, 'peer')),
+  trouble(
+    'another peer token on one node',
+    'refused',
+    /peer token of n\d differs/,
+    1,
+    (site, { one }) => [writeToken(site, one, 'peer')],
   ),
-  trouble('another client token on one node', 'refused', /client token of this program is unknown/, 1, (site, { one }) => [
-    writeToken(site, one, 'client'),
-  ]),
+  trouble(
+    'another peer token on each node',
+    'refused',
+    /peer tokens of n1, n2 and n3 differ/,
+    4,
+    (site) => IDS.map((id) => writeToken(site, id, 'peer')),
+  ),
+  trouble(
+    'another client token on one node',
+    'refused',
+    /client token of this program is unknown/,
+    1,
+    (site, { one }) => [writeToken(site, one, 'client')],
+  ),
   {
-    ...trouble('another admin token on one node', 'refused', /admin token of this program is unknown/, 1, (site, { one }) => [
-      writeToken(site, one, 'admin'),
-    ]),
+    ...trouble(
+      'another admin token on one node',
+      'refused',
+      /admin token of this program is unknown/,
+      1,
+      (site, { one }) => [writeToken(site, one, 'admin')],
+    ),
     isOnlyInDoctor: true,
   },
-  trouble('an expired certificate', 'certificate', /certificate of n\d has expired/, 1, async (site, { one }) => [
-    await expire(site, one),
-  ]),
-  trouble('a certificate of another authority', 'certificate', /of n\d is from another authority/, 1, async (site, { one }) => {
-    const { certificate, key } = await issueNodeCertificate(await createCertificateAuthority('other'), one, site.host(one));
-    writeFileSync(site.path(one, 'node.crt'), certificate);
-    writeFileSync(site.path(one, 'node.key'), key);
-    await site.restart(one);
-    return [one];
-  }),
-  trouble('a token file that is missing at SIGHUP', 'reload', /could not reload its tokens/, 1, (site, { one }) => {
-    rmSync(site.path(one, 'admin.token'));
-    site.signal(one, 'SIGHUP');
-    return [one];
-  }),
-  trouble('a setting that differs', 'refused', /leaseReads must be the same/, 1, async (site, { one }) => {
-    configure(site, one, { leaseReads: true });
-    await site.restart(one);
-    return [one];
-  }),
+  trouble(
+    'an expired certificate',
+    'certificate',
+    /certificate of n\d has expired/,
+    1,
+    async (site, { one }) => [await expire(site, one)],
+  ),
+  trouble(
+    'a certificate of another authority',
+    'certificate',
+    /of n\d is from another authority/,
+    1,
+    async (site, { one }) => {
+      const { certificate, key } = await issueNodeCertificate(
+        await createCertificateAuthority('other'),
+        one,
+        site.host(one),
+      );
+      writeFileSync(site.path(one, 'node.crt'), certificate);
+      writeFileSync(site.path(one, 'node.key'), key);
+      await site.restart(one);
+      return [one];
+    },
+  ),
+  trouble(
+    'a token file that is missing at SIGHUP',
+    'reload',
+    /could not reload its tokens/,
+    1,
+    (site, { one }) => {
+      rmSync(site.path(one, 'admin.token'));
+      site.signal(one, 'SIGHUP');
+      return [one];
+    },
+  ),
+  trouble(
+    'a setting that differs',
+    'refused',
+    /leaseReads must be the same/,
+    1,
+    async (site, { one }) => {
+      configure(site, one, { leaseReads: true });
+      await site.restart(one);
+      return [one];
+    },
+  ),
 ];
 
-/** These need nodes of their own: after the restarts of other troubles, the peers would rightly report a restart loop. */
+/**
+ * These need nodes of their own: after the restarts of other troubles, the peers would rightly
+ * report a restart loop.
+ */
 export const KILLS: readonly Trouble[] = [
-  trouble('a killed node', 'node-down', /n\d (?:keeps restarting, and )?is down/, 0, async (site, { leader }) => {
-    await site.end(leader, 'SIGKILL');
-    return [leader];
-  }),
-  trouble('a killed majority', 'quorum', /Writes are stopped: 1 of 3/, 4, async (site, { leader, one }) => {
-    await Promise.all([leader, one].map((id) => site.end(id, 'SIGKILL')));
-    return [];
-  }),
+  trouble(
+    'a killed node',
+    'node-down',
+    /n\d (?:keeps restarting, and )?is down/,
+    0,
+    async (site, { leader }) => {
+      await site.end(leader, 'SIGKILL');
+      return [leader];
+    },
+  ),
+  trouble(
+    'a killed majority',
+    'quorum',
+    /Writes are stopped: 1 of 3/,
+    4,
+    async (site, { leader, one }) => {
+      await Promise.all([leader, one].map((id) => site.end(id, 'SIGKILL')));
+      return [];
+    },
+  ),
 ];
 
 const inDoctor = (found: Trouble): Trouble => ({ ...found, isOnlyInDoctor: true });
 
 export const DRIFT: readonly Trouble[] = [
   inDoctor(
-    trouble('a revoked token on one machine', 'credentials', /accepts the client token "billing"/, 1, (site, { one }) => {
-      appendFileSync(site.path(one, 'client.token'), `\n${randomBytes(32).toString('hex')} billing\n`);
-      site.signal(one, 'SIGHUP');
-      return [one];
-    }),
+    trouble(
+      'a revoked token on one machine',
+      'credentials',
+      /accepts the client token "billing"/,
+      1,
+      (site, { one }) => {
+        appendFileSync(
+          site.path(one, 'client.token'),
+          `\n${randomBytes(32).toString('hex')} billing\n`,
+        );
+        site.signal(one, 'SIGHUP');
+        return [one];
+      },
+    ),
   ),
   inDoctor(
-    trouble('a second authority on one machine', 'credentials', /trusts the authority/, 1, async (site, { one }) => {
-      appendFileSync(site.path(one, 'ca.crt'), `\n${(await createCertificateAuthority('other')).certificate}\n`);
+    trouble(
+      'a second authority on one machine',
+      'credentials',
+      /trusts the authority/,
+      1,
+      async (site, { one }) => {
+        appendFileSync(
+          site.path(one, 'ca.crt'),
+          `\n${(await createCertificateAuthority('other')).certificate}\n`,
+        );
+        site.signal(one, 'SIGHUP');
+        return [one];
+      },
+    ),
+  ),
+  trouble(
+    "another cluster's authority at SIGHUP",
+    'reload',
+    /could not reload its tokens/,
+    1,
+    async (site, { one }) => {
+      writeFileSync(
+        site.path(one, 'ca.crt'),
+        (await createCertificateAuthority('other')).certificate,
+      );
       site.signal(one, 'SIGHUP');
       return [one];
-    }),
+    },
   ),
-  trouble("another cluster's authority at SIGHUP", 'reload', /could not reload its tokens/, 1, async (site, { one }) => {
-    writeFileSync(site.path(one, 'ca.crt'), (await createCertificateAuthority('other')).certificate);
-    site.signal(one, 'SIGHUP');
-    return [one];
-  }),
   inDoctor(
-    trouble('another election timeout on one machine', 'settings', /Settings differ/, 0, async (site, { one }) => {
-      configure(site, one, { electionMs: 900 });
-      await site.restart(one);
-      return [one];
-    }),
+    trouble(
+      'another election timeout on one machine',
+      'settings',
+      /Settings differ/,
+      0,
+      async (site, { one }) => {
+        configure(site, one, { electionMs: 900 });
+        await site.restart(one);
+        return [one];
+      },
+    ),
   ),
-  trouble('a node out of file descriptors', 'open-files', /n\d is out of file descriptors/, 1, (site, { one }) => {
-    execFileSync('prlimit', [`--pid=${site.pidOf(one)}`, '--nofile=8']);
-    return [one];
-  }),
-  trouble('a move in progress', 'moving', /n\d has not moved to \S+ yet/, 0, async (site, { one }) => {
-    const [port] = await findFreePorts(1);
-    await site.must(`raftkv-tui member update ${one}=${site.host(one)}:${port} ${site.flags}`);
-    return [one];
-  }),
+  trouble(
+    'a node out of file descriptors',
+    'open-files',
+    /n\d is out of file descriptors/,
+    1,
+    (site, { one }) => {
+      execFileSync('prlimit', [`--pid=${site.pidOf(one)}`, '--nofile=8']);
+      return [one];
+    },
+  ),
+  trouble(
+    'a move in progress',
+    'moving',
+    /n\d has not moved to \S+ yet/,
+    0,
+    async (site, { one }) => {
+      const [port] = await findFreePorts(1);
+      await site.must(`raftkv-tui member update ${one}=${site.host(one)}:${port} ${site.flags}`);
+      return [one];
+    },
+  ),
 ];
 
 export const DISKS: readonly Trouble[] = [
-  trouble('a deleted data folder', 'halted', /Data files of n\d were removed/, 1, (site, { one }) => {
-    removeLiveFolder(site.path(one, 'data'));
-    return [one];
-  }),
-  trouble('the old machine of a moved node', 'copy', /n\d has two copies/, 1, async (site, { one }) => {
-    const [port] = await findFreePorts(1);
-    await site.must(`raftkv-tui member update ${one}=${site.host(one)}:${port} ${site.flags}`);
-    await site.end(one, 'SIGTERM');
-    cpSync(site.path(one), site.path(LEFTOVER), { recursive: true });
-    copyFiles(site, one, MOVED_FILES);
-    site.start(one);
-    await site.must(`raftkv-tui can-stop leader --wait 1m ${site.flags}`);
-    site.start(LEFTOVER, one);
-    return [one];
-  }),
+  trouble(
+    'a deleted data folder',
+    'halted',
+    /Data files of n\d were removed/,
+    1,
+    (site, { one }) => {
+      removeLiveFolder(site.path(one, 'data'));
+      return [one];
+    },
+  ),
+  trouble(
+    'the old machine of a moved node',
+    'copy',
+    /n\d has two copies/,
+    1,
+    async (site, { one }) => {
+      const [port] = await findFreePorts(1);
+      await site.must(`raftkv-tui member update ${one}=${site.host(one)}:${port} ${site.flags}`);
+      await site.end(one, 'SIGTERM');
+      cpSync(site.path(one), site.path(LEFTOVER), { recursive: true });
+      copyFiles(site, one, MOVED_FILES);
+      site.start(one);
+      await site.must(`raftkv-tui can-stop leader --wait 1m ${site.flags}`);
+      site.start(LEFTOVER, one);
+      return [one];
+    },
+  ),
 ];
 
 /** No console opens then: `attach` ends with the reason of each node. */
 export const BLACKOUTS: readonly Trouble[] = [
-  trouble('expired certificates on all nodes', 'certificate', /certificate[^.]* has expired/, 4, (site) =>
-    Promise.all(IDS.map((id) => expire(site, id))),
+  trouble(
+    'expired certificates on all nodes',
+    'certificate',
+    /certificate[^.]* has expired/,
+    4,
+    (site) => Promise.all(IDS.map((id) => expire(site, id))),
   ),
-  trouble('all nodes terminated', 'quorum', /No node is running|nothing listens/, 4, async (site) => {
-    await Promise.all(IDS.map((id) => site.end(id, 'SIGTERM')));
-    return [];
-  }),
+  trouble(
+    'all nodes terminated',
+    'quorum',
+    /No node is running|nothing listens/,
+    4,
+    async (site) => {
+      await Promise.all(IDS.map((id) => site.end(id, 'SIGTERM')));
+      return [];
+    },
+  ),
 ];
 
-export const LOST_DISKS = trouble('two disks replaced by empty ones', 'no-leader', /n2 and n3 lost entries/, 4, async (site) => {
-  await Promise.all(IDS.map((id) => site.end(id, 'SIGTERM')));
-  for (const id of ['n2', 'n3']) {
-    rmSync(site.path(id, 'data'), { recursive: true });
-    mkdirSync(site.path(id, 'data'), { mode: 0o700 });
-  }
-  for (const id of IDS) site.start(id);
-  return ['n2', 'n3'];
-});
+export const LOST_DISKS = trouble(
+  'two disks replaced by empty ones',
+  'no-leader',
+  /n2 and n3 lost entries/,
+  4,
+  async (site) => {
+    await Promise.all(IDS.map((id) => site.end(id, 'SIGTERM')));
+    for (const id of ['n2', 'n3']) {
+      rmSync(site.path(id, 'data'), { recursive: true });
+      mkdirSync(site.path(id, 'data'), { mode: 0o700 });
+    }
+    for (const id of IDS) site.start(id);
+    return ['n2', 'n3'];
+  },
+);
 
 const putMany = (site: Site, count: number, value: string): Promise<unknown> =>
-  site.run(`for i in $(seq ${count}); do echo "put fill/$i ${value}"; done | raftkv-tui sh ${site.flags}`);
+  site.run(
+    `for i in $(seq ${count}); do echo "put fill/$i ${value}"; done | raftkv-tui sh ${site.flags}`,
+  );
 
 async function killLocal(site: Site, id: string): Promise<void> {
   site.signal(id, 'SIGKILL');
@@ -292,16 +489,28 @@ export const ON_THIS_MACHINE: readonly Trouble[] = [
     site.signal(one, 'SIGKILL');
     return [one];
   }),
-  trouble('two stopped processes', 'quorum', /Writes are stopped: 1 of 3/, 4, (site, { leader, one }) => {
-    for (const id of [leader, one]) site.signal(id, 'SIGSTOP');
-    return [];
-  }),
-  trouble('snapshots that always fail', 'snapshot', /Snapshots of n\d fail/, 1, async (site, { one }) => {
-    removeLiveFolder(site.path(one, 'data/snap'));
-    writeFileSync(site.path(one, 'data/snap'), '');
-    await putMany(site, 50, 'x');
-    return [one];
-  }),
+  trouble(
+    'two stopped processes',
+    'quorum',
+    /Writes are stopped: 1 of 3/,
+    4,
+    (site, { leader, one }) => {
+      for (const id of [leader, one]) site.signal(id, 'SIGSTOP');
+      return [];
+    },
+  ),
+  trouble(
+    'snapshots that always fail',
+    'snapshot',
+    /Snapshots of n\d fail/,
+    1,
+    async (site, { one }) => {
+      removeLiveFolder(site.path(one, 'data/snap'));
+      writeFileSync(site.path(one, 'data/snap'), '');
+      await putMany(site, 50, 'x');
+      return [one];
+    },
+  ),
   asRoot('a read-only disk', 'node-down', /n1 is down.*EROFS/s, 0, async (site) => {
     await killLocal(site, 'n1');
     site.mountDisk('n1');
@@ -314,10 +523,16 @@ export const ON_THIS_MACHINE: readonly Trouble[] = [
     spawnSync('dd', ['if=/dev/zero', `of=${site.path('n1', 'data/junk')}`, 'bs=1M']);
     return ['n1'];
   }),
-  trouble('a full quota', 'shortage', /Writes are refused: the quota is reached/, 1, async (site) => {
-    await putMany(site, 11, 'x'.repeat(100_000));
-    return IDS;
-  }),
+  trouble(
+    'a full quota',
+    'shortage',
+    /Writes are refused: the quota is reached/,
+    1,
+    async (site) => {
+      await putMany(site, 11, 'x'.repeat(100_000));
+      return IDS;
+    },
+  ),
 ];
 
 export interface Step {
@@ -340,7 +555,8 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
   ],
   [
     /^check the network path from this machine/,
-    (site, _, text) => IDS.filter((id) => text.includes(`${site.host(id)}:`)).map((id) => site.unblock(id)),
+    (site, _, text) =>
+      IDS.filter((id) => text.includes(`${site.host(id)}:`)).map((id) => site.unblock(id)),
   ],
   [
     /^check that the machine is on, that n\d runs and is not paused|^check whether n\d is paused/,
@@ -348,7 +564,8 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
   ],
   [
     /^replace .* needs SIGHUP/,
-    (site, ids, text) => ids.map((id) => copyAndReload(site, id, text.match(/\w+\.(?:token|crt|key)/g) ?? [])),
+    (site, ids, text) =>
+      ids.map((id) => copyAndReload(site, id, text.match(/\w+\.(?:token|crt|key)/g) ?? [])),
   ],
   [
     /^replace .* then restart/,
@@ -357,7 +574,10 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
       for (const id of ids) await site.restart(id);
     },
   ],
-  [/^correct that file/, (site, ids) => ids.map((id) => copyAndReload(site, id, ['admin.token', 'ca.crt']))],
+  [
+    /^correct that file/,
+    (site, ids) => ids.map((id) => copyAndReload(site, id, ['admin.token', 'ca.crt'])),
+  ],
   [/^raise the limit of open files/, (site, ids) => Promise.all(ids.map((id) => site.restart(id)))],
   [
     /^remove "electionMs" from the node.json/,
@@ -383,7 +603,10 @@ const WORK: readonly (readonly [RegExp, Work])[] = [
         }),
       ),
   ],
-  [/^make that file system writable|^make sure that the cause/, (site) => site.remountDisk('n1', 'rw')],
+  [
+    /^make that file system writable|^make sure that the cause/,
+    (site) => site.remountDisk('n1', 'rw'),
+  ],
   [/^stop the copy of/, (site) => site.end(LEFTOVER, 'SIGTERM')],
   [
     /^stop n\d, move its data folder aside/,
@@ -414,16 +637,21 @@ function copyAndReload(site: Site, id: string, files: readonly string[]): void {
   site.signal(id, 'SIGHUP');
 }
 
-/** Runs commands as they are printed, and does manual work only on the machines that a step names. */
+/**
+ * Runs commands as they are printed, and does manual work only on the machines that a step names.
+ */
 export async function followRemedy(site: Site, steps: readonly Step[]): Promise<void> {
   // All nodes of a site are from one run of init.
-  const applies = ({ when }: Step): boolean => when === null || when.includes('has the same clusterId');
+  const applies = ({ when }: Step): boolean =>
+    when === null || when.includes('has the same clusterId');
   for (const { command, machine, manual } of steps.filter(applies)) {
     if (command !== null) await site.must(command.replace(' --live', ' --live --yes'));
     if (manual === null) continue;
     const work = WORK.find(([pattern]) => pattern.test(manual))?.[1];
     if (work === undefined) throw new Error(`the operator does not understand: ${manual}`);
-    const there = IDS.filter((id) => site.isLocal || machine?.split(/, | and /).includes(site.host(id)));
+    const there = IDS.filter(
+      (id) => site.isLocal || machine?.split(/, | and /).includes(site.host(id)),
+    );
     const named = namedIn(manual);
     await work(site, named.length === 0 ? there : there.filter((id) => named.includes(id)), manual);
   }

@@ -1,4 +1,7 @@
-/** What is built runs without the packages that it was made of, and loads nothing that it does not use. */
+/**
+ * What is built runs without the packages that it was made of, and loads nothing that it does not
+ * use.
+ */
 import { execFile } from 'node:child_process';
 import { mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -36,9 +39,14 @@ function startProgram(argv: readonly string[], env: NodeJS.ProcessEnv = process.
     process.argv.splice(1, 0, 'raftkv-tui');
     await import('./bin/raftkv-tui.js');
   `;
-  const running = run(process.execPath, ['--input-type=module', '-e', script, ...argv], { cwd: ROOT, env });
+  const running = run(process.execPath, ['--input-type=module', '-e', script, ...argv], {
+    cwd: ROOT,
+    env,
+  });
   onTestFinished(() => void running.child.kill('SIGKILL'));
-  const loaded = running.then(({ stderr }) => JSON.parse(stderr.trim().split('\n').at(-1) ?? '') as Loaded);
+  const loaded = running.then(
+    ({ stderr }) => JSON.parse(stderr.trim().split('\n').at(-1) ?? '') as Loaded,
+  );
   return { child: running.child, loaded };
 }
 
@@ -46,11 +54,14 @@ it('runs a command without a file of a package, and without Ink or gRPC', async 
   const scripts = join(ROOT, 'dist/program');
   const lazy: string[] = [];
   for (const name of await readdir(scripts)) {
-    if (/grpc\.keepalive_time_ms/.test(await readFile(join(scripts, name), 'utf8'))) lazy.push(name);
+    if (/grpc\.keepalive_time_ms/.test(await readFile(join(scripts, name), 'utf8')))
+      lazy.push(name);
   }
   expect(lazy).not.toEqual([]);
   const { files, builtins } = await startProgram(['ls', '--home', '/nonexistent']).loaded;
-  expect(files.filter((url) => url.includes('/node_modules/') || lazy.includes(basename(url)))).toEqual([]);
+  expect(
+    files.filter((url) => url.includes('/node_modules/') || lazy.includes(basename(url))),
+  ).toEqual([]);
   const modules = files.filter((url) => !url.includes('/dist/program/'));
   expect(modules.map((url) => basename(url)).toSorted()).toEqual(['main.js', 'raftkv-tui.js']);
   expect(builtins.filter((name) => name.includes('undici'))).toEqual([]);
@@ -60,7 +71,9 @@ it('runs a one-shot command without the whole program, and without the modules o
   const { files, builtins } = await startProgram(['get', '--help']).loaded;
   const modules = files.filter((url) => !url.includes('/dist/one-shot/'));
   expect(modules.map((url) => basename(url)).toSorted()).toEqual(['main.js', 'raftkv-tui.js']);
-  expect(builtins.filter((name) => /^NativeModule (?:child_process|https|tls|zlib)$/.test(name))).toEqual([]);
+  expect(
+    builtins.filter((name) => /^NativeModule (?:child_process|https|tls|zlib)$/.test(name)),
+  ).toEqual([]);
 });
 
 it('keeps the compiled code of a one-shot command, and does without it if it is damaged or cannot be written', async () => {
@@ -68,7 +81,10 @@ it('keeps the compiled code of a one-shot command, and does without it if it is 
   onTestFinished(() => rm(cache, { recursive: true, force: true }));
   const help = async (XDG_CACHE_HOME: string): Promise<void> => {
     const env = { ...process.env, XDG_CACHE_HOME };
-    expect((await run(process.execPath, ['bin/raftkv-tui.js', 'get', '--help'], { cwd: ROOT, env })).stdout).toContain('Usage:');
+    expect(
+      (await run(process.execPath, ['bin/raftkv-tui.js', 'get', '--help'], { cwd: ROOT, env }))
+        .stdout,
+    ).toContain('Usage:');
   };
   await help(cache);
   const folder = join(cache, 'raftkv-tui/compiled');
@@ -89,12 +105,21 @@ it('keeps the compiled code of a command with a process of its own', async () =>
   const cache = await mkdtemp(join(tmpdir(), 'raftkv-cache-'));
   onTestFinished(() => rm(cache, { recursive: true, force: true }));
   const env = { ...process.env, XDG_CACHE_HOME: cache };
-  await run(process.execPath, ['bin/raftkv-tui.js', 'ls', '--home', '/nonexistent'], { cwd: ROOT, env });
-  expect(await readdir(join(cache, 'raftkv-tui/compiled'))).toContainEqual(expect.stringMatching(/^program-.*-ls-js$/));
+  await run(process.execPath, ['bin/raftkv-tui.js', 'ls', '--home', '/nonexistent'], {
+    cwd: ROOT,
+    env,
+  });
+  expect(await readdir(join(cache, 'raftkv-tui/compiled'))).toContainEqual(
+    expect.stringMatching(/^program-.*-ls-js$/),
+  );
 });
 
 it('passes a command with a process of its own to the whole program, also after a global flag', async () => {
-  const { stdout } = await run(process.execPath, ['bin/raftkv-tui.js', '--home', '/nonexistent', 'ls', '--json'], { cwd: ROOT });
+  const { stdout } = await run(
+    process.execPath,
+    ['bin/raftkv-tui.js', '--home', '/nonexistent', 'ls', '--json'],
+    { cwd: ROOT },
+  );
   expect(JSON.parse(stdout)).toBeTypeOf('object');
 });
 
@@ -104,9 +129,18 @@ it("loads the code of etcd's API only in a node that serves it, and keeps the co
   const hasGrpc = async (name: string, options: object, env = process.env): Promise<boolean> => {
     const { dir, file } = await createClusterFolder({ home, name, count: 1, ...options });
     await writeNodeConfigs(dir, await completeEtcdApi(dir, file, true), ['n1']);
-    const { child, loaded } = startProgram(['node', '--config', join(dir, 'n1/node.json'), '--new-cluster'], env);
+    const { child, loaded } = startProgram(
+      ['node', '--config', join(dir, 'n1/node.json'), '--new-cluster'],
+      env,
+    );
     const readyz = `http://127.0.0.1:${file.nodes[0]?.port}/readyz`;
-    await Promise.race([loaded, until(async () => child.exitCode !== null || (await fetch(readyz).catch(() => null))?.ok, 100)]);
+    await Promise.race([
+      loaded,
+      until(
+        async () => child.exitCode !== null || (await fetch(readyz).catch(() => null))?.ok,
+        100,
+      ),
+    ]);
     child.kill('SIGTERM');
     const { files } = await loaded;
     const texts = await Promise.all(files.map((url) => readFile(new URL(url), 'utf8')));
@@ -114,5 +148,7 @@ it("loads the code of etcd's API only in a node that serves it, and keeps the co
   };
   expect(await hasGrpc('on', { etcdApi: { noLogin: true } })).toBe(true);
   expect(await hasGrpc('off', {}, { ...process.env, XDG_CACHE_HOME: home })).toBe(false);
-  expect(await readdir(join(home, 'raftkv-tui/compiled'))).toContainEqual(expect.stringMatching(/^node-.*-main-js$/));
+  expect(await readdir(join(home, 'raftkv-tui/compiled'))).toContainEqual(
+    expect.stringMatching(/^node-.*-main-js$/),
+  );
 });

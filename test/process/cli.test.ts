@@ -25,12 +25,16 @@ const environment = () => ({
   XDG_STATE_HOME: join(home.path, '.state'),
 });
 
-const run = (args: readonly string[], input?: string): Promise<CommandRun> => runCommand(args, environment(), input);
+const run = (args: readonly string[], input?: string): Promise<CommandRun> =>
+  runCommand(args, environment(), input);
 
 /** Starts the program in a process of its own. */
 function launch(args: readonly string[]): ChildProcess {
   const env = { ...process.env, ...environment() };
-  const child = spawn(process.execPath, [PROGRAM, ...args], { env, stdio: ['pipe', 'pipe', 'pipe'] });
+  const child = spawn(process.execPath, [PROGRAM, ...args], {
+    env,
+    stdio: ['pipe', 'pipe', 'pipe'],
+  });
   home.atEnd(() => void child.kill('SIGKILL'));
   return child;
 }
@@ -93,7 +97,10 @@ const NODE_SHAPE = {
 describe('a cluster on the command line', () => {
   it('is started, listed, stopped, resumed and removed', async () => {
     const started = await json('start', '2', '--detach', '--cluster', 'demo');
-    expect(started).toMatchObject({ exit: 0, json: { cluster: 'demo', leader: expect.stringMatching(/^n\d$/) } });
+    expect(started).toMatchObject({
+      exit: 0,
+      json: { cluster: 'demo', leader: expect.stringMatching(/^n\d$/) },
+    });
     const status = await json('status', '--cluster', 'demo');
     expect(status.json).toEqual({
       cluster: 'demo',
@@ -107,13 +114,18 @@ describe('a cluster on the command line', () => {
     expect((await run(['status', '--cluster', 'demo'])).out).toMatch(
       /^demo {2}2\/2 up {2}T\d+ {2}n\d leads {2}version \d\S+\nNODE /,
     );
-    expect((await json('ls')).json).toMatchObject({ clusters: [{ name: 'demo', nodes: [{ id: 'n1', state: 'up' }, {}] }] });
+    expect((await json('ls')).json).toMatchObject({
+      clusters: [{ name: 'demo', nodes: [{ id: 'n1', state: 'up' }, {}] }],
+    });
     expect(await run(['rm', '--cluster', 'demo', '--yes'])).toMatchObject({
       exit: 1,
       err: expect.stringMatching(/still has running nodes/),
     });
     expect(await run(['put', 'k', 'v', '--cluster', 'demo'])).toMatchObject({ exit: 0 });
-    expect((await json('stop', '--cluster', 'demo')).json).toEqual({ cluster: 'demo', stopped: ['n1', 'n2'] });
+    expect((await json('stop', '--cluster', 'demo')).json).toEqual({
+      cluster: 'demo',
+      stopped: ['n1', 'n2'],
+    });
     expect((await run(['get', 'k', '--cluster', 'demo', '--deadline', '1s'])).exit).toBe(4);
     expect(await run(['start', '5', '--detach', '--cluster', 'demo'])).toMatchObject({
       exit: 1,
@@ -125,9 +137,16 @@ describe('a cluster on the command line', () => {
     });
     expect((await run(['get', 'k', '--cluster', 'demo'])).out).toBe('v');
     await run(['stop', '--cluster', 'demo']);
-    expect((await json('ls')).json).toMatchObject({ clusters: [{ nodes: [{ state: 'down' }, {}] }] });
-    expect(await run(['rm', '--cluster', 'demo'])).toMatchObject({ exit: 2, err: expect.stringMatching(/add --yes/) });
-    expect((await json('rm', '--cluster', 'demo', '--yes')).json).toMatchObject({ cluster: 'demo' });
+    expect((await json('ls')).json).toMatchObject({
+      clusters: [{ nodes: [{ state: 'down' }, {}] }],
+    });
+    expect(await run(['rm', '--cluster', 'demo'])).toMatchObject({
+      exit: 2,
+      err: expect.stringMatching(/add --yes/),
+    });
+    expect((await json('rm', '--cluster', 'demo', '--yes')).json).toMatchObject({
+      cluster: 'demo',
+    });
     expect((await json('ls')).json).toEqual({ clusters: [] });
   });
 
@@ -138,7 +157,11 @@ describe('a cluster on the command line', () => {
       index: expect.any(Number),
       term: expect.any(Number),
     });
-    expect(await runExternalProgram(['put', 'user:2', '-'], 'from a pipe\n')).toMatchObject({ exit: 0, out: 'OK\n', err: '' });
+    expect(await runExternalProgram(['put', 'user:2', '-'], 'from a pipe\n')).toMatchObject({
+      exit: 0,
+      out: 'OK\n',
+      err: '',
+    });
     expect((await json('get', 'user:2')).json).toEqual({
       key: 'user:2',
       value: 'from a pipe\n',
@@ -146,7 +169,10 @@ describe('a cluster on the command line', () => {
       modRevision: 2,
       version: 1,
     });
-    expect(await run(['get', 'user:1', '--consistency', 'stale'])).toMatchObject({ exit: 0, out: 'ann' });
+    expect(await run(['get', 'user:1', '--consistency', 'stale'])).toMatchObject({
+      exit: 0,
+      out: 'ann',
+    });
     expect(await json('get', 'nobody')).toMatchObject({ exit: 3, json: { value: null } });
     expect((await json('range', '--prefix', 'user:', '--limit', '1')).json).toMatchObject({
       kvs: [{ key: 'user:1', value: 'ann' }],
@@ -156,12 +182,24 @@ describe('a cluster on the command line', () => {
     });
     expect((await run(['range', '--keys-only', '--reverse'])).out).toBe('user:2\nuser:1\n');
     expect((await run(['range', '--count'])).out).toBe('2\n');
-    expect(await json('cas', 'user:1', 'bob', 'eve')).toMatchObject({ exit: 3, json: { swapped: false, current: 'ann' } });
-    expect(await json('cas', 'user:1', 'ann', 'eve')).toMatchObject({ exit: 0, json: { swapped: true } });
-    expect(await json('cas', 'user:3', 'new', '--absent')).toMatchObject({ exit: 0, json: { swapped: true } });
+    expect(await json('cas', 'user:1', 'bob', 'eve')).toMatchObject({
+      exit: 3,
+      json: { swapped: false, current: 'ann' },
+    });
+    expect(await json('cas', 'user:1', 'ann', 'eve')).toMatchObject({
+      exit: 0,
+      json: { swapped: true },
+    });
+    expect(await json('cas', 'user:3', 'new', '--absent')).toMatchObject({
+      exit: 0,
+      json: { swapped: true },
+    });
     expect(await json('del', 'user:3')).toMatchObject({ exit: 0, json: { deleted: true } });
     expect(await json('del', 'user:3')).toMatchObject({ exit: 3, json: { deleted: false } });
-    expect(await json('put', 'k'.repeat(1_025), 'v')).toMatchObject({ exit: 2, json: { error: { outcome: 'definite' } } });
+    expect(await json('put', 'k'.repeat(1_025), 'v')).toMatchObject({
+      exit: 2,
+      json: { error: { outcome: 'definite' } },
+    });
     expect(await run(['sh', '-c', 'put k "a b"'])).toMatchObject({ exit: 0, out: 'OK\n' });
     expect(await run(['sh'], 'get k\nget none\n')).toMatchObject({ exit: 3, out: 'a b\n' });
   });
@@ -180,17 +218,45 @@ describe('a cluster on the command line', () => {
   it('runs import, export and bench', async () => {
     await useEmbeddedNode();
     const file = join(home.path, 'in.ndjson');
-    const lines = Array.from({ length: 300 }, (_, i) => JSON.stringify({ key: `k${i}`, value: `é${i}\n` }));
+    const lines = Array.from({ length: 300 }, (_, i) =>
+      JSON.stringify({ key: `k${i}`, value: `é${i}\n` }),
+    );
     await writeFile(file, [...lines.slice(0, 200), 'broken', ...lines.slice(200)].join('\n'));
-    expect(await run(['import', file, '--quiet'])).toMatchObject({ exit: 1, err: expect.stringMatching(/line 201: not JSON/) });
+    expect(await run(['import', file, '--quiet'])).toMatchObject({
+      exit: 1,
+      err: expect.stringMatching(/line 201: not JSON/),
+    });
     const second = await run(['import', file, '--skip-bad', '--json']);
     expect(second.exit).toBe(0);
-    expect(JSON.parse(second.out)).toMatchObject({ imported: 100, bad: 1, resumedAt: 200, complete: true });
+    expect(JSON.parse(second.out)).toMatchObject({
+      imported: 100,
+      bad: 1,
+      resumedAt: 200,
+      complete: true,
+    });
     const out = join(home.path, 'out.ndjson');
-    expect((await json('export', out)).json).toMatchObject({ exported: 300, file: out, format: 'ndjson' });
+    expect((await json('export', out)).json).toMatchObject({
+      exported: 300,
+      file: out,
+      format: 'ndjson',
+    });
     expect((await readFile(out, 'utf8')).trimEnd().split('\n').sort()).toEqual([...lines].sort());
-    expect((await run(['export', '-', '--format', 'tsv', '--quiet', '--prefix', 'k29'])).out.split('\n')).toHaveLength(12);
-    const bench = await json('bench', '--seconds', '1', '--warm-up', '0', '--clients', '4', '--mix', 'mixed', '--keys', '50');
+    expect(
+      (await run(['export', '-', '--format', 'tsv', '--quiet', '--prefix', 'k29'])).out.split('\n'),
+    ).toHaveLength(12);
+    const bench = await json(
+      'bench',
+      '--seconds',
+      '1',
+      '--warm-up',
+      '0',
+      '--clients',
+      '4',
+      '--mix',
+      'mixed',
+      '--keys',
+      '50',
+    );
     expect(bench.json).toMatchObject({
       mix: 'mixed',
       throughput: expect.any(Number),
@@ -199,7 +265,17 @@ describe('a cluster on the command line', () => {
     });
     const unsaved = await run(['bench', '--out', join(home.path, 'absent', 'a.json')]);
     expect(unsaved).toMatchObject({ exit: 2, err: expect.stringContaining('cannot be written') });
-    const tooLarge = await run(['bench', '--mix', 'txn', '--value-size', '800000', '--keys', '2', '--seconds', '1']);
+    const tooLarge = await run([
+      'bench',
+      '--mix',
+      'txn',
+      '--value-size',
+      '800000',
+      '--keys',
+      '2',
+      '--seconds',
+      '1',
+    ]);
     expect(tooLarge).toMatchObject({ exit: 2, err: expect.stringContaining('two values') });
   });
 
@@ -210,7 +286,9 @@ describe('a cluster on the command line', () => {
     createInterface({ input: child.stdout }).on('line', (line) => documents.push(JSON.parse(line)));
     await until(() => documents[0] ?? null);
     expect(documents[0]).toMatchObject({ type: 'status', status: { cluster: 'default' } });
-    expect(await firstError(child)).toMatch(/console cannot open, because the output is not a terminal.*Ctrl-C.*--detach/s);
+    expect(await firstError(child)).toMatch(
+      /console cannot open, because the output is not a terminal.*Ctrl-C.*--detach/s,
+    );
     expect(await firstError(launch(['attach']))).toMatch(/console cannot open.*use status/s);
     expect((await run(['attach', 'nowhere'])).exit).toBe(1);
     const watcher = launch(['attach', '--plain']);
@@ -239,7 +317,10 @@ describe('a cluster on the command line', () => {
     const taken = await run(['config', 'keys.heal-all', 'Z']);
     expect(taken.exit).toBe(2);
     expect(taken.err).toContain('Z is already bound to "undo" in Cluster');
-    expect((await json('config', 'keys')).json).toMatchObject({ 'keys.undo': 'Z,Ctrl-X', 'keys.heal-all': 'H' });
+    expect((await json('config', 'keys')).json).toMatchObject({
+      'keys.undo': 'Z,Ctrl-X',
+      'keys.heal-all': 'H',
+    });
     expect((await json('config')).json).toMatchObject({ keys: { undo: 'Z,Ctrl-X' } });
     expect((await run(['config', 'keys.undoo', 'y'])).err).toContain('undo');
     expect(await run(['config', 'unset', 'keys.undo'])).toMatchObject({ exit: 0 });
@@ -253,9 +334,13 @@ describe('a cluster on the command line', () => {
 
 describe.runIf(RUNS_FULL_SEARCHES)('the cities', () => {
   it('are all there after two leaders have died', async () => {
-    const child = spawn(process.execPath, [join(ROOT, 'bench', 'demo-cities.ts'), '--limit', '4000', '--json'], {
-      stdio: ['ignore', 'pipe', 'inherit'],
-    });
+    const child = spawn(
+      process.execPath,
+      [join(ROOT, 'bench', 'demo-cities.ts'), '--limit', '4000', '--json'],
+      {
+        stdio: ['ignore', 'pipe', 'inherit'],
+      },
+    );
     home.atEnd(() => void child.kill('SIGKILL'));
     let out = '';
     child.stdout.on('data', (chunk: Buffer) => {
@@ -263,7 +348,15 @@ describe.runIf(RUNS_FULL_SEARCHES)('the cities', () => {
     });
     const [exit] = await once(child, 'close');
     const figures: unknown = JSON.parse(out);
-    expect(figures).toMatchObject({ cities: 4_000, missing: 0, changed: 0, extra: 0, doubled: 0, caughtUp: 5, good: true });
+    expect(figures).toMatchObject({
+      cities: 4_000,
+      missing: 0,
+      changed: 0,
+      extra: 0,
+      doubled: 0,
+      caughtUp: 5,
+      good: true,
+    });
     expect(exit).toBe(0);
   });
 });

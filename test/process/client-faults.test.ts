@@ -1,4 +1,7 @@
-/** Faults of clients on real nodes: what is stored, what the commands still do, and what a restart keeps. */
+/**
+ * Faults of clients on real nodes: what is stored, what the commands still do, and what a restart
+ * keeps.
+ */
 
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +11,9 @@ import { embeddedCluster } from './embedded-cluster.ts';
 import { restartAll } from './embedded-nodes.ts';
 import { testCluster } from './in-home.ts';
 
-it('cuts an application off across a restart, while commands with the same token work', { timeout: 120_000 }, async () => {
+it('cuts an application off across a restart, while commands with the same token work', {
+  timeout: 120_000,
+}, async () => {
   const cluster = await embeddedCluster({ etcdApi: { noLogin: true } });
   const web = await cluster.client({ clientName: 'web' });
   const other = await cluster.client({ clientName: 'other' });
@@ -20,9 +25,15 @@ it('cuts an application off across a restart, while commands with the same token
 
   await cluster.run('fault cut clients all --both');
   // Nodes of older releases read this file, and reject fields that they do not know.
-  expect(JSON.parse(readFileSync(join(cluster.dir, 'plan.json'), 'utf8'))).toEqual({ links: [], disks: [], clocks: [] });
+  expect(JSON.parse(readFileSync(join(cluster.dir, 'plan.json'), 'utf8'))).toEqual({
+    links: [],
+    disks: [],
+    clocks: [],
+  });
   await cluster.run('put k operator --deadline 60s');
-  expect((await cluster.run('fault ls')).json).toMatchObject({ faults: [{ kind: 'client-link' }, { kind: 'client-link' }] });
+  expect((await cluster.run('fault ls')).json).toMatchObject({
+    faults: [{ kind: 'client-link' }, { kind: 'client-link' }],
+  });
   expect((await cluster.run('why')).text).toContain('cut client:web n1,n2,n3');
   const waiting = web.get('k', patient);
   await cluster.heal();
@@ -32,25 +43,31 @@ it('cuts an application off across a restart, while commands with the same token
   const { endpoints } = await findEtcdAccess({ home: cluster.home, name: 'default' });
   for (const endpoint of endpoints) {
     const url = `http://${endpoint.replace('http://', '')}/v3/kv/put`;
-    expect((await fetch(url, { method: 'POST', body: JSON.stringify({ key: btoa('etcd/k') }) })).ok).toBe(true);
+    expect(
+      (await fetch(url, { method: 'POST', body: JSON.stringify({ key: btoa('etcd/k') }) })).ok,
+    ).toBe(true);
   }
   const writers = [{ session: null, name: 'anonymous', writes: 3 }];
   await expect
     .poll(async () => (await cluster.run('usage etcd/')).json, { timeout: 30_000 })
     .toMatchObject({ rows: [{ writers }] });
   const { clients } = Object((await cluster.run('clients')).json);
-  expect(new Set(clients.map(({ name }: { name: string }) => name))).toEqual(new Set(['anonymous', 'other', 'web']));
+  expect(new Set(clients.map(({ name }: { name: string }) => name))).toEqual(
+    new Set(['anonymous', 'other', 'web']),
+  );
 });
 
 it('shows how many replies a fault has lost', { timeout: 120_000 }, async () => {
   const cluster = await embeddedCluster();
   const web = await cluster.client({ clientName: 'web', defaultDeadlineMs: 60_000 });
   const listed = async () => (await cluster.run('fault ls')).json;
-  expect((await cluster.run('fault lose-reply client:web --method txn --prefix k --nth 2')).text).toContain(
-    'no client named web',
-  );
+  expect(
+    (await cluster.run('fault lose-reply client:web --method txn --prefix k --nth 2')).text,
+  ).toContain('no client named web');
   // Release 0.4.0 takes a ledger with fields that it does not know as empty.
-  expect(readFileSync(join(cluster.dir, 'faults.json'), 'utf8')).not.toMatch(/"(nth|prefix|method)"/);
+  expect(readFileSync(join(cluster.dir, 'faults.json'), 'utf8')).not.toMatch(
+    /"(nth|prefix|method)"/,
+  );
   await cluster.run('fault link n1 n2 --delay 1ms');
   await cluster.run('fault undo');
   await web.deleteRange({ prefix: 'k/' });
@@ -58,7 +75,9 @@ it('shows how many replies a fault has lost', { timeout: 120_000 }, async () => 
   const put = web.transaction({ success: [{ get: 'read' }, { put: 'k', value: 'v' }] });
   await expect.poll(listed, { timeout: 60_000 }).toMatchObject({ faults: [{ lostReplies: 1 }] });
   expect((await cluster.run('fault ls')).text).toContain('1 of 1 lost: txn k by web');
-  expect((await cluster.run('fault cut client:wbe n1')).text).toMatch(/no client named wbe .*did you mean web/);
+  expect((await cluster.run('fault cut client:wbe n1')).text).toMatch(
+    /no client named wbe .*did you mean web/,
+  );
   expect((await cluster.run('fault cut client:web n1')).text).not.toContain('Warning');
   expect((await cluster.run('why')).text).not.toContain('may commit without a reply');
   await cluster.heal();
@@ -74,5 +93,7 @@ it('warns when a test cluster closes if a fault was aimed at a client that never
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
   onTestFinished(() => warn.mockRestore());
   await cluster.close();
-  expect(warn.mock.calls).toEqual([[expect.stringContaining('client wbe'), { code: 'RAFTKV_UNKNOWN_CLIENT' }]]);
+  expect(warn.mock.calls).toEqual([
+    [expect.stringContaining('client wbe'), { code: 'RAFTKV_UNKNOWN_CLIENT' }],
+  ]);
 });

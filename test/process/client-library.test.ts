@@ -20,7 +20,10 @@ it('finds the cluster on this machine with its urls and its token, and iterates 
   const { dir } = cluster;
   const client = await localClient(cluster.home);
   const count = LIMITS.rangeRows + 10;
-  const keys = Array.from({ length: count }, (_, number) => `item:${String(number).padStart(5, '0')}`);
+  const keys = Array.from(
+    { length: count },
+    (_, number) => `item:${String(number).padStart(5, '0')}`,
+  );
   await Promise.all(['item', 'iten', ...keys].map((key) => client.put(key, 'old')));
   const seen: string[] = [];
   for await (const { key, value } of client.entries('item:')) {
@@ -57,7 +60,9 @@ it('applies unawaited puts to one key in their order, also across a failover', a
   const puts = Array.from({ length: count }, (_, i) => kv.put('progress', String(i + 1)));
   await puts[100];
   await cluster.stopNode(leader);
-  expect((await Promise.all(puts)).map(({ revision }) => revision)).toEqual(puts.map((_, i) => i + 1));
+  expect((await Promise.all(puts)).map(({ revision }) => revision)).toEqual(
+    puts.map((_, i) => i + 1),
+  );
   expect((await kv.get('progress')).kv?.value).toBe(String(count));
 });
 

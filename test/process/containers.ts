@@ -1,10 +1,19 @@
 /**
- * Runs containers under bubblewrap, since tests have no container engine. Each has a network namespace, a read-only root, no
- * capabilities and no home folder, and its program is process 1. The image is this build, with the settings of the Dockerfile.
+ * Runs containers under bubblewrap, since tests have no container engine. Each has a network
+ * namespace, a read-only root, no capabilities and no home folder, and its program is process 1.
+ * The image is this build, with the settings of the Dockerfile.
  */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, chownSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -17,7 +26,8 @@ import { DESK, Network } from './network.ts';
 import { createSystem, PACKAGE_DIR, SYSTEM_PATH } from './sandbox.ts';
 
 const DOCKERFILE = readFileSync(join(ROOT, 'Dockerfile'), 'utf8');
-const fromImage = (pattern: RegExp): readonly string[] => [...DOCKERFILE.matchAll(pattern)].at(-1)?.slice(1) ?? [];
+const fromImage = (pattern: RegExp): readonly string[] =>
+  [...DOCKERFILE.matchAll(pattern)].at(-1)?.slice(1) ?? [];
 export const ENTRYPOINT: readonly string[] = JSON.parse(fromImage(/^ENTRYPOINT (.*)$/gm).join());
 export const rk = (line: string): readonly string[] => [...ENTRYPOINT, ...line.split(' ')];
 
@@ -43,7 +53,10 @@ export interface Container {
 export class Containers {
   readonly root = mkdtempSync(join(tmpdir(), 'containers-'));
   readonly network: Network;
-  readonly #running = new Map<string, { readonly pid: number; readonly exited: Promise<unknown[]> }>();
+  readonly #running = new Map<
+    string,
+    { readonly pid: number; readonly exited: Promise<unknown[]> }
+  >();
   /** All that the started containers have logged. */
   log = '';
 
@@ -55,17 +68,29 @@ export class Containers {
   /** The operator's own computer, which resolves none of the cluster's names. */
   get desk(): Container {
     const mounts = [`${this.volume('desk', 1500, 1500, 0o700)}:/desk`];
-    return { machine: DESK, names: {}, user: '1500:1500', groups: [], mounts, workingDir: '/desk', command: [] };
+    return {
+      machine: DESK,
+      names: {},
+      user: '1500:1500',
+      groups: [],
+      mounts,
+      workingDir: '/desk',
+      command: [],
+    };
   }
 
-  /** Forwards each port from the desk's loopback address to a machine, as a container engine and kubectl do. */
+  /**
+   * Forwards each port from the desk's loopback address to a machine, as a container engine and
+   * kubectl do.
+   */
   async forward(machines: Readonly<Record<number, string>>): Promise<void> {
     const servers = Object.entries(machines).map(([port, machine]) => {
       const relay = `stream.pipeline(near, net.connect(${port}, '${this.network.address(machine)}'), near, () => {})`;
       return `net.createServer((near) => ${relay}).listen(${port}, '127.0.0.1', () => console.error('forwarding ${port}'));`;
     });
     await this.start({ ...this.desk, command: ['node', '-e', servers.join('')] });
-    for (const port of Object.keys(machines)) await untilSuccess(async () => expect(this.log).toContain(`forwarding ${port}`));
+    for (const port of Object.keys(machines))
+      await untilSuccess(async () => expect(this.log).toContain(`forwarding ${port}`));
   }
 
   /** Returns the path of a folder, which is created with this owner and mode if it is new. */
@@ -82,12 +107,15 @@ export class Containers {
     for (const { machine, mounts } of containers) {
       await this.stop(machine, 'SIGKILL');
       for (const [source = '', target] of mounts.map((mount) => mount.split(':')))
-        if (target === STATE_DIR) for (const name of readdirSync(source)) rmSync(join(source, name), { recursive: true });
+        if (target === STATE_DIR)
+          for (const name of readdirSync(source)) rmSync(join(source, name), { recursive: true });
     }
     const countStarts = (): number => this.log.split('"message":"serving"').length;
     const expected = countStarts() + containers.length;
     for (const container of containers) await this.start(container);
-    await untilSuccess(async () => expect(countStarts(), this.log).toBeGreaterThanOrEqual(expected));
+    await untilSuccess(async () =>
+      expect(countStarts(), this.log).toBeGreaterThanOrEqual(expected),
+    );
   }
 
   /** A named volume of Docker, which takes its owner and mode from the image. */
@@ -104,7 +132,10 @@ export class Containers {
 
   async start(container: Container): Promise<void> {
     const [program = '', ...args] = this.#commandOf(container, ['--info-fd', '3']);
-    const child = spawn(program, args, { env: { PATH: SYSTEM_PATH }, stdio: ['ignore', 'ignore', 'pipe', 'pipe'] });
+    const child = spawn(program, args, {
+      env: { PATH: SYSTEM_PATH },
+      stdio: ['ignore', 'ignore', 'pipe', 'pipe'],
+    });
     child.stderr?.on('data', (text) => {
       this.log += text;
     });
@@ -128,21 +159,44 @@ export class Containers {
     rmSync(this.root, { recursive: true, force: true });
   }
 
-  #commandOf({ machine, names, user, groups, mounts, workingDir, command }: Container, options: readonly string[]): string[] {
-    const hosts = Object.entries(names).map(([name, owner]) => `${this.network.address(owner)} ${name}`);
+  #commandOf(
+    { machine, names, user, groups, mounts, workingDir, command }: Container,
+    options: readonly string[],
+  ): string[] {
+    const hosts = Object.entries(names).map(
+      ([name, owner]) => `${this.network.address(owner)} ${name}`,
+    );
     const dir = mkdtempSync(join(this.root, 'image-'));
     chmodSync(dir, 0o755);
     const [cwd = '/'] = fromImage(/^WORKDIR (.*)$/gm);
     mkdirSync(join(dir, cwd), { recursive: true });
     mkdirSync(join(dir, PACKAGE_DIR), { recursive: true });
     const [uid, gid] = user.split(':');
-    const binds = [...['bin', 'dist', 'package.json'].map((name) => `${join(ROOT, name)}:${PACKAGE_DIR}/${name}:ro`), ...mounts]
+    const binds = [
+      ...['bin', 'dist', 'package.json'].map(
+        (name) => `${join(ROOT, name)}:${PACKAGE_DIR}/${name}:ro`,
+      ),
+      ...mounts,
+    ]
       .map((mount) => mount.split(':'))
-      .flatMap(([source = '', target = '', mode]) => [mode === 'ro' ? '--ro-bind' : '--bind', source, target]);
+      .flatMap(([source = '', target = '', mode]) => [
+        mode === 'ro' ? '--ro-bind' : '--bind',
+        source,
+        target,
+      ]);
     return [
       this.network.enter(machine),
       createSystem(dir, hosts),
-      [...binds, '--remount-ro', '/', '--unshare-pid', '--as-pid-1', '--chdir', workingDir ?? cwd, ...options],
+      [
+        ...binds,
+        '--remount-ro',
+        '/',
+        '--unshare-pid',
+        '--as-pid-1',
+        '--chdir',
+        workingDir ?? cwd,
+        ...options,
+      ],
       [
         'setpriv',
         `--reuid=${uid}`,

@@ -1,4 +1,7 @@
-/** A real API server and controller manager in the network namespace of the desk, with a loop in the place of the kubelet. */
+/**
+ * A real API server and controller manager in the network namespace of the desk, with a loop in the
+ * place of the kubelet.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -16,7 +19,9 @@ const SYNC_MS = 500;
 interface Pod {
   readonly metadata: { readonly name: string; readonly uid: string };
   readonly spec: PodSpec;
-  readonly status: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] };
+  readonly status: {
+    readonly conditions?: readonly { readonly type: string; readonly status: string }[];
+  };
 }
 
 export class ControlPlane {
@@ -38,7 +43,15 @@ export class ControlPlane {
     const { network, root } = this.#site;
     const token = randomUUID();
     const config = {
-      clusters: [{ name: 'test', cluster: { server: 'https://127.0.0.1:6443', 'certificate-authority': 'certs/apiserver.crt' } }],
+      clusters: [
+        {
+          name: 'test',
+          cluster: {
+            server: 'https://127.0.0.1:6443',
+            'certificate-authority': 'certs/apiserver.crt',
+          },
+        },
+      ],
       users: [{ name: 'test', user: { token } }],
       contexts: [{ name: 'test', context: { cluster: 'test', user: 'test', namespace: 'shop' } }],
       'current-context': 'test',
@@ -73,13 +86,17 @@ export class ControlPlane {
   async close(): Promise<void> {
     this.#isClosed = true;
     await Promise.allSettled([this.#kubelet]);
-    await Promise.all(this.#servers.map((server) => server.kill('SIGKILL') && once(server, 'exit')));
+    await Promise.all(
+      this.#servers.map((server) => server.kill('SIGKILL') && once(server, 'exit')),
+    );
   }
 
   #serve(line: string): void {
     const { network, root } = this.#site;
     const [program = '', ...args] = [...network.enter(DESK), ...line.split(/\s+/)];
-    this.#servers.push(spawn(program, args, { cwd: root, env: { PATH: process.env['PATH'] }, stdio: 'ignore' }));
+    this.#servers.push(
+      spawn(program, args, { cwd: root, env: { PATH: process.env['PATH'] }, stdio: 'ignore' }),
+    );
   }
 
   async #call<T>(path: string, patch?: object): Promise<T> {
@@ -87,7 +104,10 @@ export class ControlPlane {
       socketPath: join(this.#site.root, 'api.socket'),
       path: `/api/v1/namespaces/shop/${path}`,
       agent: false,
-      ...(patch && { method: 'PATCH', headers: { 'content-type': 'application/merge-patch+json' } }),
+      ...(patch && {
+        method: 'PATCH',
+        headers: { 'content-type': 'application/merge-patch+json' },
+      }),
     });
     const [response] = await once(sent.end(JSON.stringify(patch)), 'response');
     const body = await json(response);
@@ -124,6 +144,9 @@ export class ControlPlane {
     if (before.conditions?.find(({ type }) => type === 'Ready')?.status === status) return;
     const conditions = [{ type: 'Ready', status, lastTransitionTime: new Date().toISOString() }];
     // The pod may just have been deleted. Otherwise the next round tries again.
-    await this.#call(`pods/${name}/status`, { metadata: { uid }, status: { phase: 'Running', conditions } }).catch(() => {});
+    await this.#call(`pods/${name}/status`, {
+      metadata: { uid },
+      status: { phase: 'Running', conditions },
+    }).catch(() => {});
   }
 }

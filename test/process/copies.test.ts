@@ -6,7 +6,12 @@ import { describe, expect, it, vi } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import { findCluster, findMemberProcesses } from '../../src/ops/cluster/files/find-cluster.ts';
-import { listClusters, removeCluster, startCluster, stopCluster } from '../../src/ops/cluster/launch/lifecycle.ts';
+import {
+  listClusters,
+  removeCluster,
+  startCluster,
+  stopCluster,
+} from '../../src/ops/cluster/launch/lifecycle.ts';
 import { assignNewClusterIdentity } from '../../src/ops/cluster/launch/separate.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { searchCases } from '../support/search-size.ts';
@@ -18,7 +23,10 @@ import { freshHome, ids, until } from './in-home.ts';
 const home = freshHome();
 const copy = freshHome();
 
-/** Copies a home as users do, with its sockets. `cp` fails if a running node replaces a file meanwhile, and then runs again. */
+/**
+ * Copies a home as users do, with its sockets. `cp` fails if a running node replaces a file
+ * meanwhile, and then runs again.
+ */
 async function copyHome(original: string): Promise<void> {
   await vi.waitFor(async () => {
     await rm(join(copy.path, 'default'), { recursive: true, force: true });
@@ -46,57 +54,70 @@ async function city(where: string): Promise<string | undefined> {
   return (await (await clientOf(where, 'default')).get('city')).kv?.value;
 }
 
-describe.each(searchCases(['running', 'stopped'], ['running']))('a copy of a %s cluster', (state) => {
-  it('neither writes to the original nor stops, breaks or joins it', async () => {
-    const original = await embeddedCluster();
-    // The copy gets the pid file of n1, and must not signal that process.
-    await moveToProcess(original, 'n1');
-    await (await original.client()).put('city', 'Oslo');
-    await waitForLife(original.home, 3);
-    if (state === 'stopped') await original.stop().then(() => stopCluster({ home: original.home }));
-    await copyHome(original.home);
-    if (state === 'stopped') for (const id of original.ids) await original.startNode(id);
-    await original.settle();
-    await expect(put(copy.path, 'Rome')).rejects.toThrow();
-    expect(await stopCluster({ home: copy.path })).toEqual([]);
-    const driver = await openLocalCluster('default', { home: copy.path, watch: false });
-    const isolate = { type: 'isolate', nodes: [asNodeId('n1')], forMs: null } as const;
-    expect((await driver.act(isolate)).fault).toBe(1);
-    await expect(driver.act({ type: 'kill', nodes: [asNodeId('n1')], forMs: null })).rejects.toThrow(/n1 is down/);
-    await original.stopNode('n3');
-    await expect(driver.act({ type: 'restart', nodes: [asNodeId('n3')] })).rejects.toThrow(/Another copy of 'default' runs/);
-    await driver.close();
-    await expect(startCluster({ home: copy.path, count: 3 })).rejects.toThrow(
-      `raftkv-tui separate --cluster default --home ${copy.path}`,
-    );
-    expect(await states(original.home)).toEqual(['up', 'up', 'down']);
-    expect(await city(original.home)).toBe('Oslo');
-    await removeCluster({ home: copy.path });
-    expect(await city(original.home)).toBe('Oslo');
-  });
+describe.each(searchCases(['running', 'stopped'], ['running']))(
+  'a copy of a %s cluster',
+  (state) => {
+    it('neither writes to the original nor stops, breaks or joins it', async () => {
+      const original = await embeddedCluster();
+      // The copy gets the pid file of n1, and must not signal that process.
+      await moveToProcess(original, 'n1');
+      await (await original.client()).put('city', 'Oslo');
+      await waitForLife(original.home, 3);
+      if (state === 'stopped')
+        await original.stop().then(() => stopCluster({ home: original.home }));
+      await copyHome(original.home);
+      if (state === 'stopped') for (const id of original.ids) await original.startNode(id);
+      await original.settle();
+      await expect(put(copy.path, 'Rome')).rejects.toThrow();
+      expect(await stopCluster({ home: copy.path })).toEqual([]);
+      const driver = await openLocalCluster('default', { home: copy.path, watch: false });
+      const isolate = { type: 'isolate', nodes: [asNodeId('n1')], forMs: null } as const;
+      expect((await driver.act(isolate)).fault).toBe(1);
+      await expect(
+        driver.act({ type: 'kill', nodes: [asNodeId('n1')], forMs: null }),
+      ).rejects.toThrow(/n1 is down/);
+      await original.stopNode('n3');
+      await expect(driver.act({ type: 'restart', nodes: [asNodeId('n3')] })).rejects.toThrow(
+        /Another copy of 'default' runs/,
+      );
+      await driver.close();
+      await expect(startCluster({ home: copy.path, count: 3 })).rejects.toThrow(
+        `raftkv-tui separate --cluster default --home ${copy.path}`,
+      );
+      expect(await states(original.home)).toEqual(['up', 'up', 'down']);
+      expect(await city(original.home)).toBe('Oslo');
+      await removeCluster({ home: copy.path });
+      expect(await city(original.home)).toBe('Oslo');
+    });
 
-  it('becomes a cluster of its own that runs beside the original', async () => {
-    await startCluster({ home: home.path, count: 1 });
-    await put(home.path, 'Oslo');
-    await waitForLife(home.path, 1);
-    if (state === 'stopped') await stopCluster({ home: home.path });
-    await copyHome(home.path);
-    await startCluster({ home: home.path, count: 1 });
-    const { file } = await assignNewClusterIdentity({ home: copy.path });
-    const original = await findCluster({ home: home.path });
-    expect(file.clusterId).not.toBe(original.file.clusterId);
-    expect(await startCluster({ home: copy.path, count: 1 })).toMatchObject({ launched: ['n1'], problems: [] });
-    expect(await city(copy.path)).toBe('Oslo');
-    await put(copy.path, 'Rome');
-    expect([await city(home.path), await city(copy.path)]).toEqual(['Oslo', 'Rome']);
-    await expect(assignNewClusterIdentity({ home: copy.path })).rejects.toThrow(/still has running nodes/);
-    await stopCluster({ home: home.path });
-    expect(await states(copy.path)).toEqual(['up']);
-    await stopCluster({ home: copy.path });
-    await startCluster({ home: copy.path, count: 1 });
-    expect(await city(copy.path)).toBe('Rome');
-  });
-});
+    it('becomes a cluster of its own that runs beside the original', async () => {
+      await startCluster({ home: home.path, count: 1 });
+      await put(home.path, 'Oslo');
+      await waitForLife(home.path, 1);
+      if (state === 'stopped') await stopCluster({ home: home.path });
+      await copyHome(home.path);
+      await startCluster({ home: home.path, count: 1 });
+      const { file } = await assignNewClusterIdentity({ home: copy.path });
+      const original = await findCluster({ home: home.path });
+      expect(file.clusterId).not.toBe(original.file.clusterId);
+      expect(await startCluster({ home: copy.path, count: 1 })).toMatchObject({
+        launched: ['n1'],
+        problems: [],
+      });
+      expect(await city(copy.path)).toBe('Oslo');
+      await put(copy.path, 'Rome');
+      expect([await city(home.path), await city(copy.path)]).toEqual(['Oslo', 'Rome']);
+      await expect(assignNewClusterIdentity({ home: copy.path })).rejects.toThrow(
+        /still has running nodes/,
+      );
+      await stopCluster({ home: home.path });
+      expect(await states(copy.path)).toEqual(['up']);
+      await stopCluster({ home: copy.path });
+      await startCluster({ home: copy.path, count: 1 });
+      expect(await city(copy.path)).toBe('Rome');
+    });
+  },
+);
 
 it('a home that was moved, restored or linked starts as before, and is found while it runs', async () => {
   const { file } = await startCluster({ home: home.path, count: 1 });
@@ -124,7 +145,11 @@ it('a cluster that was copied under another name, or has lost its files, gets ne
     /says 'default', not 'second'.*raftkv-tui separate --cluster second/,
   );
   await assignNewClusterIdentity({ home: cluster.home, name: 'second' });
-  for (const path of [clusterFilePaths.cluster(dir), clusterFilePaths.token(dir, 'client'), clusterFilePaths.config(dir, 'n1')])
+  for (const path of [
+    clusterFilePaths.cluster(dir),
+    clusterFilePaths.token(dir, 'client'),
+    clusterFilePaths.config(dir, 'n1'),
+  ])
     await writeFile(path, '');
   expect((await listClusters(cluster.home)).map(({ problem }) => problem)).toEqual([
     expect.stringMatching(/is empty.*separate/),

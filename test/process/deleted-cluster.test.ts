@@ -10,9 +10,13 @@ import { freshHome, until } from './in-home.ts';
 
 const home = freshHome();
 const remove = (path: string): Promise<void> => rm(path, { recursive: true, maxRetries: 5 });
-const isRunning = async (pid: number): Promise<boolean> => ((await inspectOsProcess(pid))?.state ?? 'ended') !== 'ended';
+const isRunning = async (pid: number): Promise<boolean> =>
+  ((await inspectOsProcess(pid))?.state ?? 'ended') !== 'ended';
 
-async function startAndThen(name: string, change: (dir: string) => Promise<unknown>): Promise<number> {
+async function startAndThen(
+  name: string,
+  change: (dir: string) => Promise<unknown>,
+): Promise<number> {
   const { dir } = await startCluster({ home: home.path, name, count: 1 });
   const pid = (await findNodeProcess(dir, 'n1')).pid ?? expect.fail('The node has no process.');
   home.atEnd(async () => void ((await isRunning(pid)) && trySignal(pid, 'SIGKILL')));

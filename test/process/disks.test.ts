@@ -29,7 +29,8 @@ it('saves every acknowledged write, with its lease, after all data folders were 
   await untilLifeIsStored(client);
   for (const id of ids(3)) removeLiveFolder(clusterFilePaths.data(cluster.dir, id));
   let acknowledged = 0;
-  while (await client.put(`k${acknowledged}`, 'v', { deadlineMs: 1_000 }).catch(() => null)) acknowledged += 1;
+  while (await client.put(`k${acknowledged}`, 'v', { deadlineMs: 1_000 }).catch(() => null))
+    acknowledged += 1;
   // The nodes halt one after the other, and the last two may elect another leader meanwhile.
   const halted = await until(async () => {
     const statuses = await Promise.all(ids(3).map((id) => client.status(id)));
@@ -47,38 +48,50 @@ it('saves every acknowledged write, with its lease, after all data folders were 
     ['backup', '--verify', file],
     ['restore', file, '1', '--cluster', 'rescued'],
   ])
-    expect(await cli(cluster, ...args)).toMatchObject({ exit: 0, out: expect.stringContaining('POSSIBLY STALE') });
+    expect(await cli(cluster, ...args)).toMatchObject({
+      exit: 0,
+      out: expect.stringContaining('POSSIBLY STALE'),
+    });
   await runEmbeddedNodes(cluster.home, 'rescued');
   const rescued = await RaftKvClient.local({ home: cluster.home, cluster: 'rescued' });
   onTestFinished(() => rescued.close());
-  expect((await rescued.range({ prefix: 'k', countOnly: true })).count).toBeGreaterThanOrEqual(acknowledged);
+  expect((await rescued.range({ prefix: 'k', countOnly: true })).count).toBeGreaterThanOrEqual(
+    acknowledged,
+  );
   expect((await rescued.listLeases()).leases).toMatchObject([{ ttlMs: 600_000 }]);
 });
 
-it.runIf(RUNS_FULL_SEARCHES)('survives a simulated power loss after it has refilled an outdated disk', async () => {
-  const cluster = await testCluster({ nodes: 3, operationLog: true });
-  const client = await cluster.client();
-  const data = clusterFilePaths.data(cluster.dir, 'n3');
-  const saved = join(cluster.home, 'saved');
-  const isFilled = async () => ((await client.status(asNodeId('n3')).catch(() => null))?.keys === 1 ? true : null);
-  await untilLifeIsStored(client);
-  copyLiveFolder(data, saved);
-  await cli(cluster, 'transfer', 'n1');
-  await client.put('k', 'v');
-  await until(async () => {
-    const { lastIndex, peers } = await client.status(await leaderOf(client, ids(3)));
-    return peers.every(({ matchIndex }) => matchIndex === lastIndex) ? true : null;
-  });
-  await cli(cluster, 'fault', 'kill', 'n3', '--yes');
-  for (const path of [data, clusterFilePaths.operations(cluster.dir, 'n3')]) rmSync(path, { recursive: true });
-  renameSync(saved, data);
-  await cluster.heal();
-  await until(isFilled);
-  const { outdatedDisk } = await client.status(asNodeId('n3'));
-  expect(await cli(cluster, 'fault', 'power-loss', 'n3', '--yes')).toMatchObject({ exit: 0 });
-  expect(JSON.parse((await cli(cluster, 'inspect', data, '--json')).out)).toMatchObject({ damage: [] });
-  expect(readdirSync(outdatedDisk?.keptIn ?? '')).toContain('wal');
-});
+it.runIf(RUNS_FULL_SEARCHES)(
+  'survives a simulated power loss after it has refilled an outdated disk',
+  async () => {
+    const cluster = await testCluster({ nodes: 3, operationLog: true });
+    const client = await cluster.client();
+    const data = clusterFilePaths.data(cluster.dir, 'n3');
+    const saved = join(cluster.home, 'saved');
+    const isFilled = async () =>
+      (await client.status(asNodeId('n3')).catch(() => null))?.keys === 1 ? true : null;
+    await untilLifeIsStored(client);
+    copyLiveFolder(data, saved);
+    await cli(cluster, 'transfer', 'n1');
+    await client.put('k', 'v');
+    await until(async () => {
+      const { lastIndex, peers } = await client.status(await leaderOf(client, ids(3)));
+      return peers.every(({ matchIndex }) => matchIndex === lastIndex) ? true : null;
+    });
+    await cli(cluster, 'fault', 'kill', 'n3', '--yes');
+    for (const path of [data, clusterFilePaths.operations(cluster.dir, 'n3')])
+      rmSync(path, { recursive: true });
+    renameSync(saved, data);
+    await cluster.heal();
+    await until(isFilled);
+    const { outdatedDisk } = await client.status(asNodeId('n3'));
+    expect(await cli(cluster, 'fault', 'power-loss', 'n3', '--yes')).toMatchObject({ exit: 0 });
+    expect(JSON.parse((await cli(cluster, 'inspect', data, '--json')).out)).toMatchObject({
+      damage: [],
+    });
+    expect(readdirSync(outdatedDisk?.keptIn ?? '')).toContain('wal');
+  },
+);
 
 it('leaves the data of a newer release alone', async () => {
   const cluster = await embeddedCluster({ nodes: 1 });
@@ -86,7 +99,8 @@ it('leaves the data of a newer release alone', async () => {
   const data = clusterFilePaths.data(cluster.dir, 'n1');
   const mark = (text: string): void => writeFileSync(join(data, 'format.json'), text);
   mark('{"format":7,"release":"0.7.0"}');
-  const listFiles = () => readdirSync(data, { recursive: true }).filter((name) => !name.includes('.node.lock'));
+  const listFiles = () =>
+    readdirSync(data, { recursive: true }).filter((name) => !name.includes('.node.lock'));
   const files = listFiles();
   for (const args of [
     ['start', '--detach'],
@@ -94,7 +108,10 @@ it('leaves the data of a newer release alone', async () => {
     ['recover', '--yes'],
   ]) {
     const { exit, out, err } = await cli(cluster, ...args);
-    expect([exit > 0, out + err]).toEqual([true, expect.stringContaining('release 0.7.0 has stored data of format 7')]);
+    expect([exit > 0, out + err]).toEqual([
+      true,
+      expect.stringContaining('release 0.7.0 has stored data of format 7'),
+    ]);
   }
   expect(listFiles()).toEqual(files);
   mark('{"format":');

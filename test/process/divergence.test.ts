@@ -33,7 +33,9 @@ describe('a node that comes back with other data than it had', () => {
     // The commit of the last write is in its log once another one follows.
     await client.put('d', 'right d');
     await until(async () =>
-      (await client.status(odd)).appliedIndex === (await client.status(leader)).appliedIndex ? true : null,
+      (await client.status(odd)).appliedIndex === (await client.status(leader)).appliedIndex
+        ? true
+        : null,
     );
     await cluster.stopNode(odd);
     await writeOtherData(dir, file, odd, 'b', 'wrong b');
@@ -47,7 +49,9 @@ describe('a node that comes back with other data than it had', () => {
     expect(found).toMatchObject({ stopped: true, from: ids(3).filter((id) => id !== odd) });
     const sentence = `${odd} does not serve: its data after entry ${found.index} differ from those of ${found.from.join(', ')}, a majority.`;
     expect((await readLastLogFileLines(dir, odd, 20)).join('\n')).toContain(sentence);
-    expect((await run(cluster, 'status')).out).toContain(`${odd} does not serve: its data differ from the majority's.`);
+    expect((await run(cluster, 'status')).out).toContain(
+      `${odd} does not serve: its data differ from the majority's.`,
+    );
     await expect(client.get('b', { consistency: 'stale', node: odd })).rejects.toMatchObject({
       kind: 'NO_QUORUM',
       outcome: 'definite',
@@ -73,16 +77,23 @@ describe('a node that comes back with other data than it had', () => {
       {
         node: odd,
         refilled: true,
-        onlyHere: [{ key: 'b', value: 'wrong b', revision: 2, leader: { value: 'right b', revision: 2 } }],
+        onlyHere: [
+          { key: 'b', value: 'wrong b', revision: 2, leader: { value: 'right b', revision: 2 } },
+        ],
       },
     ]);
     expect((await client.get('b', { consistency: 'stale', node: odd })).kv?.value).toBe('right b');
-    const kept = (await readdir(clusterFilePaths.node(dir, odd))).filter((name) => name.startsWith('data-'));
+    const kept = (await readdir(clusterFilePaths.node(dir, odd))).filter((name) =>
+      name.startsWith('data-'),
+    );
     expect(kept).toHaveLength(1);
     expect(out).toContain(join(clusterFilePaths.node(dir, odd), kept[0] ?? ''));
     const own = await client.status(odd);
     const others = await client.status(leader);
-    expect([own.divergence, own.checkpoints.at(-1)]).toEqual([undefined, others.checkpoints.at(-1)]);
+    expect([own.divergence, own.checkpoints.at(-1)]).toEqual([
+      undefined,
+      others.checkpoints.at(-1),
+    ]);
 
     await cluster.stopNode(ids(3).find((id) => id !== leader && id !== odd) ?? '');
     const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
@@ -100,11 +111,14 @@ describe('a node that comes back with other data than it had', () => {
       stop.abort();
       await expect(acting).rejects.toThrow('interrupted, so nothing was changed');
     }
-    expect((await readdir(clusterFilePaths.node(dir, odd))).filter((name) => name.startsWith('data-'))).toEqual(kept);
+    expect(
+      (await readdir(clusterFilePaths.node(dir, odd))).filter((name) => name.startsWith('data-')),
+    ).toEqual(kept);
     expect((await client.status(odd)).keys).toBe(own.keys);
   });
 
-  // The bug: where the damaged node led, the other one was filled from its log, still differed, and the command waited in vain.
+  // The bug: where the damaged node led, the other one was filled from its log, still differed, and
+  // the command waited in vain.
   it.runIf(RUNS_FULL_SEARCHES)(
     'is refilled in a cluster of two, but only after the sound node has become the leader',
     async () => {
@@ -118,9 +132,12 @@ describe('a node that comes back with other data than it had', () => {
       await stopNode(dir, damaged);
       await writeOtherData(dir, file, damaged, 'a', 'wrong a');
       await spawnNodeProcess(dir, damaged);
-      // Two nodes have no majority that could tell which is right: both serve, and both report the difference.
+      // Two nodes have no majority that could tell which is right: both serve, and both report the
+      // difference.
       for (const id of ids(2)) {
-        const found = await until(async () => (await client.status(id).catch(() => null))?.divergence ?? null);
+        const found = await until(
+          async () => (await client.status(id).catch(() => null))?.divergence ?? null,
+        );
         expect(found).toMatchObject({ stopped: false, from: ids(2).filter((each) => each !== id) });
       }
       const lead = (id: NodeId) =>
@@ -138,7 +155,9 @@ describe('a node that comes back with other data than it had', () => {
       await lead(sound);
       const { code, out } = await run(cluster, 'refill', damaged, '--yes');
       expect(code, out).toBe(0);
-      const values = await Promise.all(ids(2).map((node) => client.get('a', { consistency: 'stale', node })));
+      const values = await Promise.all(
+        ids(2).map((node) => client.get('a', { consistency: 'stale', node })),
+      );
       expect(values.map(({ kv }) => kv?.value)).toEqual(['right a', 'right a']);
     },
   );

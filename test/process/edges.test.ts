@@ -29,22 +29,45 @@ const EARLIER_SEQUENCE = 2;
 
 type Params = Record<string, unknown>;
 
-function isExpected(error: unknown, method: string, { after, deadlineMs, forward }: Params): boolean {
+function isExpected(
+  error: unknown,
+  method: string,
+  { after, deadlineMs, forward }: Params,
+): boolean {
   if (!(error instanceof RpcError)) return false;
   if (error.kind === 'TOO_LARGE') return ['kv.txn', 'kv.cas', 'etcd.call'].includes(method);
   // At an edge of `after` or `session`, the write that this one must follow was never sent.
   if (error.kind === 'OVERLOADED') return Array.isArray(after) && after.length > 0;
   if (error.kind === 'NOT_LEADER') return forward === false;
-  return REFUSALS.includes(error.kind) || (deadlineMs === 1 && ['NO_QUORUM', 'UNKNOWN_OUTCOME'].includes(error.kind));
+  return (
+    REFUSALS.includes(error.kind) ||
+    (deadlineMs === 1 && ['NO_QUORUM', 'UNKNOWN_OUTCOME'].includes(error.kind))
+  );
 }
 
-/** Sends the write as the first of a batch that is as long as allowed. Its error must not affect the others. */
-async function callInBatch(cluster: RawCluster, method: string, params: Params, node: number): Promise<null> {
-  const others = Array.from({ length: LIMITS.batchWrites - 1 }, () => ({ method: 'kv.delete', params: { key: 'absent' } }));
-  const { responses } = await cluster.call('kv.batch', { writes: [{ method, params }, ...others], forward: true }, node);
+/**
+ * Sends the write as the first of a batch that is as long as allowed. Its error must not affect the
+ * others.
+ */
+async function callInBatch(
+  cluster: RawCluster,
+  method: string,
+  params: Params,
+  node: number,
+): Promise<null> {
+  const others = Array.from({ length: LIMITS.batchWrites - 1 }, () => ({
+    method: 'kv.delete',
+    params: { key: 'absent' },
+  }));
+  const { responses } = await cluster.call(
+    'kv.batch',
+    { writes: [{ method, params }, ...others], forward: true },
+    node,
+  );
   const [first, ...rest] = responses;
   expect(rest.map(({ result }) => result)).toMatchObject(others.map(() => ({ deleted: false })));
-  if (first?.error !== undefined) throw new RpcError(errorKindFromRpcCode(first.error.code) ?? 'INTERNAL');
+  if (first?.error !== undefined)
+    throw new RpcError(errorKindFromRpcCode(first.error.code) ?? 'INTERNAL');
   return null;
 }
 
@@ -53,13 +76,17 @@ async function open(home: string): Promise<RawCluster> {
   return RawCluster.open(dir, file.nodes);
 }
 
-async function expectState(cluster: RawCluster, kvs: ReadonlyMap<string, KeyValue>): Promise<number | undefined> {
+async function expectState(
+  cluster: RawCluster,
+  kvs: ReadonlyMap<string, KeyValue>,
+): Promise<number | undefined> {
   const statuses = await cluster.settle();
   const hashes = statuses.map(({ checkpoints }) => checkpoints.at(-1)?.hash);
   expect(hashes).toEqual([expect.any(Number), hashes[0], hashes[0]]);
   for (const [node, { keys }] of statuses.entries()) {
     expect(keys).toBe(kvs.size);
-    for (const [key, kv] of kvs) expect((await cluster.call('kv.get', { key, consistency: 'stale' }, node)).kv).toEqual(kv);
+    for (const [key, kv] of kvs)
+      expect((await cluster.call('kv.get', { key, consistency: 'stale' }, node)).kv).toEqual(kv);
   }
   return hashes[0];
 }
@@ -72,13 +99,16 @@ it.each(SEEDS)(
     using cluster = await open(nodes.home);
     const watched = new Map<string, KeyValue>();
     let progress: object = {};
-    const watcher = await cluster.connect((cluster.leader + 1) % 3, ({ events, revision, ended }) => {
-      for (const event of events) {
-        if (event.type === 'put') watched.set(event.kv.key, event.kv);
-        else watched.delete(event.key);
-      }
-      progress = { revision, ended };
-    });
+    const watcher = await cluster.connect(
+      (cluster.leader + 1) % 3,
+      ({ events, revision, ended }) => {
+        for (const event of events) {
+          if (event.type === 'put') watched.set(event.kv.key, event.kv);
+          else watched.delete(event.key);
+        }
+        progress = { revision, ended };
+      },
+    );
     await watcher.request('kv.watch', { prefix: '', prevKv: true });
     const { lease } = await cluster.call('lease.grant', { ttlMs: LIMITS.maxLeaseTtlMs });
     const newSession = 7_777;
@@ -107,14 +137,16 @@ it.each(SEEDS)(
       if (params['session'] === newSession) {
         const { session } = await cluster.call('session.open', {});
         params['session'] = session;
-        if (params['after']) await cluster.call('kv.delete', { key: 'absent', session, sequence: EARLIER_SEQUENCE });
+        if (params['after'])
+          await cluster.call('kv.delete', { key: 'absent', session, sequence: EARLIER_SEQUENCE });
       }
       const isBatched = BATCHED_METHODS.some((each) => each === method) && random.next() < 0.3;
       try {
         const result: Params | null = await (isBatched
           ? callInBatch(cluster, method, params, node)
           : cluster.call(method, params, node));
-        if (method === 'kv.watch') await cluster.call('kv.unwatch', { watch: result?.['watch'] }, node);
+        if (method === 'kv.watch')
+          await cluster.call('kv.unwatch', { watch: result?.['watch'] }, node);
         accepted += 1;
       } catch (error) {
         if (!isExpected(error, method, params))
@@ -132,7 +164,9 @@ it.each(SEEDS)(
     await expect.poll(() => progress, { timeout: 30_000 }).toEqual({ revision });
     const hash = await expectState(cluster, watched);
     await cluster.snapshot();
-    expect(await runCommand(['backup', join(nodes.home, 'backup')], { RAFTKV_HOME: nodes.home })).toMatchObject({ exit: 0 });
+    expect(
+      await runCommand(['backup', join(nodes.home, 'backup')], { RAFTKV_HOME: nodes.home }),
+    ).toMatchObject({ exit: 0 });
     await restartAll(nodes);
     using restarted = await open(nodes.home);
     expect(await expectState(restarted, watched)).toBe(hash);

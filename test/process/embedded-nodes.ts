@@ -1,4 +1,7 @@
-/** Single nodes inside the test's process, and clusters in which only some nodes are processes. See embedded-cluster.ts. */
+/**
+ * Single nodes inside the test's process, and clusters in which only some nodes are processes. See
+ * embedded-cluster.ts.
+ */
 import { writeFile } from 'node:fs/promises';
 import { onTestFinished } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
@@ -13,7 +16,10 @@ import type { EmbeddedCluster } from './embedded-cluster.ts';
 
 /** Runs a node of the local cluster in `dir` until the test ends. */
 export async function runEmbeddedNode(dir: string, id: string): Promise<void> {
-  const node = await startEmbeddedNode(clusterFilePaths.config(dir, id), clusterFilePaths.log(dir, id));
+  const node = await startEmbeddedNode(
+    clusterFilePaths.config(dir, id),
+    clusterFilePaths.log(dir, id),
+  );
   onTestFinished(() => node.stop());
 }
 
@@ -36,24 +42,33 @@ export async function createStoppedCluster(home: string, count: number): Promise
   return dir;
 }
 
-/** Stops all nodes and starts them again, with the same faults. The leader starts an election without waiting for a timeout. */
+/**
+ * Stops all nodes and starts them again, with the same faults. The leader starts an election
+ * without waiting for a timeout.
+ */
 export async function restartAll(cluster: EmbeddedCluster): Promise<void> {
   const leader = asNodeId(await cluster.leader());
   await cluster.stop();
   for (const id of cluster.ids) await cluster.startNode(id);
   const { dir, file } = await findCluster({ home: cluster.home });
   const admin = await createLocalClusterClient(dir, file, 'admin');
-  // If the request fails or comes before the nodes are connected, the election timeout still elects a leader.
+  // If the request fails or comes before the nodes are connected, the election timeout still elects
+  // a leader.
   await admin.admin(leader, 'cluster.campaign', {}, { retry: false }).catch(() => null);
   admin.close();
   await cluster.settle();
 }
 
-/** Stops the node and leaves the pid.json of a process that has ended, so that commands report a crash instead of a stop. */
+/**
+ * Stops the node and leaves the pid.json of a process that has ended, so that commands report a
+ * crash instead of a stop.
+ */
 export async function crashNode(cluster: EmbeddedCluster, id: string): Promise<void> {
   await cluster.stopNode(id);
   const record: NodeProcessRecord = { pid: process.pid, started: 'before this process' };
-  await writeFile(clusterFilePaths.process(cluster.dir, id), JSON.stringify(record), { mode: 0o600 });
+  await writeFile(clusterFilePaths.process(cluster.dir, id), JSON.stringify(record), {
+    mode: 0o600,
+  });
 }
 
 /** Restarts an embedded node as a process, and waits until it has caught up. */

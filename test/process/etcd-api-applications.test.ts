@@ -1,4 +1,7 @@
-/** What applications do with etcd runs on real etcd and on this store, directly and at a distance, and must end the same way. */
+/**
+ * What applications do with etcd runs on real etcd and on this store, directly and at a distance,
+ * and must end the same way.
+ */
 
 import { spawn } from 'node:child_process';
 import { subscribe, unsubscribe } from 'node:diagnostics_channel';
@@ -34,10 +37,17 @@ interface Store {
 /** Stops the node with this index as SIGTERM does, and starts it again. */
 type Restart = (at: number) => Promise<void>;
 
-const startNodes = (): Promise<EtcdNodes> => new EtcdNodes().start(NODES.length, { noLogin: true }, { electionMs: ELECTION_MS });
+const startNodes = (): Promise<EtcdNodes> =>
+  new EtcdNodes().start(NODES.length, { noLogin: true }, { electionMs: ELECTION_MS });
 
-async function reach({ endpoints: direct }: Pick<Store, 'endpoints'>, roundTripMs: number): Promise<Store> {
-  const reachable = roundTripMs === 0 ? direct : await Promise.all(direct.map((each) => openSlowRelay(each, roundTripMs)));
+async function reach(
+  { endpoints: direct }: Pick<Store, 'endpoints'>,
+  roundTripMs: number,
+): Promise<Store> {
+  const reachable =
+    roundTripMs === 0
+      ? direct
+      : await Promise.all(direct.map((each) => openSlowRelay(each, roundTripMs)));
   const endpoints = NODES.map((at) => reachable[at % reachable.length] ?? '');
   const connect = (at: number): EtcdGrpc => {
     const client = new EtcdGrpc(endpoints[at] ?? '');
@@ -50,12 +60,19 @@ async function reach({ endpoints: direct }: Pick<Store, 'endpoints'>, roundTripM
 function findLeader({ connect }: Store): Promise<number> {
   const clients = NODES.map(connect);
   return until(async () => {
-    const statuses = await Promise.all(clients.map((client) => client.call('Status', {}).catch(() => null)));
-    return NODES.find((at) => statuses[at] !== null && statuses[at]?.leader === statuses[at]?.header?.member_id);
+    const statuses = await Promise.all(
+      clients.map((client) => client.call('Status', {}).catch(() => null)),
+    );
+    return NODES.find(
+      (at) => statuses[at] !== null && statuses[at]?.leader === statuses[at]?.header?.member_id,
+    );
   });
 }
 
-/** Resolves when a node in this process has read its next call. Distant writers leave a node idle most of the time. */
+/**
+ * Resolves when a node in this process has read its next call. Distant writers leave a node idle
+ * most of the time.
+ */
 async function untilCallArrives(endpoint: string): Promise<void> {
   const arrived = Promise.withResolvers<void>();
   const onStream = (message: unknown): void => {
@@ -67,11 +84,16 @@ async function untilCallArrives(endpoint: string): Promise<void> {
   unsubscribe('http2.server.stream.start', onStream);
 }
 
-/** Moves a follower into a process until its restart: only a process can exit before its last responses are sent. */
+/**
+ * Moves a follower into a process until its restart: only a process can exit before its last
+ * responses are sent.
+ */
 async function restartWithOneProcess(nodes: EtcdNodes): Promise<Restart> {
   const follower = ((await findLeader(await reach(nodes, 0))) + 1) % NODES.length;
   await nodes.terminateNode(follower);
-  const child = spawn(process.execPath, [PROGRAM, 'node', '--config', nodes.configFile(follower)], { stdio: 'ignore' });
+  const child = spawn(process.execPath, [PROGRAM, 'node', '--config', nodes.configFile(follower)], {
+    stdio: 'ignore',
+  });
   const exited = once(child, 'exit');
   onTestFinished(() => void child.kill('SIGKILL'));
   return async (at) => {
@@ -93,7 +115,9 @@ const errorOf = (call: Promise<unknown>): Promise<string> =>
   );
 const textOf = (kv: KeyValue | undefined): string => `${kv?.key}=${kv?.value}`;
 
-/** Returns a function that waits until `name` has this many contenders, and then lists them by age. */
+/**
+ * Returns a function that waits until `name` has this many contenders, and then lists them by age.
+ */
 function queueOf(client: EtcdGrpc, name: Buffer): (length: number) => Promise<readonly string[]> {
   const range = {
     key: Buffer.from(`${name}/`),
@@ -176,21 +200,33 @@ async function elections({ connect, run }: Store): Promise<object> {
     vacant,
     observed,
     leaders: [leader, next.leader].map((each) => `${each?.name} ${each?.key} ${each?.lease}`),
-    hasOneRevision: [again.leader?.rev, kv?.create_revision].every((revision) => revision === leader?.rev),
+    hasOneRevision: [again.leader?.rev, kv?.create_revision].every(
+      (revision) => revision === leader?.rev,
+    ),
     proclaimsLate: await errorOf(one.call('Proclaim', { leader })),
     resignsLate: await errorOf(one.call('Resign', { leader })),
     withoutLeader: await errorOf(one.call('Proclaim', {})),
   };
 }
 
-/** Writes through each node while each is stopped and started in turn. Returns the outcomes that are neither done nor refused. */
+/**
+ * Writes through each node while each is stopped and started in turn. Returns the outcomes that are
+ * neither done nor refused.
+ */
 async function rollingRestart(store: Store, restart: Restart): Promise<object> {
   const { connect, endpoints, run } = store;
-  const writers = endpoints.map((endpoint, at) => new EtcdWriters(endpoint, `restart${run}/${at}/`));
+  const writers = endpoints.map(
+    (endpoint, at) => new EtcdWriters(endpoint, `restart${run}/${at}/`),
+  );
   onTestFinished(async () => void (await Promise.all(writers.map((each) => each.stop()))));
   const progress = async (): Promise<void> => {
     const before = writers.map(({ acknowledged }) => acknowledged.size);
-    await expect.poll(() => writers.every(({ acknowledged }, at) => acknowledged.size > (before[at] ?? 0)), PATIENCE).toBe(true);
+    await expect
+      .poll(
+        () => writers.every(({ acknowledged }, at) => acknowledged.size > (before[at] ?? 0)),
+        PATIENCE,
+      )
+      .toBe(true);
   };
   await progress();
   const leader = await findLeader(store);
@@ -199,11 +235,19 @@ async function rollingRestart(store: Store, restart: Restart): Promise<object> {
     await progress();
   }
   await Promise.all(writers.map((each) => each.stop()));
-  const range = { key: Buffer.from(`restart${run}/`), range_end: Buffer.from(`restart${run}0`), keys_only: true };
+  const range = {
+    key: Buffer.from(`restart${run}/`),
+    range_end: Buffer.from(`restart${run}0`),
+    keys_only: true,
+  };
   const stored = new Set((await connect(0).call('Range', range)).kvs.map(({ key }) => String(key)));
   return {
-    lost: writers.flatMap(({ acknowledged }) => [...acknowledged].filter((key) => !stored.has(key))),
-    refusedButStored: writers.flatMap(({ refused }) => [...refused].filter((key) => stored.has(key))),
+    lost: writers.flatMap(({ acknowledged }) =>
+      [...acknowledged].filter((key) => !stored.has(key)),
+    ),
+    refusedButStored: writers.flatMap(({ refused }) =>
+      [...refused].filter((key) => stored.has(key)),
+    ),
     otherOutcomes: writers.flatMap(({ otherOutcomes }) => otherOutcomes),
   };
 }
@@ -211,7 +255,8 @@ async function rollingRestart(store: Store, restart: Restart): Promise<object> {
 describe('this store and etcd', needs('etcd'), () => {
   let etcd: Promise<EtcdMembers> | undefined;
   let nodes: Promise<EtcdNodes> | undefined;
-  // The reference for a script without restarts is one member, since the answers of etcd do not depend on their number.
+  // The reference for a script without restarts is one member, since the answers of etcd do not
+  // depend on their number.
   const sharedEtcd = () => (etcd ??= startEtcdMembers());
   const sharedNodes = () => (nodes ??= startNodes());
   afterAll(async () => {
@@ -220,9 +265,14 @@ describe('this store and etcd', needs('etcd'), () => {
   });
 
   /** Resolves with the outcome on etcd, which that on this store must equal. */
-  async function compare(script: (store: Store) => Promise<object>, roundTripMs: number): Promise<object | undefined> {
+  async function compare(
+    script: (store: Store) => Promise<object>,
+    roundTripMs: number,
+  ): Promise<object | undefined> {
     const [real, ours] = await Promise.all(
-      [sharedEtcd(), sharedNodes()].map(async (each) => script(await reach(await each, roundTripMs))),
+      [sharedEtcd(), sharedNodes()].map(async (each) =>
+        script(await reach(await each, roundTripMs)),
+      ),
     );
     expect(ours).toEqual(real);
     return real;
@@ -234,7 +284,10 @@ describe('this store and etcd', needs('etcd'), () => {
     });
 
     it('elect the same leaders', async () => {
-      expect(await compare(elections, roundTripMs)).toMatchObject({ vacant: '2 election: no leader', hasOneRevision: true });
+      expect(await compare(elections, roundTripMs)).toMatchObject({
+        vacant: '2 election: no leader',
+        hasOneRevision: true,
+      });
     });
 
     it.runIf(roundTripMs > 0 || RUNS_FULL_SEARCHES)(
@@ -242,12 +295,17 @@ describe('this store and etcd', needs('etcd'), () => {
       async () => {
         const members = await startEtcdMembers({ names: ['m1', 'm2', 'm3'] });
         onTestFinished(members.close);
-        const restartMember: Restart = (at) => members.stop(at, 'SIGTERM').then(() => members.start(at));
+        const restartMember: Restart = (at) =>
+          members.stop(at, 'SIGTERM').then(() => members.start(at));
         const real = await rollingRestart(await reach(members, roundTripMs), restartMember);
         const cluster = await startNodes();
         onTestFinished(() => cluster[Symbol.asyncDispose]());
-        const ours = await rollingRestart(await reach(cluster, roundTripMs), await restartWithOneProcess(cluster));
-        // etcd 3.4 leaves some writes in doubt: it drops proposals while it hands over, and closes connections with calls open.
+        const ours = await rollingRestart(
+          await reach(cluster, roundTripMs),
+          await restartWithOneProcess(cluster),
+        );
+        // etcd 3.4 leaves some writes in doubt: it drops proposals while it hands over, and closes
+        // connections with calls open.
         expect(real).toMatchObject({ lost: [], refusedButStored: [] });
         expect(ours).toEqual({ lost: [], refusedButStored: [], otherOutcomes: [] });
       },

@@ -1,4 +1,7 @@
-/** The same seeded calls go to real etcd and to each node in turn. ETCD_API_CALLS and ETCD_API_SEED choose a longer run. */
+/**
+ * The same seeded calls go to real etcd and to each node in turn. ETCD_API_CALLS and ETCD_API_SEED
+ * choose a longer run.
+ */
 
 import { expect, it, onTestFinished } from 'vitest';
 import type { TestCluster } from '../../src/cli/testing/testing-library.ts';
@@ -14,7 +17,10 @@ import { ids, testCluster } from './in-home.ts';
 const CALLS = Number(process.env['ETCD_API_CALLS'] ?? searchSize(2_000, 400));
 const CALLS_PER_NODE = 100;
 
-it(`answers ${CALLS} seeded calls as etcd does`, { ...needs('etcd'), timeout: 60_000 + 50 * CALLS }, async () => {
+it(`answers ${CALLS} seeded calls as etcd does`, {
+  ...needs('etcd'),
+  timeout: 60_000 + 50 * CALLS,
+}, async () => {
   const real = await startEtcdMembers();
   onTestFinished(() => real.close());
   const cluster = await embeddedCluster({
@@ -28,7 +34,10 @@ it(`answers ${CALLS} seeded calls as etcd does`, { ...needs('etcd'), timeout: 60
   onTestFinished(() => [reference, ...nodes].forEach((client) => void client.close()));
   const comparison = new Comparison(reference, nodes);
   const restart = () =>
-    Promise.all([real.stop(0, 'SIGTERM').then(() => real.start(0)), cluster.stop().then(() => cluster.heal())]);
+    Promise.all([
+      real.stop(0, 'SIGTERM').then(() => real.start(0)),
+      cluster.stop().then(() => cluster.heal()),
+    ]);
   for (let steps = 0; comparison.calls < CALLS; steps += 1) {
     if (steps % CALLS_PER_NODE === 0) await comparison.changeNode();
     if (steps % 100 === 50) await comparison.cancelCalls();
@@ -57,7 +66,10 @@ async function connect(cluster: TestCluster) {
     comparable({}, await at(node).call('Range', { ...ALL_KEYS, serializable }));
   const kv = await cluster.client();
   return {
-    /** Resolves with the leader of the majority, and with a probe of the node that the fault leaves behind. */
+    /**
+     * Resolves with the leader of the majority, and with a probe of the node that the fault leaves
+     * behind.
+     */
     inject: async (fault: string) => {
       await Promise.all(ids(3).map((node) => read(node, false)));
       const leader = await cluster.leader();
@@ -90,7 +102,8 @@ it.runIf(RUNS_FULL_SEARCHES)(
       const [realSides, ourSides] = await Promise.all([real.inject(fault), ours.inject(fault)]);
       comparison ??= new Comparison(realSides.leader, [ourSides.leader]);
       comparison.use(realSides.leader, ourSides.leader);
-      for (const end = comparison.calls + CALLS_PER_NODE; comparison.calls < end; ) await comparison.step();
+      for (const end = comparison.calls + CALLS_PER_NODE; comparison.calls < end; )
+        await comparison.step();
       await comparison.endWatches();
       const [realBehind, ourBehind] = await Promise.all([realSides.probe(), ourSides.probe()]);
       expect(ourBehind, fault).toEqual(realBehind);
@@ -98,7 +111,9 @@ it.runIf(RUNS_FULL_SEARCHES)(
       expect(realBehind.stale['revision']).toBeLessThan(comparison.draw.revision);
       const [realData, ourData] = await Promise.all([real.heal(), ours.heal()]);
       expect(ourData, `after ${fault}`).toEqual(realData);
-      expect(realData.map((data) => data['revision'])).toEqual(Array(3).fill(comparison.draw.revision));
+      expect(realData.map((data) => data['revision'])).toEqual(
+        Array(3).fill(comparison.draw.revision),
+      );
     }
   },
 );

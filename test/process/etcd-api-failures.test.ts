@@ -1,6 +1,7 @@
 /**
- * One script of kills, pauses and whole restarts runs on real etcd and on this store, under watches, leases and locks of etcdctl.
- * Each step waits for a condition, and each write takes effect once, so both give the same events at the same revisions.
+ * One script of kills, pauses and whole restarts runs on real etcd and on this store, under
+ * watches, leases and locks of etcdctl. Each step waits for a condition, and each write takes
+ * effect once, so both give the same events at the same revisions.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -81,7 +82,9 @@ class Script {
   async run() {
     const { dir, endpoints, run } = this.#subject;
     const first = await this.#create('first');
-    const watches = endpoints.map((endpoint) => Promise.all([this.#watch(endpoint, 'app/'), this.#watch(endpoint, 'quiet/')]));
+    const watches = endpoints.map((endpoint) =>
+      Promise.all([this.#watch(endpoint, 'app/'), this.#watch(endpoint, 'quiet/')]),
+    );
     await this.#grant(1, LONG_TTL);
     await this.#create('app/leased', 1);
     const renewer = this.#start(endpoints, 'lease', 'keep-alive', '1');
@@ -121,19 +124,32 @@ class Script {
   }
 
   /**
-   * Returns the events of one node up to the key `last`, or up to the error that ends the watch. Both systems end it if an election
-   * takes long, which depends on the machine. It then resumes, as a program would.
+   * Returns the events of one node up to the key `last`, or up to the error that ends the watch.
+   * Both systems end it if an election takes long, which depends on the machine. It then resumes,
+   * as a program would.
    */
   async #watch(endpoint: string, prefix: string): Promise<readonly string[]> {
     const events: string[] = [];
     for (let next = 2; !this.#isOver; ) {
-      const program = this.#start([endpoint], 'watch', '--prefix', prefix, `--rev=${next}`, '--prev-kv', '-w', 'json');
+      const program = this.#start(
+        [endpoint],
+        'watch',
+        '--prefix',
+        prefix,
+        `--rev=${next}`,
+        '--prev-kv',
+        '-w',
+        'json',
+      );
       const isLast = (): boolean => events.at(-1)?.includes(`${prefix}last`) === true;
       await until(() => {
         for (const line of program.lines.splice(0)) {
-          for (const { type, kv, prev_kv } of (JSON.parse(line).Events ?? []) as WatchResponse['events']) {
+          for (const { type, kv, prev_kv } of (JSON.parse(line).Events ??
+            []) as WatchResponse['events']) {
             const key = Buffer.from(String(kv?.key), 'base64');
-            events.push(`${kv?.mod_revision} ${type === undefined ? 'put' : 'delete'} ${key} ${(prev_kv ?? kv)?.lease ?? 0}`);
+            events.push(
+              `${kv?.mod_revision} ${type === undefined ? 'put' : 'delete'} ${key} ${(prev_kv ?? kv)?.lease ?? 0}`,
+            );
             next = Number(kv?.mod_revision) + 1;
           }
         }
@@ -146,11 +162,17 @@ class Script {
     return events;
   }
 
-  /** Tries the nodes in turn until one answers. `isDone` names an error that a repeated call gets after it has taken effect. */
+  /**
+   * Tries the nodes in turn until one answers. `isDone` names an error that a repeated call gets
+   * after it has taken effect.
+   */
   #call<M extends MethodName>(
     method: M,
     request: Init<RequestOf<M>>,
-    { endpoints = this.#subject.endpoints, isDone }: { readonly endpoints?: readonly string[]; readonly isDone?: RegExp } = {},
+    {
+      endpoints = this.#subject.endpoints,
+      isDone,
+    }: { readonly endpoints?: readonly string[]; readonly isDone?: RegExp } = {},
   ): Promise<Partial<ResponseOf<M>>> {
     return until(async () => {
       if (this.#isOver) throw new Error('the test has ended');
@@ -166,7 +188,11 @@ class Script {
   async #create(name: string, lease = 0, endpoints = this.#subject.endpoints): Promise<number> {
     const key = bytes(name);
     const compare = [{ key, target: 'VERSION', result: 'EQUAL', version: 0 }] as const;
-    const { header } = await this.#call('Txn', { compare, success: [{ request_put: { key, lease } }] }, { endpoints });
+    const { header } = await this.#call(
+      'Txn',
+      { compare, success: [{ request_put: { key, lease } }] },
+      { endpoints },
+    );
     return Number(header?.revision);
   }
 
@@ -189,7 +215,10 @@ class Script {
 
   async #readAt(revision: number, endpoint: string): Promise<readonly string[] | 'compacted'> {
     const request = { key: bytes('a'), range_end: bytes('z'), revision };
-    const { kvs } = await this.#call('Range', request, { endpoints: [endpoint], isDone: /compacted/ });
+    const { kvs } = await this.#call('Range', request, {
+      endpoints: [endpoint],
+      isDone: /compacted/,
+    });
     return kvs?.map(({ key }) => String(key)) ?? 'compacted';
   }
 
@@ -210,7 +239,12 @@ async function startReal(): Promise<Subject> {
   onTestFinished(close);
   const run = async (line: string): Promise<void> => {
     await driver.refresh(500);
-    const { exit, lines } = await runShellLine(line, { driver, marked: [], cursor: null, signal: new AbortController().signal });
+    const { exit, lines } = await runShellLine(line, {
+      driver,
+      marked: [],
+      cursor: null,
+      signal: new AbortController().signal,
+    });
     expect(exit, lines.join('\n')).toBe(0);
   };
   return { dir: driver.status().dir ?? '', endpoints: urls.map((url) => new URL(url).host), run };
@@ -222,7 +256,10 @@ async function startOurs(): Promise<Subject> {
   return { dir: cluster.dir, endpoints, run: (line) => cluster.run(line) };
 }
 
-it('keeps watches, leases and locks through failures as etcd does', { ...needs('etcd'), timeout: 240_000 }, async () => {
+it('keeps watches, leases and locks through failures as etcd does', {
+  ...needs('etcd'),
+  timeout: 240_000,
+}, async () => {
   // `npm test` relies on the results below, which full searches confirm on real etcd.
   const subjects = [await startOurs(), ...(RUNS_FULL_SEARCHES ? [await startReal()] : [])];
   const [ours, real] = await Promise.all(subjects.map((subject) => new Script(subject).run()));

@@ -1,4 +1,7 @@
-/** Compares a limited token with a user of real etcd that has the same prefix. docs/reference/etcd-api.md lists the differences. */
+/**
+ * Compares a limited token with a user of real etcd that has the same prefix.
+ * docs/reference/etcd-api.md lists the differences.
+ */
 
 import { describe, expect, it, vi } from 'vitest';
 import { createSeededRandom } from '../../src/base/random.ts';
@@ -6,7 +9,13 @@ import type { Int64, TxnRequest } from '../../src/store/etcd-proto/generated/mes
 import type { Init } from '../../src/store/etcd-proto/schema.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../src/store/etcd-proto/services.ts';
 import { bytes, tokenOf } from '../store/net/etcd-api/nodes.ts';
-import { ALL_KEYS, Comparison, comparable, type Message, SEED } from '../support/etcd-comparison.ts';
+import {
+  ALL_KEYS,
+  Comparison,
+  comparable,
+  type Message,
+  SEED,
+} from '../support/etcd-comparison.ts';
 import { EtcdGrpc } from '../support/etcd-grpc.ts';
 import {
   connect,
@@ -30,7 +39,10 @@ const TTL = 86_400;
 const CALLS = Number(process.env['ETCD_API_CALLS'] ?? searchSize(2_000, 400));
 const WAIT_MS = 20_000;
 
-/** Most keys are the user's own, so that whole transactions are allowed. Leases are its own, or do not exist. */
+/**
+ * Most keys are the user's own, so that whole transactions are allowed. Leases are its own, or do
+ * not exist.
+ */
 class UserRequests extends EtcdRequests {
   readonly granted: Int64[] = [];
 
@@ -47,20 +59,30 @@ class UserRequests extends EtcdRequests {
   }
 }
 
-/** etcd does not check nested transactions. This client first lets it check each one by itself, in a branch that does not run. */
+/**
+ * etcd does not check nested transactions. This client first lets it check each one by itself, in a
+ * branch that does not run.
+ */
 class NestingChecker extends EtcdGrpc {
-  override async call<M extends MethodName>(method: M, request: Init<RequestOf<M>>): Promise<ResponseOf<M>> {
+  override async call<M extends MethodName>(
+    method: M,
+    request: Init<RequestOf<M>>,
+  ): Promise<ResponseOf<M>> {
     const nested = nestedIn(request as Init<TxnRequest>);
     // An invalid request fails before any permission is checked.
-    if (nested.length > 0) await super.call('Txn', { failure: [{ request_txn: request as Init<TxnRequest> }] });
+    if (nested.length > 0)
+      await super.call('Txn', { failure: [{ request_txn: request as Init<TxnRequest> }] });
     for (const { compare = [], success = [], failure = [] } of nested)
-      for (const part of [{ compare }, { failure: success }, { failure }]) await super.call('Txn', part);
+      for (const part of [{ compare }, { failure: success }, { failure }])
+        await super.call('Txn', part);
     return super.call(method, request);
   }
 }
 
 function nestedIn({ success = [], failure = [] }: Init<TxnRequest>): readonly Init<TxnRequest>[] {
-  return [...success, ...failure].flatMap(({ request_txn }) => (request_txn ? [request_txn, ...nestedIn(request_txn)] : []));
+  return [...success, ...failure].flatMap(({ request_txn }) =>
+    request_txn ? [request_txn, ...nestedIn(request_txn)] : [],
+  );
 }
 
 function step(comparison: Comparison): Promise<unknown> {
@@ -75,10 +97,16 @@ function step(comparison: Comparison): Promise<unknown> {
   if (draw.is(0.4)) return comparison.keepAlive(draw.lease());
   const end = draw.rangeEnd();
   // etcd checks only the first key of a watch without an end.
-  return comparison.openWatch({ key: draw.key(), range_end: end.equals(ALL_KEYS.range_end) ? bytes('b') : end, prev_kv: true });
+  return comparison.openWatch({
+    key: draw.key(),
+    range_end: end.equals(ALL_KEYS.range_end) ? bytes('b') : end,
+    prev_kv: true,
+  });
 }
 
-/** The error or the first response of a call, without the id of its lease, which each store chooses. */
+/**
+ * The error or the first response of a call, without the id of its lease, which each store chooses.
+ */
 function ask(client: EtcdGrpc, [method, request]: Call, deadlineMs?: number): Promise<Message> {
   return client.call(method, request, deadlineMs).then(
     (response) => ({ ...comparable(request, response), ID: undefined }),
@@ -89,7 +117,10 @@ function ask(client: EtcdGrpc, [method, request]: Call, deadlineMs?: number): Pr
 async function askEach(client: EtcdGrpc, calls: readonly Call[]): Promise<readonly Message[]> {
   const responses: Message[] = [];
   for (const call of calls)
-    responses.push({ method: call[0], ...(await (call[0] === 'Watch' ? watch(client, call[1]) : ask(client, call))) });
+    responses.push({
+      method: call[0],
+      ...(await (call[0] === 'Watch' ? watch(client, call[1]) : ask(client, call))),
+    });
   return responses;
 }
 
@@ -106,10 +137,15 @@ function watch(client: EtcdGrpc, create_request: object): Promise<Message> {
 }
 
 /** Runs a scenario on each store, and expects the same result. */
-async function compare(members: number, scenario: (store: StoreWithUser, app: EtcdGrpc) => Promise<unknown>): Promise<void> {
+async function compare(
+  members: number,
+  scenario: (store: StoreWithUser, app: EtcdGrpc) => Promise<unknown>,
+): Promise<void> {
   const stores = [await startNodesWithUser(members), await startEtcdWithUser(members)];
   const [ours, real] = await Promise.all(
-    stores.map(async (store) => scenario(store, connect(store.endpoint, await logIn(store.endpoint)))),
+    stores.map(async (store) =>
+      scenario(store, connect(store.endpoint, await logIn(store.endpoint))),
+    ),
   );
   expect(ours).toEqual(real);
 }
@@ -136,18 +172,27 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
     const real = await startEtcdWithUser(1);
     const app = connect(ours.endpoint, PASSWORD);
     const draw = new UserRequests(createSeededRandom(SEED));
-    const user = new Comparison(connect(real.endpoint, await logIn(real.endpoint), NestingChecker), [app], draw);
+    const user = new Comparison(
+      connect(real.endpoint, await logIn(real.endpoint), NestingChecker),
+      [app],
+      draw,
+    );
     const root = new Comparison(real.root, [ours.root]);
     for (let steps = 0; user.calls < CALLS; steps += 1) {
       if (steps % 10 === 0) await root.both('Put', { key: root.draw.key() });
-      if (steps % 25 === 0) draw.granted.push((await real.root.call('LeaseGrant', await app.call('LeaseGrant', { TTL }))).ID);
+      if (steps % 25 === 0)
+        draw.granted.push(
+          (await real.root.call('LeaseGrant', await app.call('LeaseGrant', { TTL }))).ID,
+        );
       if (steps % 100 === 0) await user.endWatches();
       await step(user);
     }
     await user.endWatches();
     await root.both('Range', ALL_KEYS);
     if ('ETCD_API_CALLS' in process.env) console.log(user.counts);
-    expect(Object.keys(user.counts)).toEqual(expect.arrayContaining(['Txn', 'events', 'LeaseRevoke', DENIED]));
+    expect(Object.keys(user.counts)).toEqual(
+      expect.arrayContaining(['Txn', 'events', 'LeaseRevoke', DENIED]),
+    );
   });
 
   it('learns that a lease has expired, also one that another user was granted', () =>
@@ -155,7 +200,9 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
       const leases: Int64[] = [];
       // On a loaded machine, a lease may expire before it has its key.
       for (const client of [app, root])
-        leases.push(await vi.waitFor(() => putWithLease(client, bytes(`a/${leases.length}`), 1), WAIT_MS));
+        leases.push(
+          await vi.waitFor(() => putWithLease(client, bytes(`a/${leases.length}`), 1), WAIT_MS),
+        );
       await vi.waitUntil(async () => (await root.call('Range', ALL_KEYS)).count === 0, WAIT_MS);
       const locks = leases.flatMap((lease): Call[] => [
         ['Lock', { name: OWN.key, lease }],
@@ -174,7 +221,11 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
         ['Txn', { success: [{ request_range: keys }] }],
       ];
       const needQuorum: Call[] = [
-        ...[OWN, OTHER].flatMap((keys): Call[] => [...reads(keys), ['DeleteRange', keys], ['Leader', { name: keys.key }]]),
+        ...[OWN, OTHER].flatMap((keys): Call[] => [
+          ...reads(keys),
+          ['DeleteRange', keys],
+          ['Leader', { name: keys.key }],
+        ]),
         ...[lease, 5].flatMap(usesOf),
         ['LeaseGrant', { TTL }],
       ];
@@ -182,7 +233,10 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
       for (const [at, { details }] of failures.entries())
         expect(details, needQuorum[at]?.[0]).toMatch(/deadline|cancel|no leader|timed out/i);
       return askEach(app, [
-        ...[OWN, OTHER].flatMap((keys): Call[] => [...reads({ ...keys, serializable: true }), ['Watch', keys]]),
+        ...[OWN, OTHER].flatMap((keys): Call[] => [
+          ...reads({ ...keys, serializable: true }),
+          ['Watch', keys],
+        ]),
         ['Range', {}],
         ['Put', { ...OTHER, ignore_lease: true, lease }],
       ]);
@@ -199,7 +253,8 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
         ['Watch', keys],
       ]);
       const unary = calls.filter(([method]) => method !== 'Watch');
-      const askWith = (token: string | undefined, ...asked: Call[]) => askEach(connect(endpoint, token), asked);
+      const askWith = (token: string | undefined, ...asked: Call[]) =>
+        askEach(connect(endpoint, token), asked);
       const oldToken = await logIn(endpoint);
       await store.movePrefix('b/');
       const moved = await askWith(oldToken, ['LeaseRevoke', { ID: left }], ...calls);
@@ -209,8 +264,16 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
       const outdated = await askWith(oldToken, ...unary);
       const renewed = await askWith(token, ...calls, ...usesOf(kept));
       await store.removeUser();
-      const logins = [PASSWORD, password].map((each): Call => ['Authenticate', { name: 'app', password: each }]);
-      return { moved, outdated, renewed, removed: await askWith(token, ...unary), logins: await askWith(undefined, ...logins) };
+      const logins = [PASSWORD, password].map(
+        (each): Call => ['Authenticate', { name: 'app', password: each }],
+      );
+      return {
+        moved,
+        outdated,
+        renewed,
+        removed: await askWith(token, ...unary),
+        logins: await askWith(undefined, ...logins),
+      };
     }));
 
   it('is refused where etcd lets it reach beyond its prefix', async () => {
@@ -218,23 +281,33 @@ describe('a user for one prefix', { ...needs('etcd'), timeout: 60_000 + 50 * CAL
     const real = await startEtcdWithUser(1);
     expect(await findLeaks(ours)).toMatchObject({ open: [] });
     // Other releases of etcd may have closed some of these leaks.
-    if ((await real.root.call('Status', {})).version === '3.4.23') expect(await findLeaks(real)).toMatchObject({ closed: [] });
+    if ((await real.root.call('Status', {})).version === '3.4.23')
+      expect(await findLeaks(real)).toMatchObject({ closed: [] });
   });
 });
 
-async function findLeaks({ endpoint, root, removeUser }: StoreWithUser): Promise<Record<'open' | 'closed', readonly string[]>> {
+async function findLeaks({
+  endpoint,
+  root,
+  removeUser,
+}: StoreWithUser): Promise<Record<'open' | 'closed', readonly string[]>> {
   const app = connect(endpoint, await logIn(endpoint));
   const lease = await putWithLease(root, OTHER.key);
   const empty = (await root.call('LeaseGrant', { TTL })).ID;
   const succeeds = async (...call: Call): Promise<boolean> => !('code' in (await ask(app, call)));
   const leaks: Record<string, boolean> = {
-    'list the keys of a lease': (await app.call('LeaseTimeToLive', { ID: lease, keys: true })).keys.length > 0,
+    'list the keys of a lease':
+      (await app.call('LeaseTimeToLive', { ID: lease, keys: true })).keys.length > 0,
     'renew a lease': await succeeds('LeaseKeepAlive', { ID: lease }),
-    'use a lease in a transaction': await succeeds('Txn', { success: [{ request_put: { ...OWN, lease } }] }),
+    'use a lease in a transaction': await succeeds('Txn', {
+      success: [{ request_put: { ...OWN, lease } }],
+    }),
     'use an empty lease': await succeeds('Put', { ...OWN, lease: empty }),
     'revoke a lease': await succeeds('LeaseRevoke', { ID: empty }),
     'choose the id of a lease': await succeeds('LeaseGrant', { ID: 777, TTL }),
-    'nest a write': await succeeds('Txn', { success: [{ request_txn: { success: [{ request_put: OTHER }], failure: [] } }] }),
+    'nest a write': await succeeds('Txn', {
+      success: [{ request_txn: { success: [{ request_put: OTHER }], failure: [] } }],
+    }),
     'watch without an end': (await watch(app, { ...ALL_KEYS, ...OWN }))['canceled'] === false,
     compact: await succeeds('Compact', { revision: 2 }),
     'grant without a login': !('code' in (await ask(connect(endpoint), ['LeaseGrant', { TTL }]))),
@@ -252,5 +325,8 @@ async function findLeaks({ endpoint, root, removeUser }: StoreWithUser): Promise
     )
     .finally(stream.cancel);
   const names = Object.keys(leaks);
-  return { open: names.filter((name) => leaks[name]), closed: names.filter((name) => !leaks[name]) };
+  return {
+    open: names.filter((name) => leaks[name]),
+    closed: names.filter((name) => !leaks[name]),
+  };
 }

@@ -26,19 +26,30 @@ const shared = sharedEmbeddedCluster({ etcdApi: {} });
 
 /** Runs a script after the lines that `raftkv-tui env` prints. */
 async function shell({ home }: EmbeddedCluster, script: string): Promise<string> {
-  const env = { RAFTKV_HOME: home, XDG_CONFIG_HOME: join(home, '.config'), no_proxy: '*', ETCDCTL_USER: 'stale:login' };
+  const env = {
+    RAFTKV_HOME: home,
+    XDG_CONFIG_HOME: join(home, '.config'),
+    no_proxy: '*',
+    ETCDCTL_USER: 'stale:login',
+  };
   const printed = await runCommand(['env'], env);
   expect(printed).toMatchObject({ exit: 0 });
   const begin = `set -eo pipefail; raftkv-tui() { '${process.execPath}' '${PROGRAM}' "$@"; }\n${printed.out}`;
-  return (await run('bash', ['-c', `${begin}\n${script}`], { env: { ...process.env, ...env }, cwd: home })).stdout
+  return (
+    await run('bash', ['-c', `${begin}\n${script}`], { env: { ...process.env, ...env }, cwd: home })
+  ).stdout
     .trim()
     .replace(/\s+/g, ' ');
 }
 
-async function portsOf(cluster: EmbeddedCluster | TestCluster): Promise<readonly (EtcdApiStatus | undefined)[]> {
+async function portsOf(
+  cluster: EmbeddedCluster | TestCluster,
+): Promise<readonly (EtcdApiStatus | undefined)[]> {
   const client = await cluster.client();
   return Promise.all(
-    (await etcdEndpointsOf(cluster)).map(async (_, at) => (await client.status(asNodeId(`n${at + 1}`))).etcdApi),
+    (await etcdEndpointsOf(cluster)).map(
+      async (_, at) => (await client.status(asNodeId(`n${at + 1}`))).etcdApi,
+    ),
   );
 }
 
@@ -53,7 +64,12 @@ describe('etcdctl', needs('etcdctl'), () => {
     expect(await shell(cluster, written)).toBe('OK SUCCESS OK a 1 2 in decimal it is 368');
     await cluster.stopNode(await cluster.leader());
     await cluster.leader();
-    expect(await shell(cluster, 'etcdctl --command-timeout 30s get a c --order DESCEND --print-value-only')).toBe('2 1');
+    expect(
+      await shell(
+        cluster,
+        'etcdctl --command-timeout 30s get a c --order DESCEND --print-value-only',
+      ),
+    ).toBe('2 1');
   });
 
   it('logs in with an issued certificate or a token, and not without', async () => {
@@ -71,14 +87,17 @@ describe('etcdctl', needs('etcdctl'), () => {
     const cluster = await shared();
     const client = await cluster.client();
     const ours = await client.lock('job');
-    const theirs = spawn('etcdctl', ['lock', 'job'], { env: { ...process.env, no_proxy: '*', ...(await etcdEnvOf(cluster)) } });
+    const theirs = spawn('etcdctl', ['lock', 'job'], {
+      env: { ...process.env, no_proxy: '*', ...(await etcdEnvOf(cluster)) },
+    });
     onTestFinished(() => void theirs.kill('SIGKILL'));
     let hasLock = false;
     const locked = once(theirs.stdout, 'data').then(() => {
       hasLock = true;
     });
     // It watches the claim before its own only when it has to wait.
-    const watches = async (): Promise<number> => (await portsOf(cluster)).reduce((sum, port) => sum + (port?.watches ?? 0), 0);
+    const watches = async (): Promise<number> =>
+      (await portsOf(cluster)).reduce((sum, port) => sum + (port?.watches ?? 0), 0);
     await expect.poll(watches, { timeout: 30_000 }).toBe(1);
     expect(hasLock).toBe(false);
     await ours.release();
@@ -92,20 +111,30 @@ describe('etcdctl', needs('etcdctl'), () => {
     const cluster = await shared();
     const client = await cluster.client();
     const env = await etcdEnvOf(cluster);
-    const [ca, key, certificate] = ['CACERT', 'KEY', 'CERT'].map((name) => readFileSync(env[`ETCDCTL_${name}`] ?? ''));
-    const endpoint = (env['ETCDCTL_ENDPOINTS'] ?? '').split(',')[0]?.replace(/^(https:..)?127.0.0.1/, 'localhost') ?? '';
+    const [ca, key, certificate] = ['CACERT', 'KEY', 'CERT'].map((name) =>
+      readFileSync(env[`ETCDCTL_${name}`] ?? ''),
+    );
+    const endpoint =
+      (env['ETCDCTL_ENDPOINTS'] ?? '')
+        .split(',')[0]
+        ?.replace(/^(https:..)?127.0.0.1/, 'localhost') ?? '';
     const service = new EtcdGrpc(endpoint, {}, credentials.createSsl(ca, key, certificate));
     onTestFinished(() => service.close());
     const name = Buffer.from('line');
     const ours = await client.lock('line');
-    // If a deadline passes while the key is being written, the key stays with its lease, as in etcd.
+    // If a deadline passes while the key is being written, the key stays with its lease, as in
+    // etcd.
     const { ID } = await service.call('LeaseGrant', { TTL: 600 });
     await expect(service.call('Lock', { name, lease: ID }, 300)).rejects.toMatchObject({ code: 4 });
     await service.call('LeaseRevoke', { ID });
     const untilQueued = (count: number) =>
-      expect.poll(async () => (await client.range({ prefix: 'line/' })).count, { timeout: 30_000 }).toBe(count);
+      expect
+        .poll(async () => (await client.range({ prefix: 'line/' })).count, { timeout: 30_000 })
+        .toBe(count);
     const cancel = new AbortController();
-    const cancelled = expect(service.call('Lock', { name }, undefined, cancel.signal)).rejects.toMatchObject({ code: 1 });
+    const cancelled = expect(
+      service.call('Lock', { name }, undefined, cancel.signal),
+    ).rejects.toMatchObject({ code: 1 });
     await untilQueued(2);
     cancel.abort();
     await cancelled;
@@ -114,7 +143,8 @@ describe('etcdctl', needs('etcdctl'), () => {
     await ours.release();
     const held = await waiting;
     expect(await client.tryLock('line')).toBeNull();
-    const interrupted = 'etcdctl lock line echo locked 2>/dev/null & sleep 1; kill $! && echo waited; wait';
+    const interrupted =
+      'etcdctl lock line echo locked 2>/dev/null & sleep 1; kill $! && echo waited; wait';
     expect(await shell(cluster, interrupted)).toBe('waited');
     await service.call('Unlock', held);
     await (await client.lock('line')).release();
@@ -126,8 +156,14 @@ describe("npm's etcd3", () => {
     const env = await etcdEnvOf(cluster);
     const file = (name: string): Buffer => readFileSync(env[`ETCDCTL_${name}`] ?? '');
     const client = new Etcd3({
-      hosts: (env['ETCDCTL_ENDPOINTS'] ?? '').split(',').map((it) => `https://${it.replace('127.0.0.1', 'localhost')}`),
-      credentials: { rootCertificate: file('CACERT'), certChain: file('CERT'), privateKey: file('KEY') },
+      hosts: (env['ETCDCTL_ENDPOINTS'] ?? '')
+        .split(',')
+        .map((it) => `https://${it.replace('127.0.0.1', 'localhost')}`),
+      credentials: {
+        rootCertificate: file('CACERT'),
+        certChain: file('CERT'),
+        privateKey: file('KEY'),
+      },
       grpcOptions: { 'grpc.enable_http_proxy': 0 },
     });
     onTestFinished(() => client.close());
@@ -140,33 +176,45 @@ describe("npm's etcd3", () => {
     const seen: string[] = [];
     watcher.on('put', ({ value }) => seen.push(value.toString()));
     const add = () =>
-      etcd.stm({ retries: 100 }).transact(async (tx) => tx.put('n').value(((await tx.get('n').number()) ?? 0) + 1));
+      etcd
+        .stm({ retries: 100 })
+        .transact(async (tx) => tx.put('n').value(((await tx.get('n').number()) ?? 0) + 1));
     await Promise.all([add(), add(), add(), add()]);
     await expect.poll(() => seen, { timeout: 30_000 }).toEqual(['1', '2', '3', '4']);
     await watcher.cancel();
-    await etcd.lock('npm').do(() => expect(etcd.lock('npm').acquire()).rejects.toThrow(EtcdLockFailedError));
+    await etcd
+      .lock('npm')
+      .do(() => expect(etcd.lock('npm').acquire()).rejects.toThrow(EtcdLockFailedError));
   });
 
-  it.runIf(RUNS_FULL_SEARCHES)('writes a value of over 1 MiB, which get, export and backup read', async () => {
-    const cluster = await shared();
-    await (await connect(cluster)).put('large').value(Buffer.alloc(LIMITS.etcdValueBytes, 1));
-    const read = `
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'writes a value of over 1 MiB, which get, export and backup read',
+    async () => {
+      const cluster = await shared();
+      await (await connect(cluster)).put('large').value(Buffer.alloc(LIMITS.etcdValueBytes, 1));
+      const read = `
       raftkv-tui get large | tr -cd '\\001' | wc -c
       raftkv-tui export - --prefix large 2>notes | tr -cd 1 | wc -c
       grep -q 'import will refuse 1 value' notes
       raftkv-tui backup all.backup >/dev/null; raftkv-tui backup --verify all.backup >/dev/null`;
-    expect(await shell(cluster, read)).toBe(`${LIMITS.etcdValueBytes} ${LIMITS.etcdValueBytes}`);
-  });
+      expect(await shell(cluster, read)).toBe(`${LIMITS.etcdValueBytes} ${LIMITS.etcdValueBytes}`);
+    },
+  );
 });
 
-it.runIf(RUNS_FULL_SEARCHES)('gives a new member a port, and keeps all ports over a restart', async () => {
-  const cluster = await testCluster({ etcdApi: true });
-  await cluster.run('member add');
-  const before = await cluster.etcdEnv();
-  await cluster.stop();
-  await cluster.start();
-  expect(await cluster.etcdEnv()).toEqual(before);
-  const urls = (await portsOf(cluster)).map((port) => port?.url);
-  expect(urls).toEqual(before['ETCDCTL_ENDPOINTS']?.split(',').map((endpoint) => `https://${endpoint}`));
-  expect(urls).toHaveLength(4);
-});
+it.runIf(RUNS_FULL_SEARCHES)(
+  'gives a new member a port, and keeps all ports over a restart',
+  async () => {
+    const cluster = await testCluster({ etcdApi: true });
+    await cluster.run('member add');
+    const before = await cluster.etcdEnv();
+    await cluster.stop();
+    await cluster.start();
+    expect(await cluster.etcdEnv()).toEqual(before);
+    const urls = (await portsOf(cluster)).map((port) => port?.url);
+    expect(urls).toEqual(
+      before['ETCDCTL_ENDPOINTS']?.split(',').map((endpoint) => `https://${endpoint}`),
+    );
+    expect(urls).toHaveLength(4);
+  },
+);

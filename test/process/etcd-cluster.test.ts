@@ -1,4 +1,7 @@
-/** What operators of etcd meet: a database at its quota, a member that hangs, a member that dies under a watch. */
+/**
+ * What operators of etcd meet: a database at its quota, a member that hangs, a member that dies
+ * under a watch.
+ */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
@@ -14,7 +17,12 @@ const NAMES = ['n1', 'n2', 'n3'];
 const QUOTA_BYTES = 3 * 1_024 * 1_024;
 
 const troublesOf = (driver: ClusterDriver): readonly string[] =>
-  listFindings({ status: driver.status(), events: [], wall: Date.now(), now: performance.now() }).map(({ kind }) => kind);
+  listFindings({
+    status: driver.status(),
+    events: [],
+    wall: Date.now(),
+    now: performance.now(),
+  }).map(({ kind }) => kind);
 
 describe('a cluster of etcd that is known by its urls', needs('etcd'), () => {
   let etcd: EtcdMembers;
@@ -29,9 +37,16 @@ describe('a cluster of etcd that is known by its urls', needs('etcd'), () => {
   };
 
   beforeAll(async () => {
-    etcd = await startEtcdMembers({ names: NAMES, etcdFlags: ['--pre-vote', `--quota-backend-bytes=${QUOTA_BYTES}`] });
+    etcd = await startEtcdMembers({
+      names: NAMES,
+      etcdFlags: ['--pre-vote', `--quota-backend-bytes=${QUOTA_BYTES}`],
+    });
     remote = await openEtcdCluster(etcd.urls, { watch: true, credentials: etcd.credentials });
-    await eventually(() => remote.status().leader !== null && remote.status().nodes.every(({ status }) => status !== null));
+    await eventually(
+      () =>
+        remote.status().leader !== null &&
+        remote.status().nodes.every(({ status }) => status !== null),
+    );
   });
   afterAll(async () => {
     await remote.close();
@@ -62,12 +77,16 @@ describe('a cluster of etcd that is known by its urls', needs('etcd'), () => {
       servedBy = node;
     };
     const watching = (async () => {
-      for await (const { kv } of remote.kv.watch({ prefix: 'watched/' }, { signal: ended.signal, onStart }))
+      for await (const { kv } of remote.kv.watch(
+        { prefix: 'watched/' },
+        { signal: ended.signal, onStart },
+      ))
         heard.push(kv?.value ?? '');
     })();
     await eventually(() => servedBy !== null);
     const dying = asNodeId(servedBy ?? '');
-    // Writes during an election may have unknown outcomes, which would leave open what the watch must report.
+    // Writes during an election may have unknown outcomes, which would leave open what the watch
+    // must report.
     if (remote.status().leader === dying) {
       await remote.act({ type: 'transfer', to: follower() });
       await eventually(() => remote.status().leader !== null && remote.status().leader !== dying);
@@ -93,7 +112,9 @@ describe('a cluster of etcd that is known by its urls', needs('etcd'), () => {
       for (let i = 0; i < 200; i += 1) await remote.kv.put('filler', 'x'.repeat(QUOTA_BYTES / 24));
     };
     await expect(fill()).rejects.toMatchObject({ kind: 'STORAGE_FULL', outcome: 'definite' });
-    await eventually(() => remote.status().nodes.some(({ alarms = [] }) => alarms.includes('no-space')));
+    await eventually(() =>
+      remote.status().nodes.some(({ alarms = [] }) => alarms.includes('no-space')),
+    );
     expect(troublesOf(remote)[0]).toBe('alarm');
     await remote.act({ type: 'compact', revision: null });
     await remote.act({ type: 'defragment', nodes: remote.status().nodes.map(({ id }) => id) });

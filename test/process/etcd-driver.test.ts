@@ -29,10 +29,17 @@ describe('the driver of etcd', needs('etcd'), () => {
 const HOSTS = ['ip-10-26-0-11', 'ip-10-26-0-12', 'ip-10-26-0-13'];
 
 async function openLikeKubeadm(): Promise<DriverUnderTest> {
-  const etcd = await startEtcdMembers({ names: HOSTS.map((host) => `${host}.ec2.internal`), isSecure: true, isHidden: true });
+  const etcd = await startEtcdMembers({
+    names: HOSTS.map((host) => `${host}.ec2.internal`),
+    isSecure: true,
+    isHidden: true,
+  });
   const [, firstId = ''] = (await etcd.etcdctl('endpoint', 'status')).split(', ');
   await etcd.etcdctl('move-leader', firstId, '--endpoints', etcd.urls.join());
-  const driver = await openEtcdCluster(etcd.urls.slice(0, 1), { watch: true, credentials: etcd.credentials });
+  const driver = await openEtcdCluster(etcd.urls.slice(0, 1), {
+    watch: true,
+    credentials: etcd.credentials,
+  });
   return {
     driver,
     run: (work) => work,
@@ -41,12 +48,23 @@ async function openLikeKubeadm(): Promise<DriverUnderTest> {
   };
 }
 
-describe('the driver of etcd with TLS, host names, one endpoint and no gateway', needs('etcd'), () => {
-  describeDriverContract(openLikeKubeadm, {
-    capabilities: ['transfer-leadership', 'member-changes', 'compaction', 'defragmentation', 'confirmed-changes', 'alarms'],
-    isWritable: true,
-    showsLog: false,
-    ids: HOSTS,
-    unknown: HOSTS.slice(1),
-  });
-});
+describe(
+  'the driver of etcd with TLS, host names, one endpoint and no gateway',
+  needs('etcd'),
+  () => {
+    describeDriverContract(openLikeKubeadm, {
+      capabilities: [
+        'transfer-leadership',
+        'member-changes',
+        'compaction',
+        'defragmentation',
+        'confirmed-changes',
+        'alarms',
+      ],
+      isWritable: true,
+      showsLog: false,
+      ids: HOSTS,
+      unknown: HOSTS.slice(1),
+    });
+  },
+);

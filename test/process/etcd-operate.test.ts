@@ -10,7 +10,12 @@ import { cleanUpClusterAfterConsole } from '../../src/ops/cluster/faults/guard-w
 import { readLedger } from '../../src/ops/cluster/faults/ledger.ts';
 import { findNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 import { openEtcdCluster } from '../../src/ops/etcd/open-etcd.ts';
-import { type EtcdMembers, type EtcdMembersOptions, portServingOnly, startEtcdMembers } from '../support/etcd-members.ts';
+import {
+  type EtcdMembers,
+  type EtcdMembersOptions,
+  portServingOnly,
+  startEtcdMembers,
+} from '../support/etcd-members.ts';
 import { needs } from '../support/programs.ts';
 import { RUNS_FULL_SEARCHES, searchSample } from '../support/search-size.ts';
 import { embeddedCluster } from './embedded-cluster.ts';
@@ -35,7 +40,8 @@ const run = (...args: string[]) => runIn(emptyHome, ...args);
 
 /** Runs commands as etcdctl would be called: with `host:port` and its flags. */
 function commandsOn({ urls, flags }: Pick<EtcdMembers, 'urls' | 'flags'>, ...more: string[]) {
-  const rk = (...args: string[]) => run(...args, '--endpoints', new URL(urls[0] ?? '').host, ...flags, ...more);
+  const rk = (...args: string[]) =>
+    run(...args, '--endpoints', new URL(urls[0] ?? '').host, ...flags, ...more);
   return { rk, json: async (...args: string[]) => JSON.parse((await rk(...args, '--json')).out) };
 }
 
@@ -47,7 +53,11 @@ async function driverOf(urls: readonly string[], credentials: EtcdMembers['crede
 
 async function dump(etcd: EtcdMembers): Promise<readonly unknown[]> {
   const { kvs } = JSON.parse(await etcd.etcdctl('get', '', '--from-key', '-w', 'json'));
-  return kvs.map(({ key, value, lease }: Record<string, unknown>) => [key, value, lease !== undefined]);
+  return kvs.map(({ key, value, lease }: Record<string, unknown>) => [
+    key,
+    value,
+    lease !== undefined,
+  ]);
 }
 
 async function enableAuthentication(etcd: EtcdMembers): Promise<void> {
@@ -63,30 +73,48 @@ async function enableAuthentication(etcd: EtcdMembers): Promise<void> {
 }
 
 describe('etcd', needs('etcd'), () => {
-  it.each(searchSample(['gRPC', 'HTTP'] as const, 2))('serves the store commands on a port with %s only', async (protocol) => {
-    const etcd = await etcdWith();
-    const port = await portServingOnly(protocol, etcd.urls[0] ?? '');
-    onTestFinished(port.close);
-    const { rk, json } = commandsOn({ urls: [port.url], flags: [] });
-    expect((await rk('attach', '--diagnose')).out).toContain(protocol === 'gRPC' ? 'over gRPC' : 'over the JSON gateway');
-    expect(await json('status')).toMatchObject({ leader: 'm1' });
+  it.each(searchSample(['gRPC', 'HTTP'] as const, 2))(
+    'serves the store commands on a port with %s only',
+    async (protocol) => {
+      const etcd = await etcdWith();
+      const port = await portServingOnly(protocol, etcd.urls[0] ?? '');
+      onTestFinished(port.close);
+      const { rk, json } = commandsOn({ urls: [port.url], flags: [] });
+      expect((await rk('attach', '--diagnose')).out).toContain(
+        protocol === 'gRPC' ? 'over gRPC' : 'over the JSON gateway',
+      );
+      expect(await json('status')).toMatchObject({ leader: 'm1' });
 
-    const [, foreign = ''] = (await etcd.etcdctl('lease', 'grant', '600')).split(' ');
-    await etcd.etcdctl('put', `job/${foreign.replace(/^0+/, '')}`, 'etcdctl', '--lease', foreign);
-    expect((await rk('lock', 'job', '--try')).exit).toBe(4);
-    expect(await json('locks')).toMatchObject({ locks: [{ name: 'job' }] });
-    await rk('put', 'a/1', 'x', '--lease', foreign);
-    expect(await json('txn', `lease(a/1) = ${foreign}`, 'put a/2 y')).toMatchObject({ succeeded: true });
-    expect(await json('lease', 'keep-alive', foreign, '--once')).toMatchObject({ ttlMs: 600_000 });
-    const { lease } = await json('put', 'a/3', 'z', '--ttl', '5m');
-    expect(await etcd.etcdctl('lease', 'timetolive', lease, '--keys')).toMatch(/TTL\(300s\).*\[a\/3\]/);
-    expect(await json('usage', 'a')).toMatchObject({ rows: [{ prefix: 'a/', keys: 3, bytes: 12 }] });
-    expect(await json('lease', 'revoke', foreign)).toEqual({ revoked: true, deleted: 2 });
-    expect(await json('claim', 'job', '--owner')).toMatchObject({ value: null });
-    expect(await json('del', '--prefix', 'a/')).toMatchObject({ deleted: 2 });
-    expect((await json('history', 'a/2')).versions).toMatchObject([{ type: 'delete' }, { kv: { value: 'y' } }]);
-    expect(await json('snapshot', 'save', join(etcd.dir, 'saved.db'))).toMatchObject({ node: 'm1' });
-  });
+      const [, foreign = ''] = (await etcd.etcdctl('lease', 'grant', '600')).split(' ');
+      await etcd.etcdctl('put', `job/${foreign.replace(/^0+/, '')}`, 'etcdctl', '--lease', foreign);
+      expect((await rk('lock', 'job', '--try')).exit).toBe(4);
+      expect(await json('locks')).toMatchObject({ locks: [{ name: 'job' }] });
+      await rk('put', 'a/1', 'x', '--lease', foreign);
+      expect(await json('txn', `lease(a/1) = ${foreign}`, 'put a/2 y')).toMatchObject({
+        succeeded: true,
+      });
+      expect(await json('lease', 'keep-alive', foreign, '--once')).toMatchObject({
+        ttlMs: 600_000,
+      });
+      const { lease } = await json('put', 'a/3', 'z', '--ttl', '5m');
+      expect(await etcd.etcdctl('lease', 'timetolive', lease, '--keys')).toMatch(
+        /TTL\(300s\).*\[a\/3\]/,
+      );
+      expect(await json('usage', 'a')).toMatchObject({
+        rows: [{ prefix: 'a/', keys: 3, bytes: 12 }],
+      });
+      expect(await json('lease', 'revoke', foreign)).toEqual({ revoked: true, deleted: 2 });
+      expect(await json('claim', 'job', '--owner')).toMatchObject({ value: null });
+      expect(await json('del', '--prefix', 'a/')).toMatchObject({ deleted: 2 });
+      expect((await json('history', 'a/2')).versions).toMatchObject([
+        { type: 'delete' },
+        { kv: { value: 'y' } },
+      ]);
+      expect(await json('snapshot', 'save', join(etcd.dir, 'saved.db'))).toMatchObject({
+        node: 'm1',
+      });
+    },
+  );
 
   it.each([
     ['a certificate', true, []],
@@ -96,11 +124,22 @@ describe('etcd', needs('etcd'), () => {
     const { rk, json } = commandsOn(etcd, ...login);
     expect((await rk('put', 'app/before', '1')).exit).toBe(0);
     await enableAuthentication(etcd);
-    expect(await rk('attach', '--diagnose')).toMatchObject({ exit: 0, out: expect.stringContaining('may not read all keys') });
-    expect(await json('get', 'other')).toMatchObject({ error: { kind: 'FORBIDDEN', next: expect.stringContaining('prefix') } });
+    expect(await rk('attach', '--diagnose')).toMatchObject({
+      exit: 0,
+      out: expect.stringContaining('may not read all keys'),
+    });
+    expect(await json('get', 'other')).toMatchObject({
+      error: { kind: 'FORBIDDEN', next: expect.stringContaining('prefix') },
+    });
     expect((await rk('status')).exit).toBe(0);
-    const { kv } = await driverOf(etcd.urls, { ...etcd.credentials, ...(!isSecure && { user: 'ann', password: 'secret' }) });
-    for await (const event of kv.watch({ prefix: 'app/' }, { onStart: () => void rk('put', 'app/k', 'v') })) {
+    const { kv } = await driverOf(etcd.urls, {
+      ...etcd.credentials,
+      ...(!isSecure && { user: 'ann', password: 'secret' }),
+    });
+    for await (const event of kv.watch(
+      { prefix: 'app/' },
+      { onStart: () => void rk('put', 'app/k', 'v') },
+    )) {
       expect(event.key).toBe('app/k');
       break;
     }
@@ -111,15 +150,21 @@ describe('etcd', needs('etcd'), () => {
     const { dir, urls, flags } = await etcdWith({ isSecure: true });
     const { rk } = commandsOn({ urls, flags: flags.slice(2) });
     const trusting = (name: string) => ['--cacert', join(dir, name)];
-    expect(await rk('put', 'k', 'v', ...trusting('server.crt'))).toMatchObject({ exit: 0, err: '' });
+    expect(await rk('put', 'k', 'v', ...trusting('server.crt'))).toMatchObject({
+      exit: 0,
+      err: '',
+    });
     expect((await rk('attach', '--diagnose', ...trusting('server.crt'))).exit).toBe(0);
-    for (const trust of [trusting('ann.crt'), []]) expect((await rk('attach', '--diagnose', ...trust)).exit).toBe(4);
+    for (const trust of [trusting('ann.crt'), []])
+      expect((await rk('attach', '--diagnose', ...trust)).exit).toBe(4);
     for (const flag of ['--insecure-skip-tls-verify', '--insecure-skip-tls-verify=true'])
       expect(await rk('get', 'k', '--quiet', flag)).toMatchObject({
         exit: 0,
         err: expect.stringMatching(/^warning: .*not verified/),
       });
-    expect((await rk('doctor', '--insecure-skip-tls-verify')).out).toContain('TLS certificates are not verified');
+    expect((await rk('doctor', '--insecure-skip-tls-verify')).out).toContain(
+      'TLS certificates are not verified',
+    );
     expect(await run('status', '--insecure-skip-tls-verify')).toMatchObject({ exit: 2 });
   });
 
@@ -129,7 +174,9 @@ describe('etcd', needs('etcd'), () => {
     await runIn(home.path, 'start', '1', '--engine', 'etcd', '--detach');
     const dir = join(home.path, 'default');
     const becomes = (state: string) =>
-      until(async () => ((await findNodeProcess(dir, asNodeId('n1'))).state === state ? true : null));
+      until(async () =>
+        (await findNodeProcess(dir, asNodeId('n1'))).state === state ? true : null,
+      );
     expect((await runIn(home.path, 'fault', 'pause', 'n1', '--for', '200ms')).exit).toBe(0);
     await until(async () => ((await readLedger(dir)).faults.length === 0 ? true : null));
     await becomes('up');
@@ -142,11 +189,19 @@ describe('etcd', needs('etcd'), () => {
     const { kv } = await driverOf(source.urls, source.credentials);
     const keys = ['id/\udcff\udc80', 'id/\udc80', 'id/é', 'k'.repeat(2_000)];
     for (const key of keys) await kv.put(key, Buffer.of(0, 0xff));
-    await source.etcdctl('put', 'leased', 'v', '--lease', (await source.etcdctl('lease', 'grant', '600')).split(' ')[1] ?? '');
-    const expected = await dump(source);
-    const [snapshot = '', backup = '', exported = ''] = ['saved.db', 'saved.backup', 'saved.ndjson'].map((name) =>
-      join(source.dir, name),
+    await source.etcdctl(
+      'put',
+      'leased',
+      'v',
+      '--lease',
+      (await source.etcdctl('lease', 'grant', '600')).split(' ')[1] ?? '',
     );
+    const expected = await dump(source);
+    const [snapshot = '', backup = '', exported = ''] = [
+      'saved.db',
+      'saved.backup',
+      'saved.ndjson',
+    ].map((name) => join(source.dir, name));
     const { rk } = commandsOn(source);
     for (const args of [
       ['snapshot', 'save', snapshot],
@@ -160,7 +215,11 @@ describe('etcd', needs('etcd'), () => {
     expect(await dump(target)).toEqual(expected);
     const other = commandsOn(target);
     await other.rk('del', '--all');
-    expect(await other.json('import', backup)).toMatchObject({ imported: 5, duplicates: 0, remarks: [{ kind: 'new-lease' }] });
+    expect(await other.json('import', backup)).toMatchObject({
+      imported: 5,
+      duplicates: 0,
+      remarks: [{ kind: 'new-lease' }],
+    });
     expect(await dump(target)).toEqual(expected);
     await other.rk('del', '--prefix', 'id/');
     await other.rk('del', 'k'.repeat(2_000));
@@ -181,37 +240,54 @@ describe('etcd', needs('etcd'), () => {
     await runIn(home, 'backup', backup);
     const { json } = commandsOn(etcd);
     expect(await json('import', backup)).toMatchObject({ imported: 2, complete: true });
-    expect(await json('import', backup, '--dry-run')).toMatchObject({ new: 0, changed: 0, unchanged: 2 });
-    expect(await json('lease', 'ls')).toMatchObject({ leases: [{ ttlMs: 600_000, keys: ['session'] }] });
+    expect(await json('import', backup, '--dry-run')).toMatchObject({
+      new: 0,
+      changed: 0,
+      unchanged: 2,
+    });
+    expect(await json('lease', 'ls')).toMatchObject({
+      leases: [{ ttlMs: 600_000, keys: ['session'] }],
+    });
     expect((await runIn(home, 'snapshot', 'save', backup)).err).toContain('raftkv-tui backup');
   });
 
-  it.runIf(RUNS_FULL_SEARCHES)('has members with different data found by doctor, and takes their names and ids', async () => {
-    const source = await etcdWith();
-    const snapshots: string[] = [];
-    for (const key of ['a', 'b']) {
-      await source.etcdctl('put', key, '1');
-      snapshots.unshift(join(source.dir, `${key}.db`));
-      await commandsOn(source).rk('snapshot', 'save', snapshots[0] ?? '');
-    }
-    const names = [1, 2, 3].map((at) => `master-${at}.example.org`);
-    const etcd = await etcdWith({ names, snapshots: [snapshots[0] ?? '', ...snapshots] });
-    const { rk, json } = commandsOn(etcd);
-    const diverged = async () => (await json('doctor')).troubles.find(({ id }: { id: string }) => id === 'diverged') ?? null;
-    expect(await diverged()).toMatchObject({ nodes: ['master-3'], text: expect.stringContaining('master-1 and master-2') });
-    // With a write, the member has the revision that it lacked, and other keys in it.
-    await etcd.etcdctl('put', 'c', '1');
-    expect(await diverged()).toMatchObject({ nodes: ['master-3'] });
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'has members with different data found by doctor, and takes their names and ids',
+    async () => {
+      const source = await etcdWith();
+      const snapshots: string[] = [];
+      for (const key of ['a', 'b']) {
+        await source.etcdctl('put', key, '1');
+        snapshots.unshift(join(source.dir, `${key}.db`));
+        await commandsOn(source).rk('snapshot', 'save', snapshots[0] ?? '');
+      }
+      const names = [1, 2, 3].map((at) => `master-${at}.example.org`);
+      const etcd = await etcdWith({ names, snapshots: [snapshots[0] ?? '', ...snapshots] });
+      const { rk, json } = commandsOn(etcd);
+      const diverged = async () =>
+        (await json('doctor')).troubles.find(({ id }: { id: string }) => id === 'diverged') ?? null;
+      expect(await diverged()).toMatchObject({
+        nodes: ['master-3'],
+        text: expect.stringContaining('master-1 and master-2'),
+      });
+      // With a write, the member has the revision that it lacked, and other keys in it.
+      await etcd.etcdctl('put', 'c', '1');
+      expect(await diverged()).toMatchObject({ nodes: ['master-3'] });
 
-    const [id = ''] =
-      (await etcd.etcdctl('member', 'list'))
-        .split('\n')
-        .find((line) => line.includes('master-2'))
-        ?.split(',') ?? [];
-    for (const name of [id, 'master-2.example.org', 'master-2-example-org', '…ter-2'])
-      await until(async () => (/^defragmented master-2 /.test((await rk('defragment', name)).out) ? true : null));
-    etcd.processes[2]?.kill('SIGSTOP');
-    expect(await json('member', 'remove', id)).toMatchObject({ error: { kind: 'MEMBERSHIP_REFUSED' } });
-    expect(await etcd.etcdctl('member', 'list')).toContain(id);
-  });
+      const [id = ''] =
+        (await etcd.etcdctl('member', 'list'))
+          .split('\n')
+          .find((line) => line.includes('master-2'))
+          ?.split(',') ?? [];
+      for (const name of [id, 'master-2.example.org', 'master-2-example-org', '…ter-2'])
+        await until(async () =>
+          /^defragmented master-2 /.test((await rk('defragment', name)).out) ? true : null,
+        );
+      etcd.processes[2]?.kill('SIGSTOP');
+      expect(await json('member', 'remove', id)).toMatchObject({
+        error: { kind: 'MEMBERSHIP_REFUSED' },
+      });
+      expect(await etcd.etcdctl('member', 'list')).toContain(id);
+    },
+  );
 });

@@ -11,7 +11,8 @@ import { needs } from '../support/programs.ts';
 import { type Relay, startSlowRelay } from '../support/slow-relay.ts';
 
 const IDS = ['m1', 'm2', 'm3'];
-const slowLink = (endpoint: string) => startSlowRelay(endpoint, { roundTripMs: 60, bytesPerMs: 1_000 });
+const slowLink = (endpoint: string) =>
+  startSlowRelay(endpoint, { roundTripMs: 60, bytesPerMs: 1_000 });
 
 async function slowGateway(endpoint: string): Promise<Relay> {
   const gateway = await portServingOnly('HTTP', `http://${endpoint}`);
@@ -48,13 +49,21 @@ describe.each([
     };
   };
   describeDriverContract(open, {
-    capabilities: ['transfer-leadership', 'member-changes', 'compaction', 'defragmentation', 'confirmed-changes', 'alarms'],
+    capabilities: [
+      'transfer-leadership',
+      'member-changes',
+      'compaction',
+      'defragmentation',
+      'confirmed-changes',
+      'alarms',
+    ],
     isWritable: true,
     showsLog: false,
     ids: IDS,
   });
 
-  const run = (line: string) => runShellLine(line, { driver, marked: [], cursor: null, signal: new AbortController().signal });
+  const run = (line: string) =>
+    runShellLine(line, { driver, marked: [], cursor: null, signal: new AbortController().signal });
   /** etcd replays these in one message, which needs 1.5 s on the slow link. */
   const writeMuch = async (key: string) => {
     for (let version = 0; version < 5; version += 1) await direct.kv.put(key, 'x'.repeat(300_000));
@@ -71,7 +80,12 @@ describe.each([
     await writeMuch('gone/large');
     const { revision } = await direct.kv.delete('gone/large');
     await direct.kv.put('other', '2');
-    expect(await run('history --prefix gone/ --limit 1')).toMatchObject({ exit: 0, json: { changes: [{ revision }] } });
-    expect(await driver.kv.history('gone/large', { limit: 1 })).toMatchObject({ versions: [{ type: 'delete', revision }] });
+    expect(await run('history --prefix gone/ --limit 1')).toMatchObject({
+      exit: 0,
+      json: { changes: [{ revision }] },
+    });
+    expect(await driver.kv.history('gone/large', { limit: 1 })).toMatchObject({
+      versions: [{ type: 'delete', revision }],
+    });
   });
 });

@@ -1,7 +1,8 @@
 /**
- * What the examples of `--help`, and the loose lines of the manual, take for granted. A scene is one shell with its clusters and
- * files. A line belongs to the first step, of all scenes, whose pattern matches it. The steps of a scene run in order.
- * `$PORT1` to `$PORT9` are free ports, and `$REPOSITORY` is this clone.
+ * What the examples of `--help`, and the loose lines of the manual, take for granted. A scene is
+ * one shell with its clusters and files. A line belongs to the first step, of all scenes, whose
+ * pattern matches it. The steps of a scene run in order. `$PORT1` to `$PORT9` are free ports, and
+ * `$REPOSITORY` is this clone.
  */
 
 export interface Step {
@@ -21,7 +22,8 @@ export interface Scene {
   readonly steps: readonly Step[];
 }
 
-const retry = (line: string): string => `for attempt in $(seq 300); do { ${line}; } && break; sleep 0.2; done`;
+const retry = (line: string): string =>
+  `for attempt in $(seq 300); do { ${line}; } && break; sleep 0.2; done`;
 
 const makeLeader = (id: string, flags = ''): string =>
   retry(`raftkv-tui transfer ${id} ${flags}; raftkv-tui status ${flags} | grep '${id} leads'`);
@@ -65,7 +67,8 @@ const ETCD: Scene = {
   ],
 };
 
-const startNode = (id: string): string => `raftkv-tui node --config prod/${id}/node.json >${id}.log 2>&1 &`;
+const startNode = (id: string): string =>
+  `raftkv-tui node --config prod/${id}/node.json >${id}.log 2>&1 &`;
 
 const MACHINES: Scene = {
   name: "an operator's folder",
@@ -185,7 +188,10 @@ const FIVE_NODES: Scene = {
     { lines: /^fault (resume|undo|heal \d)/, beforeEach: 'raftkv-tui fault pause n3' },
     { lines: /^fault rot /, beforeEach: SETTLE },
     { lines: /^fault (link|cut) leader /, beforeEach: `${HEAL}\n${makeLeader('n1')}` },
-    { lines: /^fault (kill|pause|power-loss|restart|stall|disk|partition)\b|^fault .*leader/, beforeEach: HEAL },
+    {
+      lines: /^fault (kill|pause|power-loss|restart|stall|disk|partition)\b|^fault .*leader/,
+      beforeEach: HEAL,
+    },
     { lines: /^fault /, before: HEAL },
     { lines: /^(refill|trust) /, before: `${SETTLE}\n${makeLeader('n1')}` },
     { lines: /^member\b/, before: SETTLE },
@@ -199,10 +205,14 @@ const FIVE_NODES: Scene = {
     { lines: /^recover /, beforeEach: 'rm -rf $RAFTKV_HOME/demo/n[23]/data/*' },
     {
       lines: /^separate /,
-      before: 'mkdir -p backup && cp -a $RAFTKV_HOME backup/raftkv-tui && cp -a $RAFTKV_HOME/demo $RAFTKV_HOME/copy',
+      before:
+        'mkdir -p backup && cp -a $RAFTKV_HOME backup/raftkv-tui && cp -a $RAFTKV_HOME/demo $RAFTKV_HOME/copy',
     },
     { lines: /^restore / },
-    { lines: /^rm /, beforeEach: 'test -e $RAFTKV_HOME/demo || cp -a backup/raftkv-tui/demo $RAFTKV_HOME' },
+    {
+      lines: /^rm /,
+      beforeEach: 'test -e $RAFTKV_HOME/demo || cp -a backup/raftkv-tui/demo $RAFTKV_HOME',
+    },
   ],
 };
 
@@ -212,11 +222,13 @@ const LESSONS: Scene = {
   steps: [
     {
       lines: /^(learn|debug|scenario)\b/,
-      before: 'mkdir scenarios && cp $REPOSITORY/scenarios/single-node.txt scenarios && cp scenarios/single-node.txt saved.txt',
+      before:
+        'mkdir scenarios && cp $REPOSITORY/scenarios/single-node.txt scenarios && cp scenarios/single-node.txt saved.txt',
     },
     {
       lines: /^explore /,
-      // These stand for the reader's programs. `go` makes three writes, and the others one. None minds a fault.
+      // These stand for the reader's programs. `go` makes three writes, and the others one. None
+      // minds a fault.
       before: String.raw`
         echo '#!/bin/sh
         [ "$1" = test ] && count=3 || count=1

@@ -16,7 +16,13 @@ it('keeps a lease through a failover, and deletes its key on all nodes when it e
   const { kv } = driver;
   const { id: lease } = await world.run(kv.grantLease(TTL_MS));
   await world.run(kv.put('alive', 'yes', { lease }));
-  await world.run(driver.act({ type: 'kill', nodes: [driver.status().leader ?? expect.fail('no leader')], forMs: null }));
+  await world.run(
+    driver.act({
+      type: 'kill',
+      nodes: [driver.status().leader ?? expect.fail('no leader')],
+      forMs: null,
+    }),
+  );
   for (const end = world.now + 2 * TTL_MS; world.now < end; await world.pass(TTL_MS / 4)) {
     expect(await world.run(kv.keepLeasesAlive([lease]))).toEqual([TTL_MS]);
     expect((await world.run(kv.get('alive'))).kv).toMatchObject({ value: 'yes', lease });
@@ -24,12 +30,14 @@ it('keeps a lease through a failover, and deletes its key on all nodes when it e
   const keptAliveAt = world.now;
   expect(await world.run(kv.keepLeasesAlive([lease]))).toEqual([TTL_MS]);
   await world.run(driver.act({ type: 'heal', fault: null }));
-  const countKeysAndLeases = () => driver.status().nodes.map(({ status }) => [status?.keys, status?.leases]);
+  const countKeysAndLeases = () =>
+    driver.status().nodes.map(({ status }) => [status?.keys, status?.leases]);
   await world.pass(keptAliveAt + TTL_MS - 1 - world.now);
   expect(countKeysAndLeases()).toEqual(ids(3).map(() => [1, 1]));
   await world.pass(TTL_MS);
   expect(countKeysAndLeases()).toEqual(ids(3).map(() => [0, 0]));
-  for (const node of ids(3)) expect((await world.run(kv.get('alive', { consistency: 'stale', node }))).kv).toBeNull();
+  for (const node of ids(3))
+    expect((await world.run(kv.get('alive', { consistency: 'stale', node }))).kv).toBeNull();
 });
 
 it.runIf(canBuildRelease())(
@@ -54,7 +62,9 @@ it.runIf(canBuildRelease())(
     await machines.stop('n3');
     machines.start('n3');
     await machines.untilVoters('n1', 'n2', 'n3');
-    expect(await client.grantLease(TTL_MS, { deadlineMs: 20_000 })).toMatchObject({ ttlMs: TTL_MS });
+    expect(await client.grantLease(TTL_MS, { deadlineMs: 20_000 })).toMatchObject({
+      ttlMs: TTL_MS,
+    });
     expect((await client.get('plain')).kv?.value).toBe('write');
   },
   300_000,

@@ -34,14 +34,28 @@ describe('faults on processes', () => {
     const driver = await open({ watch: false });
     const n2 = asNodeId('n2');
     const killed = await driver.act({ type: 'kill', nodes: [n2], forMs: null });
-    expect(killed).toMatchObject({ text: expect.stringMatching(/^killed n2 \(pid \d+\)$/), fault: expect.any(Number) });
+    expect(killed).toMatchObject({
+      text: expect.stringMatching(/^killed n2 \(pid \d+\)$/),
+      fault: expect.any(Number),
+    });
     const id = killed.fault;
     expect(driver.status().nodes[1]).toMatchObject({ state: 'down', pid: null });
-    expect(driver.status().faults).toMatchObject([{ id, kind: 'kill', command: 'kill n2', nodes: ['n2'], owner: 'cli' }]);
-    await expect(driver.act({ type: 'kill', nodes: [n2], forMs: null })).rejects.toThrow('n2 is down already.');
-    await expect(driver.act({ type: 'resume', nodes: [n2] })).rejects.toThrow(/n2 is down: there is nothing to resume/);
-    await expect(driver.act({ type: 'heal', fault: 700 })).rejects.toThrow(`There is no active fault 700; active faults: ${id}.`);
-    await expect(driver.act({ type: 'undo' })).resolves.toMatchObject({ text: 'healed kill n2', fault: null });
+    expect(driver.status().faults).toMatchObject([
+      { id, kind: 'kill', command: 'kill n2', nodes: ['n2'], owner: 'cli' },
+    ]);
+    await expect(driver.act({ type: 'kill', nodes: [n2], forMs: null })).rejects.toThrow(
+      'n2 is down already.',
+    );
+    await expect(driver.act({ type: 'resume', nodes: [n2] })).rejects.toThrow(
+      /n2 is down: there is nothing to resume/,
+    );
+    await expect(driver.act({ type: 'heal', fault: 700 })).rejects.toThrow(
+      `There is no active fault 700; active faults: ${id}.`,
+    );
+    await expect(driver.act({ type: 'undo' })).resolves.toMatchObject({
+      text: 'healed kill n2',
+      fault: null,
+    });
     expect(await stateOf(dir, n2)).toBe('up');
     expect(driver.status().faults).toEqual([]);
     await expect(driver.act({ type: 'undo' })).rejects.toThrow(/nothing to undo/);
@@ -53,7 +67,10 @@ describe('faults on processes', () => {
     const driver = await open({ watch: false });
     const nodes = [asNodeId('n1'), asNodeId('n3')];
     await driver.act({ type: 'pause', nodes, forMs: null });
-    expect(await Promise.all(nodes.map((node) => stateOf(dir, node)))).toEqual(['paused', 'paused']);
+    expect(await Promise.all(nodes.map((node) => stateOf(dir, node)))).toEqual([
+      'paused',
+      'paused',
+    ]);
     await driver.act({ type: 'resume', nodes: [asNodeId('n1')] });
     expect(driver.status().faults).toMatchObject([{ kind: 'pause', command: 'pause n3' }]);
     await driver.act({ type: 'kill', nodes: [asNodeId('n3')], forMs: null });
@@ -69,13 +86,23 @@ describe('faults on processes', () => {
     const driver = await open({ watch: false });
     const from = asNodeId('n1');
     const to = asNodeId('n2');
-    const rest = { type: 'link', from, to, bothWays: false, drop: 0, duplicate: 0, forMs: null } as const;
+    const rest = {
+      type: 'link',
+      from,
+      to,
+      bothWays: false,
+      drop: 0,
+      duplicate: 0,
+      forMs: null,
+    } as const;
     await driver.act({ ...rest, delayMs: [10, 10] });
     await driver.act({ ...rest, delayMs: [20, 20], instead: true });
     await driver.act({ ...rest, delayMs: [30, 30], instead: true });
     const commands = (): readonly string[] => driver.status().faults.map(({ command }) => command);
     expect(commands()).toEqual(['link n1 n2 --delay 30ms']);
-    expect(JSON.parse(await readFile(clusterFilePaths.plan(dir), 'utf8'))).toMatchObject({ links: [{ delayMs: [30, 30] }] });
+    expect(JSON.parse(await readFile(clusterFilePaths.plan(dir), 'utf8'))).toMatchObject({
+      links: [{ delayMs: [30, 30] }],
+    });
     await expect(driver.act({ type: 'undo' })).resolves.toMatchObject({
       text: 'undid link n1 n2 --delay 30ms: back to link n1 n2 --delay 20ms',
       fault: expect.any(Number),
@@ -92,8 +119,13 @@ describe('faults on processes', () => {
     const driver = await open({ watch: false });
     await driver.act({ type: 'pause', nodes: [asNodeId('n1')], forMs: null });
     await driver.act({ type: 'isolate', nodes: [asNodeId('n2')], forMs: null });
-    await expect(driver.act({ type: 'stop' })).resolves.toMatchObject({ text: 'stopped n1, n2, n3' });
-    expect(driver.status()).toMatchObject({ faults: [], nodes: [{ state: 'down' }, { state: 'down' }, { state: 'down' }] });
+    await expect(driver.act({ type: 'stop' })).resolves.toMatchObject({
+      text: 'stopped n1, n2, n3',
+    });
+    expect(driver.status()).toMatchObject({
+      faults: [],
+      nodes: [{ state: 'down' }, { state: 'down' }, { state: 'down' }],
+    });
     await cluster.start();
     await leaderOf(await cluster.client(), ids(3));
   });
@@ -125,12 +157,18 @@ describe('faults on links', () => {
     await client.put('partition', 'majority');
     await driver.act({ type: 'restart', nodes: [leader] });
     const stale = await until(async () =>
-      client.get('partition', { consistency: 'stale', node: leader, deadlineMs: 2_000 }).catch(() => null),
+      client
+        .get('partition', { consistency: 'stale', node: leader, deadlineMs: 2_000 })
+        .catch(() => null),
     );
     expect(stale.kv).toBeNull();
     await driver.act({ type: 'heal', fault: null });
     await leaderOf(client, ids(3));
-    await until(async () => ((await client.get('partition', { consistency: 'stale', node: leader })).kv === null ? null : true));
+    await until(async () =>
+      (await client.get('partition', { consistency: 'stale', node: leader })).kv === null
+        ? null
+        : true,
+    );
   });
 });
 
@@ -164,7 +202,8 @@ describe('temporary faults', () => {
 });
 
 describe('the command line', () => {
-  const run = (args: readonly string[]) => runCommand(args, { RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: cluster.home });
+  const run = (args: readonly string[]) =>
+    runCommand(args, { RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: cluster.home });
 
   async function json(...args: string[]): Promise<{ exit: number; json: Record<string, unknown> }> {
     const { exit, out, err } = await run([...args, '--json']);
@@ -224,20 +263,39 @@ describe('a driver that watches', () => {
       return found !== null && found !== leader ? found : null;
     });
     await until(
-      () => events.find(({ node, text }) => node === next && /^won term \d+ with 2 of 3 votes in \d+ ms$/.test(text)) ?? null,
+      () =>
+        events.find(
+          ({ node, text }) =>
+            node === next && /^won term \d+ with 2 of 3 votes in \d+ ms$/.test(text),
+        ) ?? null,
     );
     // The election may be over before the driver has read the ledger and the processes again.
     await expect
       .poll(() => events, { timeout: 30_000 })
-      .toContainEqual(expect.objectContaining({ kind: 'process', node: leader, text: expect.stringMatching(/^killed/) }));
-    expect(events).toContainEqual(expect.objectContaining({ kind: 'fault', text: `kill ${leader}`, fault: killed.fault }));
+      .toContainEqual(
+        expect.objectContaining({
+          kind: 'process',
+          node: leader,
+          text: expect.stringMatching(/^killed/),
+        }),
+      );
+    expect(events).toContainEqual(
+      expect.objectContaining({ kind: 'fault', text: `kill ${leader}`, fault: killed.fault }),
+    );
     await driver.act({ type: 'undo' });
     await until(() => {
       const { leader: current, nodes } = driver.status();
-      return current !== null && nodes.every(({ state, status }) => state === 'up' && status?.leader === current);
+      return (
+        current !== null &&
+        nodes.every(({ state, status }) => state === 'up' && status?.leader === current)
+      );
     });
-    await until(() => events.find(({ node, text }) => node === leader && text.startsWith('started')) ?? null);
-    expect(events).toContainEqual(expect.objectContaining({ kind: 'fault', text: `healed: kill ${leader}` }));
+    await until(
+      () => events.find(({ node, text }) => node === leader && text.startsWith('started')) ?? null,
+    );
+    expect(events).toContainEqual(
+      expect.objectContaining({ kind: 'fault', text: `healed: kill ${leader}` }),
+    );
   });
 
   it('transfers the leadership, and refuses an impossible transfer', async () => {
@@ -246,8 +304,12 @@ describe('a driver that watches', () => {
     const target = ids(3).find((id) => id !== leader) ?? asNodeId('n1');
     await driver.act({ type: 'transfer', to: target });
     await until(() => (driver.status().leader === target ? true : null));
-    await expect(driver.act({ type: 'transfer', to: target })).rejects.toThrow(/is already the leader/);
-    await expect(driver.act({ type: 'kill', nodes: [asNodeId('n9')], forMs: null })).rejects.toThrow('There is no node n9');
+    await expect(driver.act({ type: 'transfer', to: target })).rejects.toThrow(
+      /is already the leader/,
+    );
+    await expect(
+      driver.act({ type: 'kill', nodes: [asNodeId('n9')], forMs: null }),
+    ).rejects.toThrow('There is no node n9');
     const rows = await driver.logRows(target, 1 as never, 10);
     expect(rows[0]).toMatchObject({ index: 1, kind: 'noop' });
   });
@@ -257,20 +319,32 @@ describe('a cluster known by its urls', () => {
   it('is watched and used, but not controlled', async () => {
     const { dir, file } = await findCluster({ home: cluster.home });
     const urls = file.nodes.map(({ url }) => url);
-    const driver = await connectByUrls([...urls, 'ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client'));
+    const driver = await connectByUrls(
+      [...urls, 'ws://127.0.0.1:1/'],
+      clusterFilePaths.token(dir, 'client'),
+    );
     onTestFinished(() => driver.close());
     expect(driver.status()).toMatchObject({ name: 'default', dir: null });
-    expect([...capabilitiesOf(driver)].sort()).toEqual(['elections', 'member-changes', 'transfer-leadership', 'trust']);
+    expect([...capabilitiesOf(driver)].sort()).toEqual([
+      'elections',
+      'member-changes',
+      'transfer-leadership',
+      'trust',
+    ]);
     const leader = await until(() => driver.status().leader);
     await driver.kv.put('a', '1');
-    await expect(driver.act({ type: 'kill', nodes: [leader], forMs: null })).rejects.toThrow(/need nodes that .* has launched/);
+    await expect(driver.act({ type: 'kill', nodes: [leader], forMs: null })).rejects.toThrow(
+      /need nodes that .* has launched/,
+    );
     for (const action of [{ type: 'disarm' }, { type: 'defragment', nodes: [leader] }] as const)
       await expect(driver.act(action)).rejects.toThrow('there is no database file');
     await killNode(dir, leader);
-    await until(() => (driver.status().nodes.find(({ id }) => id === leader)?.state === 'down' ? true : null));
-    await until(() => driver.status().leader);
-    await expect(connectByUrls(['ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client'))).rejects.toThrow(
-      /Cannot connect to any of these nodes/,
+    await until(() =>
+      driver.status().nodes.find(({ id }) => id === leader)?.state === 'down' ? true : null,
     );
+    await until(() => driver.status().leader);
+    await expect(
+      connectByUrls(['ws://127.0.0.1:1/'], clusterFilePaths.token(dir, 'client')),
+    ).rejects.toThrow(/Cannot connect to any of these nodes/);
   });
 });

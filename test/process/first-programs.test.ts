@@ -14,8 +14,15 @@ it('loses no count, no turn and no configuration when one leader after the other
   const cluster = await testCluster();
   const client = await cluster.client();
   const run = (program: string): ChildProcess => {
-    const env = { ...process.env, RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: join(cluster.home, '.config') };
-    const child = spawn(process.execPath, [join(EXAMPLES, program)], { env, stdio: ['ignore', 'pipe', 'inherit'] });
+    const env = {
+      ...process.env,
+      RAFTKV_HOME: cluster.home,
+      XDG_CONFIG_HOME: join(cluster.home, '.config'),
+    };
+    const child = spawn(process.execPath, [join(EXAMPLES, program)], {
+      env,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
     onTestFinished(() => void child.kill('SIGKILL'));
     return child;
   };
@@ -33,14 +40,18 @@ it('loses no count, no turn and no configuration when one leader after the other
   await once(lines, 'line');
 
   const counters = [run('counter.mjs'), run('counter.mjs')].map((child) => once(child, 'exit'));
-  const holders = [run('fenced-job.mjs'), run('fenced-job.mjs')].map((child) => once(child, 'exit'));
+  const holders = [run('fenced-job.mjs'), run('fenced-job.mjs')].map((child) =>
+    once(child, 'exit'),
+  );
   for (let kill = 1; kill <= KILLS; kill += 1) {
     await cluster.fault('kill leader');
     await client.put('config', String(kill), { deadlineMs: 20_000 });
     await cluster.heal();
   }
 
-  expect(await Promise.all([...counters, ...holders])).toEqual(Array.from({ length: 4 }, () => [0, null]));
+  expect(await Promise.all([...counters, ...holders])).toEqual(
+    Array.from({ length: 4 }, () => [0, null]),
+  );
   expect((await client.get('visits')).kv?.value).toBe('200');
   expect((await client.get('pages')).kv?.value).toBe('20');
   await last;

@@ -70,22 +70,27 @@ describe('the guard', () => {
       duplicate: 0,
       forMs: null,
     });
-    const child = await consoleProgram(`const driver = await openLocalCluster('default', { home });`);
+    const child = await consoleProgram(
+      `const driver = await openLocalCluster('default', { home });`,
+    );
     expect([await faultCount(), await states()]).toEqual([3, ['paused', 'up']]);
     child.kill('SIGKILL');
     await until(async () => ((await faultCount()) === 1 ? true : null));
     expect(await states()).toEqual(['up', 'up']);
   });
 
-  it.runIf(RUNS_FULL_SEARCHES)('leaves the nodes running when the console was told to detach before it was killed', async () => {
-    const child = await consoleProgram(`
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'leaves the nodes running when the console was told to detach before it was killed',
+    async () => {
+      const child = await consoleProgram(`
       const { hold } = await startCluster({ home, count: 2, detach: false });
       const driver = await openLocalCluster('default', { home, ...hold });
       driver.detach();`);
-    child.kill('SIGKILL');
-    await until(async () => ((await faultCount()) === 0 ? true : null));
-    expect(await states()).toEqual(['up', 'up']);
-  });
+      child.kill('SIGKILL');
+      await until(async () => ((await faultCount()) === 0 ? true : null));
+      expect(await states()).toEqual(['up', 'up']);
+    },
+  );
 
   it('has nothing to do after an orderly end', async () => {
     const { hold } = await startCluster({ home: home.path, count: 1, detach: false });

@@ -1,6 +1,7 @@
 /**
- * Runs each JavaScript block of the guides as a module in a process of its own. It gets what the text around it assumes, and no
- * import. The blocks with a file name are whole programs, which the tests of the manual's examples run.
+ * Runs each JavaScript block of the guides as a module in a process of its own. It gets what the
+ * text around it assumes, and no import. The blocks with a file name are whole programs, which the
+ * tests of the manual's examples run.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,7 +18,10 @@ import { embeddedCluster } from './embedded-cluster.ts';
 import { prepareFolder } from './run-examples.ts';
 
 const BLOCKS = GUIDE_PAGES.flatMap((page) =>
-  [...readPage(page).matchAll(/^```(?:js|javascript)\n(.*?)^```/gms)].map(([, code = '']) => ({ page, code })),
+  [...readPage(page).matchAll(/^```(?:js|javascript)\n(.*?)^```/gms)].map(([, code = '']) => ({
+    page,
+    code,
+  })),
 );
 const IMPORT = /^import .*\n/gm;
 const TESTING = `(await import('raftkv-tui/testing'))`;
@@ -35,12 +39,17 @@ const asService = (work: string) => (code: string) =>
 
 /** The program around a block that contains the text. Any other block gets only a client. */
 const SETTINGS: Readonly<Record<string, (code: string) => string>> = {
-  'new RaftKvClient(': (code) => `${code} await client.get('greeting', { deadlineMs: 60_000 }); await client.end();`,
+  'new RaftKvClient(': (code) =>
+    `${code} await client.get('greeting', { deadlineMs: 60_000 }); await client.end();`,
   'client.watch(': asService(`await null; await client.put('config/colour', 'red')`),
-  '.lead(': asService(`for await (const { kv } of client.watch({ key: 'last-run', fromRevision: 1 })) if (kv.version > 1) break`),
-  'lock.fence': (code) => withClient(`const [lock, worker] = [await client.lock('order/7'), 'ann']; ${code}`),
+  '.lead(': asService(
+    `for await (const { kv } of client.watch({ key: 'last-run', fromRevision: 1 })) if (kv.version > 1) break`,
+  ),
+  'lock.fence': (code) =>
+    withClient(`const [lock, worker] = [await client.lock('order/7'), 'ann']; ${code}`),
   applyFlags: (code) => withClient(`const applyFlags = () => {}; ${code}`),
-  'cluster.fault(': (code) => `const cluster = await ${TESTING}.startCluster({ nodes: 3 }); ${code} await cluster.close();`,
+  'cluster.fault(': (code) =>
+    `const cluster = await ${TESTING}.startCluster({ nodes: 3 }); ${code} await cluster.close();`,
   'startCluster(': (code) => `${code} await cluster.close();`,
   'world.spawn(': (code) => `
     const sendMails = (client) => client.put('mail', 'sent');
@@ -53,8 +62,15 @@ async function runModule(program: string) {
   const { file } = await findCluster({ home: cluster.home, name: 'default' });
   writeFileSync(join(cwd, 'client.token'), `${cluster.token}\n`);
   writeFileSync(join(cwd, 'ca.crt'), rootCertificates[0] ?? '');
-  writeFileSync(join(cwd, 'block.mjs'), program.replace(/wss?:\/\/[^']+/g, file.nodes[0]?.url ?? ''));
-  const child = spawn(process.execPath, ['block.mjs'], { cwd, env, stdio: ['ignore', 'ignore', 'pipe'] });
+  writeFileSync(
+    join(cwd, 'block.mjs'),
+    program.replace(/wss?:\/\/[^']+/g, file.nodes[0]?.url ?? ''),
+  );
+  const child = spawn(process.execPath, ['block.mjs'], {
+    cwd,
+    env,
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
   onTestFinished(() => void child.kill('SIGKILL'));
   const [errors, [exitCode]] = await Promise.all([text(child.stderr), once(child, 'close')]);
   return { exitCode, errors };
@@ -63,19 +79,30 @@ async function runModule(program: string) {
 needsBuild();
 
 it('has a block for each setting', () => {
-  expect(Object.keys(SETTINGS).filter((part) => !BLOCKS.some(({ code }) => code.includes(part)))).toEqual([]);
+  expect(
+    Object.keys(SETTINGS).filter((part) => !BLOCKS.some(({ code }) => code.includes(part))),
+  ).toEqual([]);
 });
 
 for (const { page, code } of BLOCKS) {
   const body = code.replace(IMPORT, '').trimStart();
-  it(`runs and stops cleanly: ${page}, ${body.split('\n')[0]}`, code.includes("'etcd'") ? needs('etcd') : {}, async () => {
-    const surround = Object.entries(SETTINGS).find(([part]) => body.includes(part))?.[1] ?? withClient;
-    expect(await runModule([...(code.match(IMPORT) ?? []), surround(body)].join(''))).toEqual({ exitCode: 0, errors: '' });
-  });
+  it(
+    `runs and stops cleanly: ${page}, ${body.split('\n')[0]}`,
+    code.includes("'etcd'") ? needs('etcd') : {},
+    async () => {
+      const surround =
+        Object.entries(SETTINGS).find(([part]) => body.includes(part))?.[1] ?? withClient;
+      expect(await runModule([...(code.match(IMPORT) ?? []), surround(body)].join(''))).toEqual({
+        exitCode: 0,
+        errors: '',
+      });
+    },
+  );
 }
 
 it('exits when the mirror of the service fails', async () => {
-  const { code } = BLOCKS.find((block) => block.code.includes('applyFlags')) ?? expect.unreachable();
+  const { code } =
+    BLOCKS.find((block) => block.code.includes('applyFlags')) ?? expect.unreachable();
   const program = `
     const applyFlags = () => { throw new Error('The flag is invalid.'); };
     ${code}
@@ -87,9 +114,14 @@ it('exits when the mirror of the service fails', async () => {
 it.each([
   ['guide', BLOCKS.find(({ code }) => code.includes('periodMs'))?.code ?? ''],
   ['example', readPage('examples/scheduled-job.mjs')],
-])('records the scheduled job of the %s after SIGTERM, and waits quietly for a distant period', async (_, code) => {
-  const recipe = code.replace(/^(?:import |const (?:client|job|periodMs) = |await client\.end).*\n/gm, '');
-  const program = `
+])(
+  'records the scheduled job of the %s after SIGTERM, and waits quietly for a distant period',
+  async (_, code) => {
+    const recipe = code.replace(
+      /^(?:import |const (?:client|job|periodMs) = |await client\.end).*\n/gm,
+      '',
+    );
+    const program = `
     const timers = await import('node:timers/promises');
     const periodMs = 2 * Date.now();
     let runs = 0;
@@ -98,8 +130,9 @@ it.each([
     const setTimeout = sleep;
     for (const instance of [1, 2]) { ${recipe} }
     if (runs !== 1) console.error('The job ran', runs, 'times.');`;
-  expect(await runModule(withClient(program))).toEqual({ exitCode: 0, errors: '' });
-});
+    expect(await runModule(withClient(program))).toEqual({ exitCode: 0, errors: '' });
+  },
+);
 
 it('overflows no timer in the client with waits of a month', async () => {
   const program = `

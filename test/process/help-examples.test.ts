@@ -1,6 +1,7 @@
 /**
- * The examples of every `--help` succeed in a real shell, and so do the lines of the manual that are not part of a guide's sequence.
- * example-scenes.ts prepares what they need, and example-lines.ts lists the few that cannot run here.
+ * The examples of every `--help` succeed in a real shell, and so do the lines of the manual that
+ * are not part of a guide's sequence. example-scenes.ts prepares what they need, and
+ * example-lines.ts lists the few that cannot run here.
  */
 
 import { expect, it } from 'vitest';
@@ -26,7 +27,9 @@ const HELP_LINES = listAvailableCommands('argv', null)
   .filter(({ isHidden }) => isHidden !== true)
   .flatMap(argvExamples)
   .map((example) => PROGRAM + example);
-const PAGE_LINES = ['README.md', ...MANUAL_PAGES].filter((page) => !(page in PAGES_NOT_RUN)).flatMap(linesOf);
+const PAGE_LINES = ['README.md', ...MANUAL_PAGES]
+  .filter((page) => !(page in PAGES_NOT_RUN))
+  .flatMap(linesOf);
 const ALL_LINES = [...new Set([...HELP_LINES, ...PAGE_LINES])];
 /** guides-in-order.test.ts runs these. */
 const GUIDE_LINES = new Set(GUIDE_PAGES.flatMap(linesOf));
@@ -34,17 +37,26 @@ const GUIDE_LINES = new Set(GUIDE_PAGES.flatMap(linesOf));
 const STEPS = SCENES.flatMap(({ steps }) => steps);
 const LINES_BY_STEP = Map.groupBy(
   ALL_LINES.filter((line) => !isListed(line) && !GUIDE_LINES.has(line)),
-  (line): Step | undefined => STEPS.find(({ lines }) => line.startsWith(PROGRAM) && lines.test(line.slice(PROGRAM.length))),
+  (line): Step | undefined =>
+    STEPS.find(({ lines }) => line.startsWith(PROGRAM) && lines.test(line.slice(PROGRAM.length))),
 );
 
 it('runs every line that shows no output, or lists it with a reason', () => {
   expect(HELP_LINES.length).toBeGreaterThan(200);
-  expect(LINES_BY_STEP.get(undefined) ?? [], 'lines without a step in example-scenes.ts').toEqual([]);
+  expect(LINES_BY_STEP.get(undefined) ?? [], 'lines without a step in example-scenes.ts').toEqual(
+    [],
+  );
 });
 
 it('runs every page that shows the output of its commands', () => {
-  // test/executable/servers.test.ts and test/docs/restart-scripts.test.ts run the scripts of the last two.
-  const followed = [...GUIDE_PAGES, ...OPERATOR_PAGES, 'docs/operate/executable.md', 'docs/operate/containers.md'];
+  // test/executable/servers.test.ts and test/docs/restart-scripts.test.ts run the scripts of the
+  // last two.
+  const followed = [
+    ...GUIDE_PAGES,
+    ...OPERATOR_PAGES,
+    'docs/operate/executable.md',
+    'docs/operate/containers.md',
+  ];
   const others = MANUAL_PAGES.filter((page) => !followed.includes(page));
   expect(others.filter((page) => parseExamples(readPage(page)).length > 0)).toEqual([]);
 });
@@ -63,7 +75,9 @@ const home = freshHome();
 /** Stops at the first command that fails. The shell keeps the variables and the background jobs. */
 async function prepare(shell: Shell, code: string | undefined): Promise<void> {
   if (code === undefined) return;
-  const { exitCode, printed } = await shell.run(`prepare() { trap 'trap - ERR; return 1' ERR\n${code}\ntrap - ERR; }; prepare`);
+  const { exitCode, printed } = await shell.run(
+    `prepare() { trap 'trap - ERR; return 1' ERR\n${code}\ntrap - ERR; }; prepare`,
+  );
   if (exitCode !== 0) expect.fail(`This preparation failed:\n${code}\n${printed}`);
 }
 
@@ -75,7 +89,10 @@ for (const { name, needsEtcd, isCostly, steps } of SCENES) {
     async () => {
       const shell = openShell(await prepareFolder(home.path));
       const ports = (await findFreePorts(9)).map((port, at) => `PORT${at + 1}=${port}`);
-      await prepare(shell, `export REPOSITORY='${ROOT}' ${ports.join(' ')}; trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT`);
+      await prepare(
+        shell,
+        `export REPOSITORY='${ROOT}' ${ports.join(' ')}; trap 'kill $(jobs -p) 2>/dev/null; wait' EXIT`,
+      );
       for (const step of steps) {
         await prepare(shell, step.before);
         for (const line of LINES_BY_STEP.get(step)?.filter(canRun) ?? []) {

@@ -1,6 +1,7 @@
 /**
- * The computers of docs/operate: the operator's desk, and hosts with a network, files, users and processes of their own. The
- * operator is not root. The scripts in stand-ins/ take the place of ssh, scp, sudo, systemctl and journalctl; everything else is real.
+ * The computers of docs/operate: the operator's desk, and hosts with a network, files, users and
+ * processes of their own. The operator is not root. The scripts in stand-ins/ take the place of
+ * ssh, scp, sudo, systemctl and journalctl; everything else is real.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -33,17 +34,26 @@ export class Hosts {
     this.#network.open();
     this.#deskPid = await this.#boot(DESK);
     fs.mkdirSync(this.#path(DESK, 'run/hosts'));
-    for (const name of this.#names) fs.writeFileSync(this.#path(DESK, 'run/hosts', name), String(await this.#boot(name)));
+    for (const name of this.#names)
+      fs.writeFileSync(this.#path(DESK, 'run/hosts', name), String(await this.#boot(name)));
     for (const name of on) {
       fs.mkdirSync(this.#path(name, PACKAGE_DIR), { recursive: true });
-      execFileSync('tar', ['-xf', installed, '--strip-components=1', '-C', this.#path(name, PACKAGE_DIR)]);
+      execFileSync('tar', [
+        '-xf',
+        installed,
+        '--strip-components=1',
+        '-C',
+        this.#path(name, PACKAGE_DIR),
+      ]);
     }
   }
 
   /** Ends every process of the hosts. */
   async close(): Promise<void> {
     await Promise.all(
-      this.#sandboxes.map((sandbox) => sandbox.stdin?.end() && sandbox.exitCode === null && once(sandbox, 'exit')),
+      this.#sandboxes.map(
+        (sandbox) => sandbox.stdin?.end() && sandbox.exitCode === null && once(sandbox, 'exit'),
+      ),
     );
     this.#network.close();
     fs.rmSync(this.#root, { recursive: true, force: true, maxRetries: 5 });
@@ -57,7 +67,13 @@ export class Hosts {
   /** The operator's shell at the desk. */
   get shell(): ShellSetting {
     return {
-      enter: ['nsenter', `--target=${this.#deskPid}`, '--mount', '--net', '/usr/local/bin/login-as-operator'],
+      enter: [
+        'nsenter',
+        `--target=${this.#deskPid}`,
+        '--mount',
+        '--net',
+        '/usr/local/bin/login-as-operator',
+      ],
       env: {
         PATH: SYSTEM_PATH,
         NO_COLOR: '1',
@@ -81,23 +97,40 @@ export class Hosts {
       at(''),
       this.#names.map((each) => `${this.#network.address(each)} ${each}`),
     );
-    for (const folder of ['etc/systemd/system', 'root', 'tmp', HOME]) fs.mkdirSync(at(folder), { recursive: true });
+    for (const folder of ['etc/systemd/system', 'root', 'tmp', HOME])
+      fs.mkdirSync(at(folder), { recursive: true });
     fs.chmodSync(at('tmp'), 0o1777);
     fs.chownSync(at(HOME), OPERATOR_UID, OPERATOR_UID);
-    fs.appendFileSync(at('etc/passwd'), `operator:x:${OPERATOR_UID}:${OPERATOR_UID}::${HOME}:/bin/sh\n`);
+    fs.appendFileSync(
+      at('etc/passwd'),
+      `operator:x:${OPERATOR_UID}:${OPERATOR_UID}::${HOME}:/bin/sh\n`,
+    );
     fs.appendFileSync(at('etc/group'), `operator:x:${OPERATOR_UID}:\n`);
     fs.cpSync(join(import.meta.dirname, 'stand-ins'), at('usr/local/bin'), { recursive: true });
     fs.symlinkSync('/opt/npm/bin/npm-cli.js', at('usr/local/bin/npm'));
-    const npm = join(fs.realpathSync(execFileSync('sh', ['-c', 'command -v npm'], { encoding: 'utf8' }).trim()), '../..');
+    const npm = join(
+      fs.realpathSync(execFileSync('sh', ['-c', 'command -v npm'], { encoding: 'utf8' }).trim()),
+      '../..',
+    );
     // The desk must see the processes of the hosts. Each sandbox ends when its input is closed.
     const own = name === DESK ? [] : ['--unshare-pid'];
-    const [program = '', ...args] = [...this.#network.enter(name), ...system, ...own, '--ro-bind', npm, '/opt/npm'];
+    const [program = '', ...args] = [
+      ...this.#network.enter(name),
+      ...system,
+      ...own,
+      '--ro-bind',
+      npm,
+      '/opt/npm',
+    ];
     const sandbox = spawn(program, [...args, '--info-fd', '3', 'sh', '-c', 'echo; exec cat'], {
       env: { PATH: SYSTEM_PATH },
       stdio: ['pipe', 'pipe', 'inherit', 'pipe'],
     });
     this.#sandboxes.push(sandbox);
-    const [info] = await Promise.all([json(sandbox.stdio[3] as Readable), once(sandbox.stdout as Readable, 'data')]);
+    const [info] = await Promise.all([
+      json(sandbox.stdio[3] as Readable),
+      once(sandbox.stdout as Readable, 'data'),
+    ]);
     return (info as { readonly 'child-pid': number })['child-pid'];
   }
 }

@@ -23,13 +23,18 @@ it.each(['require', 'import'])(
     await cluster.close();
   })()`;
     const env = { ...process.env, NODE_ENV: undefined, DEV: 'true', DEBUG: '' };
-    const { stdout } = await promisify(execFile)(process.execPath, ['-e', script], { cwd: ROOT, env });
+    const { stdout } = await promisify(execFile)(process.execPath, ['-e', script], {
+      cwd: ROOT,
+      env,
+    });
     const { before, after } = JSON.parse(stdout);
     expect(after).toEqual(before);
   },
 );
 
 it('bundles only the production build of React', () => {
-  const builds = readFileSync(join(ROOT, 'dist/ink.js'), 'utf8').match(/(?<=\/react[\w-]*\.)(?:production|development)(?=\.js)/g);
+  const builds = readFileSync(join(ROOT, 'dist/ink.js'), 'utf8').match(
+    /(?<=\/react[\w-]*\.)(?:production|development)(?=\.js)/g,
+  );
   expect(new Set(builds)).toEqual(new Set(['production']));
 });

@@ -1,4 +1,7 @@
-/** The tests of what a user's program inherits from this one. They run for both the package and the executable. */
+/**
+ * The tests of what a user's program inherits from this one. They run for both the package and the
+ * executable.
+ */
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,15 +18,26 @@ const OF_EXPLORE = /^(RAFTKV_(HOME|EXIT_CODE|JOB_\w+)|ETCDCTL_(ENDPOINTS|API))=/
 const OF_SHELL = /^(_|SHLVL)=/;
 
 /** The program changes HOME and DEV for itself if they have these values. */
-const VARIABLES = ['HOME=', 'DEV=true', 'DEBUG=', 'TERM=xterm-256color', 'LANG=C.UTF-8', 'VISUAL=sh record.sh editor'];
+const VARIABLES = [
+  'HOME=',
+  'DEV=true',
+  'DEBUG=',
+  'TERM=xterm-256color',
+  'LANG=C.UTF-8',
+  'VISUAL=sh record.sh editor',
+];
 
 async function openCaller(program: readonly string[], variables: readonly string[] = []) {
   const { home } = await embeddedCluster({ nodes: 1 });
   const folder = join(home, '.project');
   mkdirSync(folder);
   writeFileSync(join(folder, 'record.sh'), RECORD);
-  const folders = ['RAFTKV_HOME', 'XDG_CONFIG_HOME', 'XDG_STATE_HOME', 'XDG_CACHE_HOME'].map((name) => `${name}=${home}`);
-  const kept = ['PATH', 'RAFTKV_FROM_SOURCE', 'TEST_FILE_MARK'].map((name) => `${name}=${process.env[name] ?? ''}`);
+  const folders = ['RAFTKV_HOME', 'XDG_CONFIG_HOME', 'XDG_STATE_HOME', 'XDG_CACHE_HOME'].map(
+    (name) => `${name}=${home}`,
+  );
+  const kept = ['PATH', 'RAFTKV_FROM_SOURCE', 'TEST_FILE_MARK'].map(
+    (name) => `${name}=${process.env[name] ?? ''}`,
+  );
   const envArguments = (words: string): string[] => {
     const line = `cd ${quote(folder)} && umask 027 && sh record.sh caller && exec ${program.map(quote).join(' ')} ${words}`;
     return ['-i', ...kept, ...folders, ...VARIABLES, ...variables, 'sh', '-c', line];
@@ -52,21 +66,27 @@ export function testInheritance(program: readonly string[]): void {
     ['lock build', []],
     ['claim server me', []],
     ['lock release', ['NODE_ENV=staging', 'NODE_OPTIONS=--no-deprecation']],
-  ])("gives the job of %s the caller's environment, folder and umask", async (command, variables) => {
-    const caller = await openCaller(program, variables);
-    await caller.run(`${command} -- sh record.sh job`);
-    await caller.expectInherited('job', OF_LOCK);
-  });
+  ])(
+    "gives the job of %s the caller's environment, folder and umask",
+    async (command, variables) => {
+      const caller = await openCaller(program, variables);
+      await caller.run(`${command} -- sh record.sh job`);
+      await caller.expectInherited('job', OF_LOCK);
+    },
+  );
 
   it("gives each step of explore the caller's environment, folder and umask", async () => {
     const caller = await openCaller(program);
     const driver = 'until [ -e service ]; do sleep 0.1; done; sh record.sh driver';
     const steps = `--setup 'sh record.sh setup' --driver '${driver}' --check 'sh record.sh check'`;
     // The service makes no request, so explore ends with an error after its first run.
-    await expect(caller.run(`explore ${steps} -- sh -c 'sh record.sh service; exec sleep 600'`)).rejects.toMatchObject({
+    await expect(
+      caller.run(`explore ${steps} -- sh -c 'sh record.sh service; exec sleep 600'`),
+    ).rejects.toMatchObject({
       stdout: expect.stringContaining('request'),
     });
-    for (const step of ['setup', 'service', 'driver', 'check']) await caller.expectInherited(step, OF_EXPLORE);
+    for (const step of ['setup', 'service', 'driver', 'check'])
+      await caller.expectInherited(step, OF_EXPLORE);
   });
 
   it("gives the shell's editor the caller's environment, folder and umask", async () => {

@@ -1,4 +1,7 @@
-/** install.sh with the folder of a restored node, on a host whose data folder is not as it should be. */
+/**
+ * install.sh with the folder of a restored node, on a host whose data folder is not as it should
+ * be.
+ */
 import { expect, it, onTestFinished } from 'vitest';
 import { ROOT } from '../docs/pages.ts';
 import { needsBuild } from '../support/needs-build.ts';
@@ -29,14 +32,24 @@ it.runIf(RUNS_FULL_SEARCHES)(
       expect(await shell.run(line)).toEqual({ exitCode, printed: expect.stringContaining(text) });
     const install = 'ssh host1 sudo sh n1/install.sh';
 
-    await expectLine('raftkv-tui start 1 --detach && raftkv-tui put user:42 ann && raftkv-tui backup a.backup; raftkv-tui stop');
-    await expectLine('raftkv-tui restore a.backup --for systemd --node n1=host1:7000 --out prod && scp -r prod/n1 host1:');
+    await expectLine(
+      'raftkv-tui start 1 --detach && raftkv-tui put user:42 ann && raftkv-tui backup a.backup; raftkv-tui stop',
+    );
+    await expectLine(
+      'raftkv-tui restore a.backup --for systemd --node n1=host1:7000 --out prod && scp -r prod/n1 host1:',
+    );
 
     await expectLine('echo volume /var/lib/raftkv tmpfs defaults | ssh host1 sudo tee /etc/fstab');
     await expectLine(install, 1, 'sudo mount /var/lib/raftkv');
 
-    await expectLine(`echo '${LATE_MOUNT}' | ssh host1 'sudo rm /etc/fstab && cat >systemctl && chmod +x systemctl'`);
-    await expectLine(`ssh host1 'sudo env PATH=$PWD:$PATH sh n1/install.sh'`, 1, 'lacks the restored data');
+    await expectLine(
+      `echo '${LATE_MOUNT}' | ssh host1 'sudo rm /etc/fstab && cat >systemctl && chmod +x systemctl'`,
+    );
+    await expectLine(
+      `ssh host1 'sudo env PATH=$PWD:$PATH sh n1/install.sh'`,
+      1,
+      'lacks the restored data',
+    );
     await expectLine('ssh host1 sudo systemctl is-active raftkv', 1);
 
     await expectLine(`ssh host1 "sudo sh -c 'rm -r ${DATA}/* && mkdir ${DATA}/lost+found'"`);
@@ -45,7 +58,10 @@ it.runIf(RUNS_FULL_SEARCHES)(
     await expectLine(install, 0, 'Updated n1');
 
     const countStarts = async () =>
-      Number((await shell.run(`ssh host1 sudo journalctl -u raftkv -o cat | grep -c '"serving"'`)).printed);
+      Number(
+        (await shell.run(`ssh host1 sudo journalctl -u raftkv -o cat | grep -c '"serving"'`))
+          .printed,
+      );
     const starts = await countStarts();
     await expectLine('ssh host1 sudo systemctl kill --signal=TERM raftkv');
     await expect.poll(countStarts, { interval: 300, timeout: 30_000 }).toBe(starts + 1);

@@ -26,8 +26,15 @@ async function shell(
   settings: NodeJS.ProcessEnv = {},
 ): Promise<{ readonly stdout: string; readonly stderr: string }> {
   await mkdir(join(prefix(), 'lib'), { recursive: true });
-  const own = Object.entries(process.env).filter(([name]) => !/^npm_(?!config_(registry|cache|userconfig)$)/.test(name));
-  const env = { ...Object.fromEntries(own), npm_config_prefix: prefix(), npm_config_prefer_offline: 'true', ...settings };
+  const own = Object.entries(process.env).filter(
+    ([name]) => !/^npm_(?!config_(registry|cache|userconfig)$)/.test(name),
+  );
+  const env = {
+    ...Object.fromEntries(own),
+    npm_config_prefix: prefix(),
+    npm_config_prefer_offline: 'true',
+    ...settings,
+  };
   return run('sh', ['-c', line], { cwd: home.path, env });
 }
 
@@ -35,7 +42,8 @@ function installLine(word: string): string {
   const line =
     readPage('docs/start/install.md')
       .split('\n')
-      .find((each) => each.includes('npm install --global') && each.includes(word)) ?? expect.fail(`no line with ${word}`);
+      .find((each) => each.includes('npm install --global') && each.includes(word)) ??
+    expect.fail(`no line with ${word}`);
   return line.replace(/^.*&& | +#.*$/g, '');
 }
 
@@ -45,32 +53,41 @@ it('installs from the tarball without a network, with the manual and without a w
   const offline = { npm_config_offline: 'true', npm_config_cache: join(home.path, '.npm') };
   const { stdout, stderr } = await shell(installLine('.tgz'), offline);
   expect(stdout + stderr).not.toContain('install-scripts');
-  const [, manual = ''] = /^Manual: (.*)$/m.exec((await shell(`'${prefix()}/bin/raftkv-tui' --help`)).stdout) ?? [];
+  const [, manual = ''] =
+    /^Manual: (.*)$/m.exec((await shell(`'${prefix()}/bin/raftkv-tui' --help`)).stdout) ?? [];
   expect(manual).toContain(prefix());
   expect(await readdir(manual)).toEqual(await readdir(join(ROOT, 'docs')));
   // readme.test.ts runs them on the program of the checkout.
-  if (RUNS_FULL_SEARCHES) await expectExamples('README.md', home.path, join(prefix(), 'bin/raftkv-tui'));
+  if (RUNS_FULL_SEARCHES)
+    await expectExamples('README.md', home.path, join(prefix(), 'bin/raftkv-tui'));
 });
 
 // npm installs the tools from its registry and builds the program, which takes minutes.
 describe.runIf(RUNS_FULL_SEARCHES && existsSync(join(ROOT, '.git')))('a git URL', () => {
-  const gitLine = (): string => installLine('git+').replace(/git\+\S+/, `'git+${pathToFileURL(ROOT)}'`);
+  const gitLine = (): string =>
+    installLine('git+').replace(/git\+\S+/, `'git+${pathToFileURL(ROOT)}'`);
 
   // build/prepare.mjs explains why the order matters.
-  it('installs, and unpacks no dependency before the program is built', { timeout: 600_000 }, async () => {
+  it('installs, and unpacks no dependency before the program is built', {
+    timeout: 600_000,
+  }, async () => {
     const scriptShell = join(home.path, '.script-shell');
     const unpacked = join(home.path, '.unpacked');
     const listAtBuild = `case "$2" in *build/build.mjs*) find '${prefix()}' -name package.json >>'${unpacked}' ;; esac`;
     await writeFile(scriptShell, `#!/bin/sh\n${listAtBuild}\nexec sh "$@"\n`, { mode: 0o755 });
     await shell(gitLine(), { npm_config_script_shell: scriptShell });
     expect(await readFile(unpacked, 'utf8')).toBe('');
-    expect((await shell(`'${prefix()}/bin/raftkv-tui' --version`)).stdout).toBe(`${readProgramVersion()}\n`);
+    expect((await shell(`'${prefix()}/bin/raftkv-tui' --version`)).stdout).toBe(
+      `${readProgramVersion()}\n`,
+    );
     await expectExamples('README.md', home.path, join(prefix(), 'bin/raftkv-tui'));
   });
 
   it('without --install-links fails, names that flag and leaves no link', async () => {
     const failure = shell(gitLine().replace(' --install-links', ''));
-    await expect(failure).rejects.toMatchObject({ stderr: expect.stringContaining('npm install --global --install-links git+') });
+    await expect(failure).rejects.toMatchObject({
+      stderr: expect.stringContaining('npm install --global --install-links git+'),
+    });
     expect(await readdir(join(prefix(), 'lib/node_modules')).catch(() => [])).toEqual([]);
   });
 });

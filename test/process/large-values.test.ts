@@ -39,13 +39,19 @@ const READS = [
   ['view.read', (revision: number) => ({ revision, start: '' })],
 ] as const;
 
-it.each(searchSample(READS, 3))('large responses to %s wait for a client that is slow to read', async (method, paramsAt) => {
-  const { dir, file } = await findCluster({ home: (await pair()).home });
-  using cluster = await RawCluster.open(dir, file.nodes);
-  await cluster.call('kv.put', { key: 'a', value: 'x'.repeat(1_000_000) });
-  const follower = 1 - cluster.leader;
-  const params = paramsAt((await cluster.call('view.open', {}, follower)).revision);
-  const responses = Promise.all(Array.from({ length: 30 }, () => cluster.call(method, params, follower)));
-  await cluster.pauseReading(follower, 1_000);
-  for (const response of await responses) expect(estimateJsonUnits(response)).toBeGreaterThan(1_000_000);
-});
+it.each(searchSample(READS, 3))(
+  'large responses to %s wait for a client that is slow to read',
+  async (method, paramsAt) => {
+    const { dir, file } = await findCluster({ home: (await pair()).home });
+    using cluster = await RawCluster.open(dir, file.nodes);
+    await cluster.call('kv.put', { key: 'a', value: 'x'.repeat(1_000_000) });
+    const follower = 1 - cluster.leader;
+    const params = paramsAt((await cluster.call('view.open', {}, follower)).revision);
+    const responses = Promise.all(
+      Array.from({ length: 30 }, () => cluster.call(method, params, follower)),
+    );
+    await cluster.pauseReading(follower, 1_000);
+    for (const response of await responses)
+      expect(estimateJsonUnits(response)).toBeGreaterThan(1_000_000);
+  },
+);

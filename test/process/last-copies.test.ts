@@ -33,8 +33,10 @@ type Folders = { readonly home: string; readonly dir: string };
 
 const cli = ({ home }: Folders, line: string) =>
   runCommand(line.split(' '), { RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
-const deleteLog = ({ dir }: Folders, id: string) => rmSync(join(clusterFilePaths.data(dir, id), 'wal', '00000001.log'));
-const listBackups = ({ home }: Folders) => readdirSync(join(home, '.saved')).map((name) => join(home, '.saved', name));
+const deleteLog = ({ dir }: Folders, id: string) =>
+  rmSync(join(clusterFilePaths.data(dir, id), 'wal', '00000001.log'));
+const listBackups = ({ home }: Folders) =>
+  readdirSync(join(home, '.saved')).map((name) => join(home, '.saved', name));
 
 /** Writes a file with the name that the backup will get. */
 function occupyFirstPlace({ home }: Folders, secondPlace: string) {
@@ -62,7 +64,10 @@ async function follow(cluster: Folders, text: string) {
   const lines = [...text.matchAll(/^ +raftkv-tui (.*)/gm)].map(([, line = '']) => line);
   for (const line of lines) {
     const result = await cli(cluster, line.startsWith('recover') ? `${line} --yes` : line);
-    expect(result, line).toMatchObject({ exit: 0, err: expect.not.stringContaining('has only revision') });
+    expect(result, line).toMatchObject({
+      exit: 0,
+      err: expect.not.stringContaining('has only revision'),
+    });
   }
   return lines.map((line) => line.split(' ')[0]);
 }
@@ -108,10 +113,15 @@ it('saves a paused node, and both doctor and a failed start lead to a recovery f
   await cli(cluster, 'fault pause n1');
   await cli(cluster, 'stop');
   const [file = 'no file'] = listBackups(cluster);
-  expect((await cli(cluster, 'doctor')).out).toMatch(/-> raftkv-tui recover.*\n.*-> raftkv-tui start/);
+  expect((await cli(cluster, 'doctor')).out).toMatch(
+    /-> raftkv-tui recover.*\n.*-> raftkv-tui start/,
+  );
 
   const { err } = await cli(cluster, 'start --detach');
-  expect(await cli(cluster, 'recover')).toMatchObject({ exit: 2, err: expect.stringContaining(`Z in ${file}`) });
+  expect(await cli(cluster, 'recover')).toMatchObject({
+    exit: 2,
+    err: expect.stringContaining(`Z in ${file}`),
+  });
   expect(await follow(cluster, err)).toEqual(['recover', 'start']);
   expect((await cli(cluster, 'get key')).out).toBe('last-copy');
 });
@@ -142,7 +152,8 @@ async function stopWithOlderCopy({ isPaused }: { isPaused: boolean }) {
   cpSync(copy, data, { recursive: true });
   if (isPaused) expect((await cli(cluster, 'doctor')).out).not.toContain('EADDRINUSE');
   else await cli(cluster, 'fault resume n1');
-  if (!isPaused) await until(async () => (await cli(cluster, 'status')).out.includes('Data files of n1'));
+  if (!isPaused)
+    await until(async () => (await cli(cluster, 'status')).out.includes('Data files of n1'));
   await cli(cluster, 'stop');
   return cluster;
 }
@@ -152,7 +163,9 @@ it('saves a paused node whose files were replaced, and a start from the older co
   const started = await cli(cluster, 'start --detach');
   expect(started).toMatchObject({
     exit: 0,
-    err: expect.stringMatching(/revision 2 .* but the store has only revision 1.*any writes made since/s),
+    err: expect.stringMatching(
+      /revision 2 .* but the store has only revision 1.*any writes made since/s,
+    ),
   });
   await follow(cluster, started.err);
   expect((await cli(cluster, 'get key')).out).toBe('newer');
@@ -161,9 +174,12 @@ it('saves a paused node whose files were replaced, and a start from the older co
 it('warns before a recovery that would keep less than a backup for which release 0.11.0 has left no list', async () => {
   const cluster = await stopWithOlderCopy({ isPaused: false });
   rmSync(clusterFilePaths.savedMemory(cluster.dir));
-  for (const name of ['meta-a', 'meta-b']) rmSync(join(clusterFilePaths.data(cluster.dir, 'n1'), name));
+  for (const name of ['meta-a', 'meta-b'])
+    rmSync(join(clusterFilePaths.data(cluster.dir, 'n1'), name));
   const { err, exit } = await cli(cluster, 'recover');
-  expect(err).toMatch(/but the recovered store would have only revision 1.*restore \S+ 1 .*--replace/s);
+  expect(err).toMatch(
+    /but the recovered store would have only revision 1.*restore \S+ 1 .*--replace/s,
+  );
   expect(exit).toBe(2);
 });
 
@@ -173,7 +189,8 @@ it('leaves a node that serves from memory as it was if the stop is given up, and
   await cli(cluster, `put filler ${'x'.repeat(200)}`);
   await cli(cluster, 'fault lose-reply client:deaf --share 1');
   const log = join(clusterFilePaths.data(cluster.dir, 'n1'), 'wal', '00000001.log');
-  // The watch of the files would halt the node for a change in the end of the log that it has last sampled.
+  // The watch of the files would halt the node for a change in the end of the log that it has last
+  // sampled.
   await awaitNextFileCheck(cluster);
   const file = openSync(log, 'r+');
   writeSync(file, '?', readFileSync(log).indexOf('last-copy'));
@@ -187,17 +204,27 @@ it('leaves a node that serves from memory as it was if the stop is given up, and
   const hearing = await cluster.client();
   const deaf = await cluster.client({ clientName: 'deaf' });
   await hearing.put('later', 'acknowledged');
-  await expect(deaf.put('unheard', '1', { deadlineMs: 500 })).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
+  await expect(deaf.put('unheard', '1', { deadlineMs: 500 })).rejects.toMatchObject({
+    kind: 'UNKNOWN_OUTCOME',
+  });
 
   await follow(cluster, (await cli(cluster, 'stop')).err);
-  expect([(await cli(cluster, 'get key')).out, (await cli(cluster, 'get later')).out]).toEqual(['last-copy', 'acknowledged']);
+  expect([(await cli(cluster, 'get key')).out, (await cli(cluster, 'get later')).out]).toEqual([
+    'last-copy',
+    'acknowledged',
+  ]);
 });
 
-/** The watch looks at least once a second, so by the end of a later check it has sampled the present end of the log. */
+/**
+ * The watch looks at least once a second, so by the end of a later check it has sampled the present
+ * end of the log.
+ */
 async function awaitNextFileCheck(cluster: TestCluster) {
   const client = await cluster.client();
   const since = Date.now();
-  await until(async () => ((await client.status(asNodeId('n1'))).fileCheck?.checkedAt ?? 0) > since + 1_500);
+  await until(
+    async () => ((await client.status(asNodeId('n1'))).fileCheck?.checkedAt ?? 0) > since + 1_500,
+  );
 }
 
 it('pauses a node again if the stop is given up', async () => {
@@ -250,7 +277,10 @@ it('saves a node that loses its log during a start that fails', async () => {
     deleteLog(cluster, 'n1');
     throw new ClusterError('No leader was elected.');
   };
-  const error = await startCluster({ home: cluster.home, engine: { ...STORE_ENGINE, waitForLeader } }).catch((caught) => caught);
+  const error = await startCluster({
+    home: cluster.home,
+    engine: { ...STORE_ENGINE, waitForLeader },
+  }).catch((caught) => caught);
   const [file = 'no file'] = listBackups(cluster);
   expect(error.message).toContain(file);
   expect((await cli(cluster, `backup --verify ${file}`)).out).toContain('1 key');
@@ -286,6 +316,8 @@ it('overwrites no file, and tries a second place before it gives up', async () =
   const taken = occupyFirstPlace(cluster, cluster.dir);
   const [{ file = '' } = {}] = (await saveAndGiveUp(cluster)).saved;
   expect(dirname(file)).toBe(cluster.dir);
-  expect((await saveAndGiveUp(cluster)).failures).toEqual([expect.stringMatching(/EEXIST.*EEXIST/)]);
+  expect((await saveAndGiveUp(cluster)).failures).toEqual([
+    expect.stringMatching(/EEXIST.*EEXIST/),
+  ]);
   expect([readFileSync(taken, 'utf8'), existsSync(file)]).toEqual(['mine', true]);
 });

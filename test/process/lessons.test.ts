@@ -21,7 +21,8 @@ afterEach(async () => {
   await screen?.close();
   screen = null;
   // A console that was ended leaves its nodes to its guard, which needs their folder.
-  for (const { name, problem } of await listClusters(home)) if (problem === null) await stopCluster({ home, name });
+  for (const { name, problem } of await listClusters(home))
+    if (problem === null) await stopCluster({ home, name });
   rmSync(home, { recursive: true, force: true });
 });
 
@@ -36,7 +37,10 @@ describe('a lesson on real nodes', () => {
     async (name) => {
       const lesson = LESSONS.find((each) => each.name === name);
       if (lesson === undefined) throw new Error(`there is no lesson ${name}`);
-      const world = await startScenarioCluster({ nodes: lesson.nodes, snapshotEntries: null }, new AbortController().signal);
+      const world = await startScenarioCluster(
+        { nodes: lesson.nodes, snapshotEntries: null },
+        new AbortController().signal,
+      );
       try {
         const { pages } = await learn(lesson, world, { react: choosing(1), repeats: 2 });
         const outcomes = pages.filter(({ kind }) => kind === 'outcome');
@@ -59,32 +63,51 @@ describe('a lesson on real nodes', () => {
     expect(outcomes[0]).toMatchObject({ verdict: 'right', predicted: '没有答案：n1 无法回答' });
     expect(outcomes[1]).toMatchObject({ verdict: 'right', predicted: 'old' });
     const { lessons } = JSON.parse((await runLearn('ls --json')).out);
-    expect(lessons.find(({ name }: { name: string }) => name === 'stale-read')).toMatchObject({ done: true, goesOnAt: null });
+    expect(lessons.find(({ name }: { name: string }) => name === 'stale-read')).toMatchObject({
+      done: true,
+      goesOnAt: null,
+    });
   });
 
   it('names the next step where there is no terminal', async () => {
-    expect(await runLearn('cap')).toMatchObject({ exit: 2, err: expect.stringContaining('learn cap --plain') });
-  });
-
-  it.runIf(RUNS_FULL_SEARCHES)("appears below the console's view, and saves its progress on exit", async () => {
-    screen = new PtyScreen(['learn', 'first-election'], home, 80, 24);
-    await screen.until((text) => text.includes('LESSON First election') && text.includes('five real processes'));
-    await screen.press('\r', (text) => text.includes('A follower that hears no heartbeat'));
-    await screen.press('\x7f', (text) => text.includes('EARLIER PAGE') && text.includes('five real processes'));
-    await screen.press('\r', (text) => text.includes('A follower that hears no heartbeat'));
-    await screen.press('\r', (text) => text.includes('Which one will become'));
-    await screen.press('5', (text) => text.includes('EVENTS') && text.includes('Which one will become'));
-    await screen.press('c', (text) => text.includes('Press Enter to do it'));
-    await screen.press('\r', (text) => text.includes('As you predicted: Whichever times out first'));
-    screen.keys('\x03');
-    screen.keys('\x03');
-    expect(await screen.exited).toBe(0);
-    const kept = JSON.parse(readFileSync(join(home, 'raftkv-tui', 'lessons.json'), 'utf8'));
-    expect(kept['first-election']).toMatchObject({
-      part: 0,
-      step: 5,
-      predictions: { who: 'chance' },
-      verdicts: { who: 'right' },
+    expect(await runLearn('cap')).toMatchObject({
+      exit: 2,
+      err: expect.stringContaining('learn cap --plain'),
     });
   });
+
+  it.runIf(RUNS_FULL_SEARCHES)(
+    "appears below the console's view, and saves its progress on exit",
+    async () => {
+      screen = new PtyScreen(['learn', 'first-election'], home, 80, 24);
+      await screen.until(
+        (text) => text.includes('LESSON First election') && text.includes('five real processes'),
+      );
+      await screen.press('\r', (text) => text.includes('A follower that hears no heartbeat'));
+      await screen.press(
+        '\x7f',
+        (text) => text.includes('EARLIER PAGE') && text.includes('five real processes'),
+      );
+      await screen.press('\r', (text) => text.includes('A follower that hears no heartbeat'));
+      await screen.press('\r', (text) => text.includes('Which one will become'));
+      await screen.press(
+        '5',
+        (text) => text.includes('EVENTS') && text.includes('Which one will become'),
+      );
+      await screen.press('c', (text) => text.includes('Press Enter to do it'));
+      await screen.press('\r', (text) =>
+        text.includes('As you predicted: Whichever times out first'),
+      );
+      screen.keys('\x03');
+      screen.keys('\x03');
+      expect(await screen.exited).toBe(0);
+      const kept = JSON.parse(readFileSync(join(home, 'raftkv-tui', 'lessons.json'), 'utf8'));
+      expect(kept['first-election']).toMatchObject({
+        part: 0,
+        step: 5,
+        predictions: { who: 'chance' },
+        verdicts: { who: 'right' },
+      });
+    },
+  );
 });

@@ -30,7 +30,8 @@ it.skipIf(process.platform !== 'linux')(
     // Overwriting fills the log, not the store.
     for (let i = 0; i < 60; i += 1) await client.put('same', value);
     while (refusal === null && written < 100) {
-      // The leader measures every 100 ms, and a fast machine could make all the remaining writes in that time.
+      // The leader measures every 100 ms, and a fast machine could make all the remaining writes in
+      // that time.
       if (written * value.length > 0.85 * FILE_KIB * 1_024) await pause(100);
       await client.put(`k${written}`, value, { deadlineMs: 1_000 }).then(
         () => (written += 1),
@@ -39,10 +40,17 @@ it.skipIf(process.platform !== 'linux')(
         },
       );
     }
-    expect(refusal).toMatchObject({ kind: 'STORAGE_FULL', message: expect.stringContaining('the size of a file (ulimit -f)') });
+    expect(refusal).toMatchObject({
+      kind: 'STORAGE_FULL',
+      message: expect.stringContaining('the size of a file (ulimit -f)'),
+    });
     expect(written).toBeGreaterThan(25);
     const { dir, file } = await findCluster({ home: home.path });
-    expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual(['up', 'up', 'up']);
+    expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual([
+      'up',
+      'up',
+      'up',
+    ]);
     expect((await client.get('k0')).kv?.value).toBe(value);
     // The leader measures every 100 ms, so the number of accepted writes depends on their speed.
     for (let i = 24; i < written; i += 1) await client.delete(`k${i}`);
@@ -50,47 +58,69 @@ it.skipIf(process.platform !== 'linux')(
   },
 );
 
-// The process does not shrink when values are deleted, and the guard took its size for the memory in use.
-it.skipIf(process.platform !== 'linux')('accepts writes again after keys are deleted at a limit of memory', async () => {
-  const env = { ...process.env, RAFTKV_HOME: home.path };
-  const start = `ulimit -d 950000; exec '${process.execPath}' '${PROGRAM}' start 1 --detach`;
-  await promisify(execFile)('bash', ['-c', start], { env });
-  const client = await home.client();
-  const value = 'x'.repeat(40_000);
-  const fill = async (first = 0): Promise<number> => {
-    for (let count = first; ; count += 8) {
-      const puts = Array.from({ length: 8 }, (_, at) => client.put(`big/${count + at}`, value, { deadlineMs: 3_000 }));
-      const errors = (await Promise.allSettled(puts)).flatMap((put) => (put.status === 'rejected' ? [put.reason] : []));
-      // Near its limit, the node accepts a retry whenever a snapshot has made room, and the deadline may cut that attempt short.
-      const refusal = errors.find((error) => error.kind !== 'UNKNOWN_OUTCOME');
-      if (refusal === undefined) continue;
-      expect(refusal).toMatchObject({ kind: 'STORAGE_FULL', message: expect.stringContaining('ulimit -d') });
-      return count;
+// The process does not shrink when values are deleted, and the guard took its size for the memory
+// in use.
+it.skipIf(process.platform !== 'linux')(
+  'accepts writes again after keys are deleted at a limit of memory',
+  async () => {
+    const env = { ...process.env, RAFTKV_HOME: home.path };
+    const start = `ulimit -d 950000; exec '${process.execPath}' '${PROGRAM}' start 1 --detach`;
+    await promisify(execFile)('bash', ['-c', start], { env });
+    const client = await home.client();
+    const value = 'x'.repeat(40_000);
+    const fill = async (first = 0): Promise<number> => {
+      for (let count = first; ; count += 8) {
+        const puts = Array.from({ length: 8 }, (_, at) =>
+          client.put(`big/${count + at}`, value, { deadlineMs: 3_000 }),
+        );
+        const errors = (await Promise.allSettled(puts)).flatMap((put) =>
+          put.status === 'rejected' ? [put.reason] : [],
+        );
+        // Near its limit, the node accepts a retry whenever a snapshot has made room, and the
+        // deadline may cut that attempt short.
+        const refusal = errors.find((error) => error.kind !== 'UNKNOWN_OUTCOME');
+        if (refusal === undefined) continue;
+        expect(refusal).toMatchObject({
+          kind: 'STORAGE_FULL',
+          message: expect.stringContaining('ulimit -d'),
+        });
+        return count;
+      }
+    };
+    const count = await fill();
+    await client.deleteRange({ prefix: 'big/' });
+    const readSnapshotIndex = async () => (await client.status(asNodeId('n1'))).snapshotIndex;
+    const snapshotAtDelete = await readSnapshotIndex();
+    await client.put('small', '1', { deadlineMs: 20_000 });
+    let refilled = await fill();
+    if (refilled <= count / 4) {
+      // A snapshot that began before the delete keeps the deleted values until it is written, which a
+      // busy machine delays.
+      await until(async () => (await readSnapshotIndex()) > snapshotAtDelete);
+      refilled = await fill(refilled);
     }
-  };
-  const count = await fill();
-  await client.deleteRange({ prefix: 'big/' });
-  const readSnapshotIndex = async () => (await client.status(asNodeId('n1'))).snapshotIndex;
-  const snapshotAtDelete = await readSnapshotIndex();
-  await client.put('small', '1', { deadlineMs: 20_000 });
-  let refilled = await fill();
-  if (refilled <= count / 4) {
-    // A snapshot that began before the delete keeps the deleted values until it is written, which a busy machine delays.
-    await until(async () => (await readSnapshotIndex()) > snapshotAtDelete);
-    refilled = await fill(refilled);
-  }
-  // The memory can really be used again, and the node still refuses writes before it runs out.
-  expect(refilled).toBeGreaterThan(count / 4);
-});
+    // The memory can really be used again, and the node still refuses writes before it runs out.
+    expect(refilled).toBeGreaterThan(count / 4);
+  },
+);
 
-it.skipIf(process.platform !== 'linux')('parses YAML in a thread under a limit of 1 GiB of memory', async () => {
-  const runLimited = (line: string) =>
-    promisify(execFile)('bash', ['-c', `ulimit -c 0 -d 1048576; exec '${process.execPath}' '${PROGRAM}' ${line}`], {
-      env: { ...process.env, RAFTKV_HOME: home.path },
+it.skipIf(process.platform !== 'linux')(
+  'parses YAML in a thread under a limit of 1 GiB of memory',
+  async () => {
+    const runLimited = (line: string) =>
+      promisify(execFile)(
+        'bash',
+        ['-c', `ulimit -c 0 -d 1048576; exec '${process.execPath}' '${PROGRAM}' ${line}`],
+        {
+          env: { ...process.env, RAFTKV_HOME: home.path },
+        },
+      );
+    const file = join(home.path, 'large.yaml');
+    writeFileSync(file, `a: 1\n${'#'.repeat(200_000)}\n`);
+
+    await runLimited('start 1 --detach');
+    expect(JSON.parse((await runLimited(`import '${file}' --json`)).stdout)).toMatchObject({
+      imported: 1,
     });
-  const file = join(home.path, 'large.yaml');
-  writeFileSync(file, `a: 1\n${'#'.repeat(200_000)}\n`);
-
-  await runLimited('start 1 --detach');
-  expect(JSON.parse((await runLimited(`import '${file}' --json`)).stdout)).toMatchObject({ imported: 1 });
-});
+  },
+);

@@ -1,4 +1,7 @@
-/** Locks and values of any bytes as people use them: in pipes, around programs, and with owners that are killed. */
+/**
+ * Locks and values of any bytes as people use them: in pipes, around programs, and with owners that
+ * are killed.
+ */
 
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -26,7 +29,10 @@ beforeAll(async () => {
 });
 afterAll(() => cluster.close());
 
-const environment = () => ({ RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: join(cluster.home, '.config') });
+const environment = () => ({
+  RAFTKV_HOME: cluster.home,
+  XDG_CONFIG_HOME: join(cluster.home, '.config'),
+});
 
 function launch(...args: readonly string[]): ChildProcessWithoutNullStreams {
   const env = { ...process.env, ...environment() };
@@ -35,7 +41,10 @@ function launch(...args: readonly string[]): ChildProcessWithoutNullStreams {
   return child;
 }
 
-async function run(args: readonly string[], input: Uint8Array | string = ''): Promise<{ exit: number; out: Buffer }> {
+async function run(
+  args: readonly string[],
+  input: Uint8Array | string = '',
+): Promise<{ exit: number; out: Buffer }> {
   const child = launch(...args);
   child.stdin.end(input);
   const ended = once(child, 'close');
@@ -45,7 +54,8 @@ async function run(args: readonly string[], input: Uint8Array | string = ''): Pr
 }
 
 /** For commands that need no pipe or signal of their own. */
-const exitOf = async (...args: readonly string[]): Promise<number> => (await runCommand(args, environment())).exit;
+const exitOf = async (...args: readonly string[]): Promise<number> =>
+  (await runCommand(args, environment())).exit;
 
 describe('the program', () => {
   it('gives back every byte of a file that was put through a pipe', async () => {
@@ -75,9 +85,23 @@ describe('with --deadline, while no node runs', () => {
     ['claim', 'job', 'value'],
   ])('%s waits for the cluster', async (...words) => {
     await using nodes = await new EtcdNodes().start(1);
-    const command = [...words, '--url', nodes.urlOf(0), '--token-file', join(nodes.folder, 'client.token')];
+    const command = [
+      ...words,
+      '--url',
+      nodes.urlOf(0),
+      '--token-file',
+      join(nodes.folder, 'client.token'),
+    ];
     nodes.write('wrong.token', tokenOf('wrong'));
-    expect(await exitOf(...command.with(-1, join(nodes.folder, 'wrong.token')), '--deadline', '1h', '--', 'true')).toBe(1);
+    expect(
+      await exitOf(
+        ...command.with(-1, join(nodes.folder, 'wrong.token')),
+        '--deadline',
+        '1h',
+        '--',
+        'true',
+      ),
+    ).toBe(1);
     await nodes.stopNode(0);
     expect(await exitOf(...command, '--', 'true')).toBe(1);
     expect(await exitOf(...command, '--deadline', '100ms', '--', 'true')).toBe(1);
@@ -104,7 +128,8 @@ describe('with --deadline, while no node runs', () => {
 
 describe.runIf(process.platform === 'linux')('a command under a lock', () => {
   const WORKER = "sh -c 'echo $$; exec sleep 60'";
-  const isRunning = async (pid: number): Promise<boolean> => (await inspectOsProcess(pid))?.state === 'running';
+  const isRunning = async (pid: number): Promise<boolean> =>
+    (await inspectOsProcess(pid))?.state === 'running';
 
   async function startJob(script: string, ...flags: readonly string[]) {
     const holder = launch('lock', 'tree', '--ttl', '1h', ...flags, '--', 'sh', '-c', script);
@@ -119,13 +144,16 @@ describe.runIf(process.platform === 'linux')('a command under a lock', () => {
     ['SIGQUIT', 'a background job, which ignores it', `${WORKER} & wait`],
     ['SIGUSR2', 'an orphan in another session', `(setsid ${WORKER} &); sleep 60`],
     ['SIGHUP', 'a child without environment', `env -i ${WORKER}; true`],
-  ] as const)('has ended after %s, with %s, when the next holder begins', async (signal, _, script) => {
-    const { holder, worker, exited } = await startJob(script);
-    holder.kill(signal);
-    await using _next = await kv.lock('tree');
-    expect(await isRunning(worker)).toBe(false);
-    await exited;
-  });
+  ] as const)(
+    'has ended after %s, with %s, when the next holder begins',
+    async (signal, _, script) => {
+      const { holder, worker, exited } = await startJob(script);
+      holder.kill(signal);
+      await using _next = await kv.lock('tree');
+      expect(await isRunning(worker)).toBe(false);
+      await exited;
+    },
+  );
 
   it('is killed when the lock is lost, although it ignores SIGTERM', async () => {
     const { worker, exited } = await startJob(`trap '' TERM; ${WORKER}; true`);
@@ -136,9 +164,13 @@ describe.runIf(process.platform === 'linux')('a command under a lock', () => {
 
   it('holds the lock for its background jobs', async () => {
     const { holder, worker, exited } = await startJob(`${WORKER} & exit 7`);
-    expect(String(await once(holder.stderr, 'data'))).toMatch(new RegExp(`pid ${worker}  (sh|sleep)\n.*--leave-background`));
+    expect(String(await once(holder.stderr, 'data'))).toMatch(
+      new RegExp(`pid ${worker}  (sh|sleep)\n.*--leave-background`),
+    );
     const mark = join(cluster.home, 'ran');
-    expect(await runCommand(['lock', 'tree', '--try', '--', 'touch', mark], environment())).toMatchObject({ exit: 4, out: '' });
+    expect(
+      await runCommand(['lock', 'tree', '--try', '--', 'touch', mark], environment()),
+    ).toMatchObject({ exit: 4, out: '' });
     expect(existsSync(mark)).toBe(false);
     process.kill(worker);
     expect(await exited).toEqual([7, null]);
@@ -165,12 +197,15 @@ describe.runIf(process.platform === 'linux')('a command under a lock', () => {
   });
 
   it('releases the lock when it cannot start', async () => {
-    expect(await exitOf('lock', 'tree', '--ttl', '1h', '--', join(cluster.home, 'missing'))).toBe(2);
+    expect(await exitOf('lock', 'tree', '--ttl', '1h', '--', join(cluster.home, 'missing'))).toBe(
+      2,
+    );
     expect((await kv.range({ prefix: 'tree/' })).kvs).toEqual([]);
   });
 
   it('keeps its terminal, and may survive Ctrl-C', async () => {
-    const script = 'trap "echo caught" INT; echo ready; until read word </dev/tty; do :; done; exit $word';
+    const script =
+      'trap "echo caught" INT; echo ready; until read word </dev/tty; do :; done; exit $word';
     const screen = new PtyScreen(['lock', 'tree', '--', 'sh', '-c', script], cluster.home);
     onTestFinished(() => screen.close());
     await screen.until((text) => text.includes('ready'));

@@ -14,16 +14,21 @@ import { type CommandRun, runCommand } from './run-command.ts';
 const home = freshHome();
 const at = (path = ''): string => join(home.path, 'default', path);
 const remove = (path = ''): Promise<void> => rm(at(path), { recursive: true, maxRetries: 5 });
-const run = (line: string): Promise<CommandRun> => runCommand(line.split(' '), { RAFTKV_HOME: home.path });
-const isRunning = async (pid = 0): Promise<boolean> => ((await inspectOsProcess(pid))?.state ?? 'ended') !== 'ended';
+const run = (line: string): Promise<CommandRun> =>
+  runCommand(line.split(' '), { RAFTKV_HOME: home.path });
+const isRunning = async (pid = 0): Promise<boolean> =>
+  ((await inspectOsProcess(pid))?.state ?? 'ended') !== 'ended';
 const refusal = (text: string): object => ({ exit: 1, err: expect.stringContaining(text) });
 
 /** Resolves with the ids of the processes. */
 async function start(count: number, flags = ''): Promise<readonly number[]> {
   expect(await run(`start ${count} --detach${flags}`)).toMatchObject({ exit: 0 });
-  const found = await Promise.all(Array.from({ length: count }, (_, index) => findNodeProcess(at(), `n${index + 1}`)));
+  const found = await Promise.all(
+    Array.from({ length: count }, (_, index) => findNodeProcess(at(), `n${index + 1}`)),
+  );
   const pids = found.map(({ pid }) => pid ?? expect.fail('A node has no process.'));
-  for (const pid of pids) home.atEnd(async () => void ((await isRunning(pid)) && trySignal(pid, 'SIGKILL')));
+  for (const pid of pids)
+    home.atEnd(async () => void ((await isRunning(pid)) && trySignal(pid, 'SIGKILL')));
   return pids;
 }
 
@@ -48,7 +53,10 @@ describe.runIf(HAS_PROC)('a node whose folder was deleted', () => {
     const exited = once(shell, 'exit');
     home.atEnd(async () => void (shell.kill() && (await exited)));
     await remove('n1');
-    await cp(at(), join(home.path, 'copy'), { recursive: true, filter: (path) => !path.includes('lock') });
+    await cp(at(), join(home.path, 'copy'), {
+      recursive: true,
+      filter: (path) => !path.includes('lock'),
+    });
     expect((await run('stop --cluster copy')).out).toContain('no node of copy was running');
     expect(await run('rm --yes')).toMatchObject(refusal('still has running nodes: n1'));
     expect((await run('stop')).out).toContain('stopped n1');
@@ -61,7 +69,9 @@ it('start names a node that has halted', async () => {
   await start(3);
   await remove('n1/data');
   await until(async () => (await run('status')).out.includes('Data files of n1'));
-  expect((await run('start --detach')).out).toMatch(/2 of 3 nodes serve.*\n {2}n1 .*does not serve.*doctor/);
+  expect((await run('start --detach')).out).toMatch(
+    /2 of 3 nodes serve.*\n {2}n1 .*does not serve.*doctor/,
+  );
 });
 
 it('a restart writes a missing node.json again, as doctor says', async () => {

@@ -13,10 +13,15 @@ const home = freshHome();
 const PROGRAM = programFile();
 
 /** Runs n1 with `output` as standard output and error, until it answers; then asks it to stop. */
-async function exitCodeOf(output: number | 'pipe', spoil: (child: ChildProcess) => void = () => {}): Promise<number | null> {
+async function exitCodeOf(
+  output: number | 'pipe',
+  spoil: (child: ChildProcess) => void = () => {},
+): Promise<number | null> {
   const dir = await createStoppedCluster(home.path, 1);
   const config = clusterFilePaths.config(dir, 'n1');
-  const child = spawn(process.execPath, [PROGRAM, 'node', '--config', config], { stdio: ['ignore', output, output] });
+  const child = spawn(process.execPath, [PROGRAM, 'node', '--config', config], {
+    stdio: ['ignore', output, output],
+  });
   onTestFinished(() => void child.kill('SIGKILL'));
   spoil(child);
   const client = await home.client();

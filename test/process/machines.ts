@@ -1,4 +1,7 @@
-/** Several machines on this one: each has a folder of its own and a port, and runs its node from a copy of the operator's files. */
+/**
+ * Several machines on this one: each has a folder of its own and a port, and runs its node from a
+ * copy of the operator's files.
+ */
 
 import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -7,7 +10,10 @@ import { promisify } from 'node:util';
 import type { NodeId } from '../../src/base/brand.ts';
 import { ClusterClient } from '../../src/client/cluster-client.ts';
 import type { Site } from '../../src/lab/torture/operator/site.ts';
-import { operatorFolderPaths, readConnectionConfig } from '../../src/ops/cluster/files/operator-folder.ts';
+import {
+  operatorFolderPaths,
+  readConnectionConfig,
+} from '../../src/ops/cluster/files/operator-folder.ts';
 import { findFreePorts } from '../../src/ops/cluster/files/ports.ts';
 import type { NativeDriver } from '../../src/ops/cluster/native-driver.ts';
 import { connectByFolder } from '../../src/ops/cluster/open-driver.ts';
@@ -44,12 +50,18 @@ export class Machines {
 
   /** With real addresses in the place of `host1:7000` and the like. */
   addressed(text: string): string {
-    return text.replace(/host(\d):7000/g, (_, number: string) => `127.0.0.1:${this.#ports[Number(number) - 1]}`);
+    return text.replace(
+      /host(\d):7000/g,
+      (_, number: string) => `127.0.0.1:${this.#ports[Number(number) - 1]}`,
+    );
   }
 
   /** Creates the operator's folder for n1 to n3, on host1 to host3. */
   async init(): Promise<void> {
-    const nodes = [1, 2, 3].flatMap((number) => ['--node', this.addressed(`n${number}=host${number}:7000`)]);
+    const nodes = [1, 2, 3].flatMap((number) => [
+      '--node',
+      this.addressed(`n${number}=host${number}:7000`),
+    ]);
     const home = this.#site.path('home');
     const { exit, err } = await runCommand(['init', ...nodes, '--out', join(this.desk, 'prod')], {
       RAFTKV_HOME: home,
@@ -59,16 +71,22 @@ export class Machines {
   }
 
   /**
-   * Runs a command on the operator's folder, and resolves with its output. Rejects if it fails. It is a process, since it would
-   * be slow on an event loop that is busy with embedded nodes and their load.
+   * Runs a command on the operator's folder, and resolves with its output. Rejects if it fails. It
+   * is a process, since it would be slow on an event loop that is busy with embedded nodes and
+   * their load.
    */
   async run(line: string): Promise<string> {
     const command = `raftkv-tui ${this.addressed(line)} --cluster ./prod`;
-    const { stdout } = await promisify(execFile)('sh', ['-c', command], { cwd: this.desk, env: this.#site.env });
+    const { stdout } = await promisify(execFile)('sh', ['-c', command], {
+      cwd: this.desk,
+      env: this.#site.env,
+    });
     return stdout;
   }
 
-  /** These machines run their nodes inside the test's process. They can be stopped, but not killed. */
+  /**
+   * These machines run their nodes inside the test's process. They can be stopped, but not killed.
+   */
   embed(...ids: readonly string[]): void {
     for (const id of ids) this.#embedded.add(id);
   }
@@ -82,7 +100,10 @@ export class Machines {
     if (existsSync(join(this.desk, 'prod', id))) this.#site.copy(id, [''], `desk/prod/${id}`);
     const machines = this.#site.path('machines');
     if (this.isEmbedded(id))
-      this.#embeddedNodes.set(id, startEmbeddedNode(join(machines, id, 'node.json'), join(machines, `${id}.log`)));
+      this.#embeddedNodes.set(
+        id,
+        startEmbeddedNode(join(machines, id, 'node.json'), join(machines, `${id}.log`)),
+      );
     else this.#site.launch(id, ['sh', '-c', `exec ${line}`], machines);
   }
 
@@ -94,7 +115,10 @@ export class Machines {
     this.start(id, `'${process.execPath}' '${program}' node --config ${id}/node.json`);
   }
 
-  /** Ends a node in order, as a service manager does; resolves with its exit code, or null if it is embedded. */
+  /**
+   * Ends a node in order, as a service manager does; resolves with its exit code, or null if it is
+   * embedded.
+   */
   async stop(id: string): Promise<number | null> {
     const node = await this.#embeddedNodes.get(id);
     this.#embeddedNodes.delete(id);
@@ -118,7 +142,9 @@ export class Machines {
   async client(): Promise<ClusterClient> {
     const dir = join(this.desk, 'prod');
     const { members } = await readConnectionConfig(dir);
-    const token = parseFirstAccessToken(readFileSync(operatorFolderPaths.token(dir, 'client'), 'utf8'));
+    const token = parseFirstAccessToken(
+      readFileSync(operatorFolderPaths.token(dir, 'client'), 'utf8'),
+    );
     return new ClusterClient({
       endpoints: members,
       token,
@@ -131,7 +157,10 @@ export class Machines {
     return connectByFolder(join(this.desk, 'prod'), { watch });
   }
 
-  /** Until exactly these nodes vote, all of them are up and one of them leads; resolves with the leader. */
+  /**
+   * Until exactly these nodes vote, all of them are up and one of them leads; resolves with the
+   * leader.
+   */
   untilVoters(...ids: readonly string[]): Promise<NodeId> {
     return until(async () => {
       const driver = await this.connect().catch(() => null);
@@ -139,7 +168,9 @@ export class Machines {
       try {
         await driver.refresh(2_000);
         const { leader, nodes } = driver.status();
-        const isUp = nodes.every(({ state, status }) => state === 'up' && status?.leader === leader);
+        const isUp = nodes.every(
+          ({ state, status }) => state === 'up' && status?.leader === leader,
+        );
         return isUp && listVoters(driver.status()).join() === ids.join() ? leader : null;
       } finally {
         await driver.close();

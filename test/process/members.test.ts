@@ -1,4 +1,7 @@
-/** Members that change while the cluster runs, with real processes: what consoles, files and nodes without a disk make of it. */
+/**
+ * Members that change while the cluster runs, with real processes: what consoles, files and nodes
+ * without a disk make of it.
+ */
 
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -11,7 +14,14 @@ import { freshHome, ids, until } from './in-home.ts';
 import { Machines } from './machines.ts';
 
 const home = freshHome();
-const ADD: ClusterAction = { type: 'add-member', node: null, address: null, out: null, staysLearner: false, force: false };
+const ADD: ClusterAction = {
+  type: 'add-member',
+  node: null,
+  address: null,
+  out: null,
+  staysLearner: false,
+  force: false,
+};
 const N2 = asNodeId('n2');
 const N3 = asNodeId('n3');
 
@@ -25,10 +35,18 @@ describe('a cluster of this machine', () => {
     await other.act(ADD);
     await until(() => (console.status().nodes.length === 3 ? true : null));
     await console.act({ type: 'isolate', nodes: [N3], forMs: null });
-    await until(() => (console.status().nodes.find(({ id }) => id === N3)?.status?.leader === null ? true : null));
+    await until(() =>
+      console.status().nodes.find(({ id }) => id === N3)?.status?.leader === null ? true : null,
+    );
     await console.act({ type: 'heal', fault: null });
-    // One node is a minority of three, but not of the two that there were when the console was opened.
-    const rot = (node: typeof N2): ClusterAction => ({ type: 'rot', nodes: [node], seed: 1, force: false });
+    // One node is a minority of three, but not of the two that there were when the console was
+    // opened.
+    const rot = (node: typeof N2): ClusterAction => ({
+      type: 'rot',
+      nodes: [node],
+      seed: 1,
+      force: false,
+    });
     await console.act(rot(N3));
     // The fault would kill the process of a running node, which for n2 is this one.
     await cluster.stopNode(N2);

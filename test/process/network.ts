@@ -1,4 +1,7 @@
-/** Network namespaces for the machines of a test, which needs root. A bridge in the namespace of the operator's desk joins them. */
+/**
+ * Network namespaces for the machines of a test, which needs root. A bridge in the namespace of the
+ * operator's desk joins them.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 
 export const DESK = 'desk';
@@ -33,7 +36,8 @@ export class Network {
   }
 
   close(): void {
-    for (const id of [DESK, ...this.#machines]) spawnSync('ip', ['netns', 'del', this.#namespace(id)]);
+    for (const id of [DESK, ...this.#machines])
+      spawnSync('ip', ['netns', 'del', this.#namespace(id)]);
   }
 
   address(id: string): string {

@@ -1,4 +1,7 @@
-/** Nodes that start with an empty data folder: in a new cluster, in one that runs, and where most disks are gone. */
+/**
+ * Nodes that start with an empty data folder: in a new cluster, in one that runs, and where most
+ * disks are gone.
+ */
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -26,32 +29,37 @@ async function loseDisk(cluster: EmbeddedCluster, id: NodeId): Promise<void> {
 }
 
 describe('a node that comes back with an empty data folder', () => {
-  it.runIf(RUNS_FULL_SEARCHES)('causes no election, is refilled by the leader, and then votes again', async () => {
-    const cluster = await embeddedCluster();
-    const { dir } = cluster;
-    const client = await cluster.client();
-    for (let key = 0; key < KEYS; key += 1) await client.put(`key/${key}`, `value ${key}`);
-    const leader = await leaderOf(client, ids(3));
-    const { term } = await client.status(leader);
-    const [victim = N1, other = N2] = ids(3).filter((id) => id !== leader);
-    await loseDisk(cluster, victim);
-    await cluster.startNode(victim);
-    let writes = 0;
-    await until(async () => {
-      await client.put('meanwhile', String(writes));
-      writes += 1;
-      const status = await client.status(victim, { deadlineMs: 500, retry: false }).catch(() => null);
-      return status !== null && !status.repairing && status.lastIndex > KEYS ? true : null;
-    });
-    expect(await client.status(leader)).toMatchObject({ role: 'leader', term });
-    const log = (await readLastLogFileLines(dir, victim, 20)).join('\n');
-    expect(log).toContain(`${victim} has an empty disk and waits for`);
-    expect(log).toContain('repaired: the log is complete again');
-    // Without the vote of that node no other can be elected now.
-    await cluster.stopNode(leader);
-    await leaderOf(client, [victim, other]);
-    expect((await client.get('key/7')).kv?.value).toBe('value 7');
-  });
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'causes no election, is refilled by the leader, and then votes again',
+    async () => {
+      const cluster = await embeddedCluster();
+      const { dir } = cluster;
+      const client = await cluster.client();
+      for (let key = 0; key < KEYS; key += 1) await client.put(`key/${key}`, `value ${key}`);
+      const leader = await leaderOf(client, ids(3));
+      const { term } = await client.status(leader);
+      const [victim = N1, other = N2] = ids(3).filter((id) => id !== leader);
+      await loseDisk(cluster, victim);
+      await cluster.startNode(victim);
+      let writes = 0;
+      await until(async () => {
+        await client.put('meanwhile', String(writes));
+        writes += 1;
+        const status = await client
+          .status(victim, { deadlineMs: 500, retry: false })
+          .catch(() => null);
+        return status !== null && !status.repairing && status.lastIndex > KEYS ? true : null;
+      });
+      expect(await client.status(leader)).toMatchObject({ role: 'leader', term });
+      const log = (await readLastLogFileLines(dir, victim, 20)).join('\n');
+      expect(log).toContain(`${victim} has an empty disk and waits for`);
+      expect(log).toContain('repaired: the log is complete again');
+      // Without the vote of that node no other can be elected now.
+      await cluster.stopNode(leader);
+      await leaderOf(client, [victim, other]);
+      expect((await client.get('key/7')).kv?.value).toBe('value 7');
+    },
+  );
 });
 
 describe('two of three nodes that come back with empty data folders', () => {
@@ -70,7 +78,8 @@ describe('two of three nodes that come back with empty data folders', () => {
     await cluster.stopNode(intact);
     await loseDisk(cluster, leader);
     const waitsFor = async (id: NodeId): Promise<string> =>
-      (await client.status(id, { deadlineMs: 500, retry: false }).catch(() => null))?.waitsFor ?? '';
+      (await client.status(id, { deadlineMs: 500, retry: false }).catch(() => null))?.waitsFor ??
+      '';
     for (const id of empty) await cluster.startNode(id);
     await until(async () => (await waitsFor(other)).endsWith(`waits for ${intact} to answer`));
     await cluster.startNode(intact);
@@ -95,12 +104,15 @@ describe('a new cluster', () => {
     await runEmbeddedNode(dir, N1);
     await runEmbeddedNode(dir, N2);
     await until(async () =>
-      (await client.status(N1).catch(() => null))?.waitsFor?.endsWith('waits for n3 to answer') ? true : null,
+      (await client.status(N1).catch(() => null))?.waitsFor?.endsWith('waits for n3 to answer')
+        ? true
+        : null,
     );
     await runEmbeddedNode(dir, N3);
     await leaderOf(client, ids(3));
     await client.put('key', 'value');
-    for (const id of ids(3)) expect((await readLastLogFileLines(dir, id, 50)).join('\n')).not.toContain('repair');
+    for (const id of ids(3))
+      expect((await readLastLogFileLines(dir, id, 50)).join('\n')).not.toContain('repair');
   });
 
   it('refuses --new-cluster on a node that has data', async () => {

@@ -7,6 +7,8 @@ it.each([
   ['doctor', 4],
 ])('ends %s with exit code %i when no endpoint of etcd answers', async (command, exit) => {
   const [port] = await findFreePorts(1);
-  const run = await runCommand([command, '--url', `http://127.0.0.1:${port}`, '--json'], { XDG_CONFIG_HOME: '/nonexistent' });
+  const run = await runCommand([command, '--url', `http://127.0.0.1:${port}`, '--json'], {
+    XDG_CONFIG_HOME: '/nonexistent',
+  });
   expect([run.exit, JSON.parse(run.out).error.kind]).toEqual([exit, 'FAILED']);
 });

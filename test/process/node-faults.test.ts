@@ -7,7 +7,11 @@ import { clusterFilePaths } from '../../src/ops/cluster/files/directory.ts';
 import type { NativeDriver } from '../../src/ops/cluster/native-driver.ts';
 import { openLocalCluster } from '../../src/ops/cluster/open-driver.ts';
 import { readLastLogFileLines } from '../../src/ops/cluster/processes/node-log-file.ts';
-import { findNodeProcess, pauseNode, resumeNode } from '../../src/ops/cluster/processes/processes.ts';
+import {
+  findNodeProcess,
+  pauseNode,
+  resumeNode,
+} from '../../src/ops/cluster/processes/processes.ts';
 import type { DiskFaultEffect } from '../../src/store/fault/plan.ts';
 import { RUNS_FULL_SEARCHES, searchSample } from '../support/search-size.ts';
 import { ids, leaderOf, sharedCluster, until } from './in-home.ts';
@@ -33,9 +37,15 @@ async function open(): Promise<Running> {
 }
 
 const disk = (nodes: readonly NodeId[], effect: Partial<DiskFaultEffect>) =>
-  ({ type: 'disk', nodes, effect: { slowMs: [0, 0], hang: false, full: false, fail: null, ...effect }, forMs: null }) as const;
+  ({
+    type: 'disk',
+    nodes,
+    effect: { slowMs: [0, 0], hang: false, full: false, fail: null, ...effect },
+    forMs: null,
+  }) as const;
 
-const isDown = (dir: string, node: NodeId) => async () => ((await findNodeProcess(dir, node)).state === 'down' ? true : null);
+const isDown = (dir: string, node: NodeId) => async () =>
+  (await findNodeProcess(dir, node)).state === 'down' ? true : null;
 
 describe('a single node', () => {
   const singleProcess = sharedCluster({ nodes: 1 });
@@ -45,7 +55,9 @@ describe('a single node', () => {
     const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
     onTestFinished(() => driver.close());
     expect(driver.actionGroups.includes('power-loss')).toBe(false);
-    await expect(driver.act({ type: 'power-loss', nodes: ids(1), seed: null, forMs: null })).rejects.toThrow(/--operation-log/);
+    await expect(
+      driver.act({ type: 'power-loss', nodes: ids(1), seed: null, forMs: null }),
+    ).rejects.toThrow(/--operation-log/);
     expect(driver.status().nodes.map(({ state }) => state)).toEqual(['up']);
   });
 
@@ -55,12 +67,15 @@ describe('a single node', () => {
     const client = await cluster.client();
     await client.put('a', '1');
     await pauseNode(dir, 'n1');
-    const error = await client.put('a', '2', { deadlineMs: 700 }).catch((thrown: unknown) => thrown);
+    const error = await client
+      .put('a', '2', { deadlineMs: 700 })
+      .catch((thrown: unknown) => thrown);
     await resumeNode(dir, 'n1');
     expect(error).toBeInstanceOf(RpcError);
     expect(error).toMatchObject({ kind: 'UNKNOWN_OUTCOME', outcome: 'unknown' });
     await client.put('b', '3');
-    // The paused node had the write in its socket and applied it after all, so "definite" would have been wrong.
+    // The paused node had the write in its socket and applied it after all, so "definite" would
+    // have been wrong.
     expect((await client.get('a')).kv?.value).toBe('2');
   });
 });
@@ -75,7 +90,9 @@ describe('a disk fault', () => {
       return sync.maxMs >= 150 ? sync : null;
     });
     expect(slow.maxMs).toBeGreaterThanOrEqual(150);
-    await expect(driver.act({ type: 'undo' })).resolves.toMatchObject({ text: `healed disk ${follower} --slow 150ms..200ms` });
+    await expect(driver.act({ type: 'undo' })).resolves.toMatchObject({
+      text: `healed disk ${follower} --slow 150ms..200ms`,
+    });
     expect(driver.status().faults).toEqual([]);
   });
 
@@ -102,7 +119,9 @@ describe('a disk fault', () => {
       await driver.act({ type: 'heal', fault: null });
       await leaderOf(client, ids(3));
       await until(async () =>
-        (await client.get(effect.fail, { consistency: 'stale', node: follower })).kv === null ? null : true,
+        (await client.get(effect.fail, { consistency: 'stale', node: follower })).kv === null
+          ? null
+          : true,
       );
     },
   );
@@ -111,7 +130,12 @@ describe('a disk fault', () => {
 describe('a clock fault', () => {
   it('does not disturb calls when a follower runs twice as fast and an hour ahead', async () => {
     const { driver, client, follower } = await open();
-    await driver.act({ type: 'clock', nodes: [follower], effect: { rate: 2, offsetMs: 3_600_000 }, forMs: null });
+    await driver.act({
+      type: 'clock',
+      nodes: [follower],
+      effect: { rate: 2, offsetMs: 3_600_000 },
+      forMs: null,
+    });
     for (let i = 0; i < 20; i += 1) await client.put('a', String(i));
     expect((await client.get('a')).kv?.value).toBe('19');
     await driver.act({ type: 'heal', fault: null });
@@ -152,7 +176,10 @@ describe('a power loss', () => {
       for (let i = 0; i < 20; i += 1) await client.put(`second ${i}`, String(i));
       await cluster.stop();
       for (const id of ids(3)) {
-        for (const path of [clusterFilePaths.process(dir, id), clusterFilePaths.operations(dir, id)])
+        for (const path of [
+          clusterFilePaths.process(dir, id),
+          clusterFilePaths.operations(dir, id),
+        ])
           await writeFile(path, '', { mode: 0o600 });
       }
       await cluster.start();
@@ -170,7 +197,8 @@ describe('rot', () => {
     const { driver, client, follower, leader } = await open();
     for (let i = 0; i < 20; i += 1) await client.put(`third ${i}`, String(i));
     const { keys } = await client.status(leader);
-    const rot = (node: NodeId, force = false) => driver.act({ type: 'rot', nodes: [node], seed: 3, force });
+    const rot = (node: NodeId, force = false) =>
+      driver.act({ type: 'rot', nodes: [node], seed: 3, force });
     await expect(rot(follower)).resolves.toMatchObject({
       text: expect.stringMatching(/^damaged n\d \(\d bits? of wal\/0+1\.log\)$/),
     });
@@ -179,7 +207,9 @@ describe('rot', () => {
       return status !== null && !status.repairing && status.keys === keys ? true : null;
     });
     await expect(rot(leader)).rejects.toThrow(/majority/);
-    await expect(driver.act({ type: 'rot', nodes: [asNodeId('n7')], seed: null, force: false })).rejects.toThrow(/no node n7/);
+    await expect(
+      driver.act({ type: 'rot', nodes: [asNodeId('n7')], seed: null, force: false }),
+    ).rejects.toThrow(/no node n7/);
     await leaderOf(client, ids(3));
   });
 });
@@ -191,13 +221,18 @@ it('gives a node that was paused from outside the faults that were set and heale
     [{ type: 'isolate', nodes: [follower], forMs: null }, false],
     [{ type: 'heal', fault: null }, true],
   ] as const) {
-    const pids = await Promise.all(ids(3).map(async (id) => Number((await findNodeProcess(dir, id)).pid)));
+    const pids = await Promise.all(
+      ids(3).map(async (id) => Number((await findNodeProcess(dir, id)).pid)),
+    );
     for (const each of pids) process.kill(each, 'SIGSTOP');
-    for (const id of ids(3)) await until(async () => ((await findNodeProcess(dir, id)).state === 'paused' ? true : null));
+    for (const id of ids(3))
+      await until(async () => ((await findNodeProcess(dir, id)).state === 'paused' ? true : null));
     await driver.act(action).finally(() => {
       for (const each of pids) process.kill(each, 'SIGCONT');
     });
-    await until(async () => (((await client.status(follower)).leader !== null) === leads ? true : null));
+    await until(async () =>
+      ((await client.status(follower)).leader !== null) === leads ? true : null,
+    );
   }
   expect((await findNodeProcess(dir, follower)).pid).toBe(pid);
 });

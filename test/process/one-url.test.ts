@@ -1,4 +1,7 @@
-/** What is seen of a cluster by the url of a single node: all of it, whichever node leads, and with the nodes that are gone. */
+/**
+ * What is seen of a cluster by the url of a single node: all of it, whichever node leads, and with
+ * the nodes that are gone.
+ */
 
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -20,7 +23,10 @@ beforeEach(async () => {
 });
 
 const CHANGES = searchSize(10, 2);
-const environment = () => ({ RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: join(cluster.home, '.config') });
+const environment = () => ({
+  RAFTKV_HOME: cluster.home,
+  XDG_CONFIG_HOME: join(cluster.home, '.config'),
+});
 
 async function status(
   ...options: readonly string[]
@@ -33,7 +39,10 @@ async function status(
 it('a client that was given one url continues to write through changes of the leader', async () => {
   const { dir, file } = await findCluster({ home: cluster.home });
   const [first] = file.nodes;
-  const client = new ClusterClient({ endpoints: [first?.url ?? ''], token: await readAccessToken(dir, 'client') });
+  const client = new ClusterClient({
+    endpoints: [first?.url ?? ''],
+    token: await readAccessToken(dir, 'client'),
+  });
   onTestFinished(() => client.close());
   const watcher = await cluster.client();
   const leaderBut = (former: string | null): Promise<NodeId> =>
@@ -64,12 +73,21 @@ describe('a command with --url', () => {
     const leader = await cluster.leader();
     const to = file.nodes.map(({ id }) => id).find((id) => id !== leader) ?? '';
     const run = async (role: 'client' | 'admin'): Promise<string> => {
-      const args = ['--url', file.nodes[0]?.url ?? '', '--token-file', clusterFilePaths.token(dir, role), 'transfer', to];
+      const args = [
+        '--url',
+        file.nodes[0]?.url ?? '',
+        '--token-file',
+        clusterFilePaths.token(dir, role),
+        'transfer',
+        to,
+      ];
       const { out, err } = await runCommand(args, environment());
       return out + err;
     };
     expect(await run('client')).toContain('--token-file admin.token');
-    expect(await run('admin')).toContain(`to transfer leadership to ${to}\n${to} is now the leader`);
+    expect(await run('admin')).toContain(
+      `to transfer leadership to ${to}\n${to} is now the leader`,
+    );
     const client = await cluster.client();
     expect((await client.status(asNodeId(to))).role).toBe('leader');
   });
@@ -81,15 +99,44 @@ describe('status', () => {
     const { dir, file } = await findCluster({ home: cluster.home });
     const leader = await cluster.leader();
     const [asked, ...others] = [...file.nodes].sort(({ id }) => (id === leader ? -1 : 1));
-    const byUrl = ['--url', asked?.url ?? '', '--token-file', clusterFilePaths.token(dir, 'client')];
-    expect(await status()).toMatchObject({ exit: 0, first: expect.stringContaining('3/3 up'), rows: 3 });
-    expect(await status(...byUrl)).toMatchObject({ exit: 0, first: expect.stringContaining('3/3 up'), rows: 3 });
+    const byUrl = [
+      '--url',
+      asked?.url ?? '',
+      '--token-file',
+      clusterFilePaths.token(dir, 'client'),
+    ];
+    expect(await status()).toMatchObject({
+      exit: 0,
+      first: expect.stringContaining('3/3 up'),
+      rows: 3,
+    });
+    expect(await status(...byUrl)).toMatchObject({
+      exit: 0,
+      first: expect.stringContaining('3/3 up'),
+      rows: 3,
+    });
     await crashNode(cluster, others[0]?.id ?? '');
-    expect(await status()).toMatchObject({ exit: 0, first: expect.stringContaining('2/3 up'), rows: 3 });
-    expect(await status(...byUrl)).toMatchObject({ exit: 0, first: expect.stringContaining('2/3 up'), rows: 3 });
+    expect(await status()).toMatchObject({
+      exit: 0,
+      first: expect.stringContaining('2/3 up'),
+      rows: 3,
+    });
+    expect(await status(...byUrl)).toMatchObject({
+      exit: 0,
+      first: expect.stringContaining('2/3 up'),
+      rows: 3,
+    });
     await crashNode(cluster, others[1]?.id ?? '');
-    expect(await status()).toMatchObject({ exit: 4, first: expect.stringContaining('1/3 up'), rows: 3 });
-    expect(await status(...byUrl)).toMatchObject({ exit: 4, first: expect.stringContaining('1/3 up'), rows: 3 });
+    expect(await status()).toMatchObject({
+      exit: 4,
+      first: expect.stringContaining('1/3 up'),
+      rows: 3,
+    });
+    expect(await status(...byUrl)).toMatchObject({
+      exit: 4,
+      first: expect.stringContaining('1/3 up'),
+      rows: 3,
+    });
     await crashNode(cluster, asked?.id ?? '');
     expect(await status()).toMatchObject({ exit: 4, first: expect.stringContaining('0/3 up') });
     await stopAllNodes(dir);

@@ -6,7 +6,12 @@ import { needsBuild } from '../support/needs-build.ts';
 import { Hosts } from './hosts.ts';
 import { freshHome } from './in-home.ts';
 import { DESK } from './network.ts';
-import { buildPreviousRelease, canBuildRelease, PREVIOUS_RELEASE, writeTarball } from './released-program.ts';
+import {
+  buildPreviousRelease,
+  canBuildRelease,
+  PREVIOUS_RELEASE,
+  writeTarball,
+} from './released-program.ts';
 import { followPages } from './run-examples.ts';
 import { needsSandbox } from './sandbox.ts';
 

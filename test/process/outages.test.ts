@@ -1,4 +1,7 @@
-/** Torture's check of the diagnosis, under faults that stop writes for longer than its own faults do. */
+/**
+ * Torture's check of the diagnosis, under faults that stop writes for longer than its own faults
+ * do.
+ */
 
 import { expect, it, onTestFinished } from 'vitest';
 import { LIMITS } from '../../src/base/limits.ts';
@@ -11,7 +14,8 @@ import { sharedCluster } from './in-home.ts';
 
 const PATIENCE = { timeout: 30_000 };
 const processes = sharedCluster();
-// The check expects an error within 3 s, which holds for the program's default timeout. An extra election does not fail it.
+// The check expects an error within 3 s, which holds for the program's default timeout. An extra
+// election does not fail it.
 const embedded = sharedEmbeddedCluster({ electionMs: LIMITS.electionMs });
 
 const FAULTS = [

@@ -48,16 +48,26 @@ describe('a client of real nodes', () => {
     await work;
     expect(results.length).toBeGreaterThan(100);
     expect(results.every(Boolean)).toBe(true);
-    expect((await client.range({ prefix: 'swapped ', countOnly: true })).count).toBe(results.length);
+    expect((await client.range({ prefix: 'swapped ', countOnly: true })).count).toBe(
+      results.length,
+    );
   });
 
   it('reads stale data from any node, and reports a definite failure when no node can be reached', async () => {
     const client = await cluster.client();
     await client.put('a', '1');
-    const { kv } = await client.get('a', { consistency: 'stale', node: asNodeId('n1'), deadlineMs: 2_000 });
+    const { kv } = await client.get('a', {
+      consistency: 'stale',
+      node: asNodeId('n1'),
+      deadlineMs: 2_000,
+    });
     expect(kv === null || kv.value === '1').toBe(true);
     await cluster.stop();
-    await expect(client.get('a', { deadlineMs: 300 })).rejects.toMatchObject({ outcome: 'definite' });
-    await expect(client.put('a', '2', { deadlineMs: 300 })).rejects.toMatchObject({ outcome: 'definite' });
+    await expect(client.get('a', { deadlineMs: 300 })).rejects.toMatchObject({
+      outcome: 'definite',
+    });
+    await expect(client.put('a', '2', { deadlineMs: 300 })).rejects.toMatchObject({
+      outcome: 'definite',
+    });
   });
 });

@@ -1,4 +1,7 @@
-/** The packed project, installed in an empty folder without a network, does there what the README says. */
+/**
+ * The packed project, installed in an empty folder without a network, does there what the README
+ * says.
+ */
 
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -34,7 +37,8 @@ const env = () => ({
 async function node(...args: readonly string[]): Promise<string> {
   return (await run(process.execPath, args, { cwd: folder, env: env() })).stdout;
 }
-const raftkv = (...args: readonly string[]): Promise<string> => node(installed('bin/raftkv-tui.js'), ...args);
+const raftkv = (...args: readonly string[]): Promise<string> =>
+  node(installed('bin/raftkv-tui.js'), ...args);
 
 beforeAll(async () => {
   folder = await realpath(await mkdtemp(join(tmpdir(), 'raftkv-package-')));
@@ -42,9 +46,13 @@ beforeAll(async () => {
   packed = (await run('tar', ['-tf', tarball])).stdout.match(/(?<=^package\/).+/gm) ?? [];
   await writeFile(join(folder, 'package.json'), '{ "private": true, "type": "module" }');
   // With an empty cache and no network, this fails if the package needs any other.
-  await run('npm', ['install', '--offline', '--no-audit', '--no-fund', '--cache', join(folder, 'cache'), tarball], {
-    cwd: folder,
-  });
+  await run(
+    'npm',
+    ['install', '--offline', '--no-audit', '--no-fund', '--cache', join(folder, 'cache'), tarball],
+    {
+      cwd: folder,
+    },
+  );
   await raftkv('start', '1', '--detach');
 });
 afterAll(async () => {
@@ -59,7 +67,9 @@ describe('the installed package', () => {
   });
 
   it('runs the first program of the guide to the client as printed', async () => {
-    const [, program = ''] = (await readFile(join(ROOT, 'docs/guides/client.md'), 'utf8')).match(/```js.*?\n(.*?)```/s) ?? [];
+    const [, program = ''] =
+      (await readFile(join(ROOT, 'docs/guides/client.md'), 'utf8')).match(/```js.*?\n(.*?)```/s) ??
+      [];
     expect(program).toContain("from 'raftkv-tui/client'");
     await writeFile(join(folder, 'printed.js'), program);
     expect(await node('printed.js')).toContain("value: 'hello'");
@@ -69,15 +79,41 @@ describe('the installed package', () => {
     // Inferred types would bring those of the whole schema library along.
     expect(await readFile(installed('dist/lib/client.d.cts'), 'utf8')).not.toContain('Zod');
     await cp(join(import.meta.dirname, 'typed-program.txt'), join(folder, 'typed.ts'));
-    const options = { target: 'es2023', module: 'nodenext', strict: true, skipLibCheck: false, types: [], rootDir: '.' };
-    await writeFile(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: options, files: ['typed.ts'] }));
-    const compiled = await node(join(ROOT, 'node_modules/typescript/bin/tsc'), '-p', '.').catch(({ stdout }) => stdout);
+    const options = {
+      target: 'es2023',
+      module: 'nodenext',
+      strict: true,
+      skipLibCheck: false,
+      types: [],
+      rootDir: '.',
+    };
+    await writeFile(
+      join(folder, 'tsconfig.json'),
+      JSON.stringify({ compilerOptions: options, files: ['typed.ts'] }),
+    );
+    const compiled = await node(join(ROOT, 'node_modules/typescript/bin/tsc'), '-p', '.').catch(
+      ({ stdout }) => stdout,
+    );
     expect(compiled).toBe('');
-    expect(await node('typed.js')).toBe('typed:1 one\ntyped:2 two\nput typed:3\nTOO_LARGE definite\n');
+    expect(await node('typed.js')).toBe(
+      'typed:1 one\ntyped:2 two\nput typed:3\nTOO_LARGE definite\n',
+    );
   });
 
   it('runs its threads', async () => {
-    const output = await raftkv('simulate', '--seed', '1', '--seeds', '2', '--jobs', '2', '--seconds', '1', '--nodes', '1');
+    const output = await raftkv(
+      'simulate',
+      '--seed',
+      '1',
+      '--seeds',
+      '2',
+      '--jobs',
+      '2',
+      '--seconds',
+      '1',
+      '--nodes',
+      '1',
+    );
     expect(output).toContain('no invariant was violated');
   });
 
@@ -90,7 +126,9 @@ describe('the installed package', () => {
         /^(?:import|export) (?:[^'"\n]* from )?"([^"]+)";$|\b(?:import|(?<==\s|=>\s)require)\("([^"]+)"\)/gm,
       )) {
         const target = atStart ?? late;
-        const isThere = target.startsWith('.') ? packed.includes(join(dirname(path), target)) : isBuiltin(target);
+        const isThere = target.startsWith('.')
+          ? packed.includes(join(dirname(path), target))
+          : isBuiltin(target);
         if (!isThere && !fromInkModule.includes(target)) missing.push(`${path}: ${target}`);
       }
     }
@@ -99,7 +137,8 @@ describe('the installed package', () => {
 
   it('has the notices of the packages in it, and no source map', async () => {
     const notices = await readFile(installed('dist/NOTICES.txt'), 'utf8');
-    for (const name of ['ink', 'react', 'ws', 'zod']) expect(notices).toMatch(new RegExp(`^${name} [0-9.]+ \\(MIT\\)$`, 'm'));
+    for (const name of ['ink', 'react', 'ws', 'zod'])
+      expect(notices).toMatch(new RegExp(`^${name} [0-9.]+ \\(MIT\\)$`, 'm'));
     expect(packed.filter((path) => path.endsWith('.map'))).toEqual([]);
   });
 });
@@ -108,7 +147,11 @@ describe('the examples, copied out of the installed package', () => {
   beforeAll(() => cp(installed('examples'), folder, { recursive: true }));
 
   function start(...args: readonly string[]) {
-    const child = spawn(process.execPath, args, { cwd: folder, env: env(), stdio: ['ignore', 'pipe', 'inherit'] });
+    const child = spawn(process.execPath, args, {
+      cwd: folder,
+      env: env(),
+      stdio: ['ignore', 'pipe', 'inherit'],
+    });
     const exited = once(child, 'close');
     const stop = (): Promise<unknown> => {
       child.kill();
@@ -122,7 +165,8 @@ describe('the examples, copied out of the installed package', () => {
   it('are shorter than 40 lines', async () => {
     const examples = packed.filter((path) => /^examples\/.*\.mjs$/.test(path));
     expect(examples).toHaveLength(12);
-    for (const path of examples) expect((await readFile(installed(path), 'utf8')).split('\n').length, path).toBeLessThan(40);
+    for (const path of examples)
+      expect((await readFile(installed(path), 'utf8')).split('\n').length, path).toBeLessThan(40);
   });
 
   it.runIf(RUNS_FULL_SEARCHES).each([
@@ -159,32 +203,49 @@ describe('the examples, copied out of the installed package', () => {
   });
 
   it.runIf(RUNS_FULL_SEARCHES)('pass the failover test', async () => {
-    expect(await node('--test', '--test-reporter', 'tap', 'failover.test.mjs')).toContain('# pass 1');
+    expect(await node('--test', '--test-reporter', 'tap', 'failover.test.mjs')).toContain(
+      '# pass 1',
+    );
   });
 
-  it.runIf(RUNS_FULL_SEARCHES)('count twice after a lost reply, and once in the corrected form', async () => {
-    expect(await node('--test', '--test-reporter', 'tap', 'lost-reply.test.mjs')).toContain('# pass 2');
-  });
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'count twice after a lost reply, and once in the corrected form',
+    async () => {
+      expect(await node('--test', '--test-reporter', 'tap', 'lost-reply.test.mjs')).toContain(
+        '# pass 2',
+      );
+    },
+  );
 
   for (const [ENGINE, options] of Object.entries({ raftkv: {}, etcd: needs('etcd') }))
     it.runIf(RUNS_FULL_SEARCHES)(`pass one test on the engine ${ENGINE}`, options, async () => {
       const args = ['--test', '--test-reporter', 'tap', 'either-engine.test.mjs'];
-      expect((await run(process.execPath, args, { cwd: folder, env: { ...env(), ENGINE } })).stdout).toContain('# pass 1');
+      expect(
+        (await run(process.execPath, args, { cwd: folder, env: { ...env(), ENGINE } })).stdout,
+      ).toContain('# pass 1');
     });
 });
 
 describe('on a Node that is too old', () => {
-  const OLD = "data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '20.11.1' })";
-  const launch = (): Promise<string> => node('--import', OLD, installed('bin/raftkv-tui.js'), '--version');
+  const OLD =
+    "data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '20.11.1' })";
+  const launch = (): Promise<string> =>
+    node('--import', OLD, installed('bin/raftkv-tui.js'), '--version');
   const beside = (): string => join(folder, 'node_modules/node');
 
   it('tells how to install a newer one where it looks for it, also when the one there is too old itself', async () => {
     const advice = `this is 20.11.1. Install one with: npm --prefix '${folder}' install node@24`;
-    await expect(launch()).rejects.toMatchObject({ code: 1, stderr: expect.stringContaining(advice) });
+    await expect(launch()).rejects.toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining(advice),
+    });
     await mkdir(join(beside(), 'bin'), { recursive: true });
     await writeFile(join(beside(), 'package.json'), '{ "name": "node", "version": "18.0.0" }');
     await writeFile(join(beside(), 'bin/node'), '');
-    await expect(launch()).rejects.toMatchObject({ code: 1, stderr: expect.stringContaining(advice) });
+    await expect(launch()).rejects.toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining(advice),
+    });
     await rm(beside(), { recursive: true });
   });
 

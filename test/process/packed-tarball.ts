@@ -9,10 +9,16 @@ import { ROOT } from '../docs/pages.ts';
 
 const run = promisify(execFile);
 
-/** A whole run begins with a build, which empties dist/. In any other run, the tarball there may be older than the manual. */
+/**
+ * A whole run begins with a build, which empties dist/. In any other run, the tarball there may be
+ * older than the manual.
+ */
 const IS_SHARED = process.env['TEST_BUNDLES'] === '1';
 
-/** Writes the tarball into `folder`, and resolves with its path. The files of a whole run pack it only once. */
+/**
+ * Writes the tarball into `folder`, and resolves with its path. The files of a whole run pack it
+ * only once.
+ */
 export async function packInto(folder: string): Promise<string> {
   const name = `raftkv-tui-${readProgramVersion()}.tgz`;
   const tarball = join(folder, name);

@@ -1,4 +1,7 @@
-/** Does the kubelet's work for the StatefulSet kv in the namespace shop: it mounts the Secret and the volumes, and probes the pods. */
+/**
+ * Does the kubelet's work for the StatefulSet kv in the namespace shop: it mounts the Secret and
+ * the volumes, and probes the pods.
+ */
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { type Container, type Containers, ENTRYPOINT, sh } from './containers.ts';
@@ -11,22 +14,34 @@ interface SecretVolume {
 }
 
 export interface PodSpec {
-  readonly securityContext: { readonly runAsUser: number; readonly runAsGroup: number; readonly fsGroup: number };
+  readonly securityContext: {
+    readonly runAsUser: number;
+    readonly runAsGroup: number;
+    readonly fsGroup: number;
+  };
   readonly volumes: readonly { readonly secret?: SecretVolume }[];
   readonly containers: readonly [
     {
       readonly args: readonly string[];
       readonly ports: readonly [{ readonly containerPort: number }];
       readonly readinessProbe: { readonly httpGet: { readonly path: string } };
-      readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string; readonly readOnly?: boolean }[];
+      readonly volumeMounts: readonly {
+        readonly name: string;
+        readonly mountPath: string;
+        readonly readOnly?: boolean;
+      }[];
     },
   ];
 }
 
 export const POD_NAMES = ['kv-0', 'kv-1', 'kv-2', 'kv-3', 'kv-4'];
-const NAMES = { 'kv.shop.svc': 'kv-1', ...Object.fromEntries(POD_NAMES.map((pod) => [`${pod}.kv-peers.shop.svc`, pod])) };
+const NAMES = {
+  'kv.shop.svc': 'kv-1',
+  ...Object.fromEntries(POD_NAMES.map((pod) => [`${pod}.kv-peers.shop.svc`, pod])),
+};
 
-const secretDirOf = (site: Containers, pod: string): string => site.volume(`secret-${pod}`, 0, 0, 0o755);
+const secretDirOf = (site: Containers, pod: string): string =>
+  site.volume(`secret-${pod}`, 0, 0, 0o755);
 
 /** Writes a Secret into a new folder, and then points the link `..data` to it. */
 export function mountSecret(
@@ -44,7 +59,8 @@ export function mountSecret(
     const file = join(version, path);
     const content = data[key];
     if (content === undefined && secret?.optional === true) continue;
-    if (content === undefined) throw new Error(`${pod} cannot mount its Secret, which lacks ${key}.`);
+    if (content === undefined)
+      throw new Error(`${pod} cannot mount its Secret, which lacks ${key}.`);
     fs.mkdirSync(dirname(file), { recursive: true });
     fs.writeFileSync(file, Buffer.from(content, 'base64'), { mode: mode ?? secret?.defaultMode });
     fs.chownSync(file, 0, spec.securityContext.fsGroup);
@@ -65,7 +81,10 @@ export function containerOfPod(site: Containers, pod: string, spec: PodSpec): Co
     user: `${runAsUser}:${runAsGroup}`,
     groups: [String(fsGroup)],
     mounts: volumeMounts.map(({ name, mountPath, readOnly }) => {
-      const source = name === 'config' ? secretDirOf(site, pod) : site.volume(`${name}-${pod}`, 0, fsGroup, 0o2775);
+      const source =
+        name === 'config'
+          ? secretDirOf(site, pod)
+          : site.volume(`${name}-${pod}`, 0, fsGroup, 0o2775);
       return `${source}:${mountPath}:${readOnly ? 'ro' : 'rw'}`;
     }),
     command: [...ENTRYPOINT, ...args.map((word) => word.replace('$(POD_NAME)', pod))],

@@ -11,29 +11,50 @@ const FIRST_RELEASE = 'c33900a';
 export const PREVIOUS_RELEASE = '31fbc37f';
 const REPOSITORY = resolve(import.meta.dirname, '../..');
 
-/** The build needs the history of the repository and npm's registry, so only full searches make it. */
+/**
+ * The build needs the history of the repository and npm's registry, so only full searches make it.
+ */
 export function canBuildRelease(commit: string = FIRST_RELEASE): boolean {
   if (!RUNS_FULL_SEARCHES) return false;
   try {
-    execFileSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: REPOSITORY, stdio: 'ignore' });
+    execFileSync('git', ['cat-file', '-e', `${commit}^{commit}`], {
+      cwd: REPOSITORY,
+      stdio: 'ignore',
+    });
     return true;
   } catch {
     return false;
   }
 }
 
-/** Resolves with the path of the first release's program. Its own `prepare` script builds it, in about a minute. */
+/**
+ * Resolves with the path of the first release's program. Its own `prepare` script builds it, in
+ * about a minute.
+ */
 export async function buildReleasedProgram(): Promise<string> {
-  return join(await buildRelease(FIRST_RELEASE, 'npm ci --no-audit --no-fund'), 'bin', 'raftkv-tui.js');
+  return join(
+    await buildRelease(FIRST_RELEASE, 'npm ci --no-audit --no-fund'),
+    'bin',
+    'raftkv-tui.js',
+  );
 }
 
-/** Resolves with the folder of the previous release. It is built with the packages of this clone, which takes only seconds. */
+/**
+ * Resolves with the folder of the previous release. It is built with the packages of this clone,
+ * which takes only seconds.
+ */
 export function buildPreviousRelease(): Promise<string> {
   const modules = join(REPOSITORY, 'node_modules');
-  return buildRelease(PREVIOUS_RELEASE, `ln -s '${modules}' node_modules && node build/build.mjs --noCheck && rm node_modules`);
+  return buildRelease(
+    PREVIOUS_RELEASE,
+    `ln -s '${modules}' node_modules && node build/build.mjs --noCheck && rm node_modules`,
+  );
 }
 
-/** Packs a built folder into `out` as `npm run package` does, but faster. Returns the path of the tarball. */
+/**
+ * Packs a built folder into `out` as `npm run package` does, but faster. Returns the path of the
+ * tarball.
+ */
 export function writeTarball(folder: string, out: string): string {
   const {
     scripts: _,
@@ -60,7 +81,9 @@ async function buildRelease(commit: string, buildLine: string): Promise<string> 
   const run = (line: string) => promisify(execFile)('sh', ['-c', line], { cwd: REPOSITORY });
   try {
     await run(`git archive ${commit} | tar -x -C '${draft}'`);
-    await run(`cd '${draft}' && export PATH='${dirname(process.execPath)}':"$PATH" && ${buildLine}`);
+    await run(
+      `cd '${draft}' && export PATH='${dirname(process.execPath)}':"$PATH" && ${buildLine}`,
+    );
     // Another run may have built it meanwhile.
     await rename(draft, folder).catch(() => null);
   } finally {

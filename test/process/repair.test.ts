@@ -34,42 +34,52 @@ async function damageLog(dir: string, id: string): Promise<string> {
 
 // The bug: after one flipped bit a node refused to start until a person restored a backup.
 describe('a node whose log was damaged while it was down', () => {
-  it.runIf(RUNS_FULL_SEARCHES)('reports the repair, gets the lost entries from the others, and can lead again', async () => {
-    const cluster = await testCluster();
-    const { dir } = cluster;
-    const client = await cluster.client();
-    const victim = await leaderOf(client, ids(3));
-    for (let key = 0; key < KEYS; key += 1) await client.put(`key/${key}`, `value ${key}`);
-    await killNode(dir, victim);
-    await damageLog(dir, victim);
-    const others = ids(3).filter((id) => id !== victim);
-    await leaderOf(client, others);
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'reports the repair, gets the lost entries from the others, and can lead again',
+    async () => {
+      const cluster = await testCluster();
+      const { dir } = cluster;
+      const client = await cluster.client();
+      const victim = await leaderOf(client, ids(3));
+      for (let key = 0; key < KEYS; key += 1) await client.put(`key/${key}`, `value ${key}`);
+      await killNode(dir, victim);
+      await damageLog(dir, victim);
+      const others = ids(3).filter((id) => id !== victim);
+      await leaderOf(client, others);
 
-    const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
-    onTestFinished(() => driver.close());
-    await driver.act({ type: 'isolate', nodes: [victim], forMs: null });
-    await driver.act({ type: 'restart', nodes: [victim] });
-    const cutOff = await client.status(victim);
-    expect(cutOff).toMatchObject({ repairing: true, role: 'follower', leader: null });
-    expect(cutOff.lastIndex).toBeLessThan(KEYS);
-    const told = (await readLastLogFileLines(dir, victim, 20)).join('\n');
-    expect(told).toContain('damaged log: the entries after the damage are kept in quarantine');
-    expect(told).toContain('repairing: no vote until the lost entries are restored');
-    expect(await readdir(join(clusterFilePaths.data(dir, victim), 'quarantine'))).toHaveLength(1);
+      const driver = await openLocalCluster('default', { home: cluster.home, watch: false });
+      onTestFinished(() => driver.close());
+      await driver.act({ type: 'isolate', nodes: [victim], forMs: null });
+      await driver.act({ type: 'restart', nodes: [victim] });
+      const cutOff = await client.status(victim);
+      expect(cutOff).toMatchObject({ repairing: true, role: 'follower', leader: null });
+      expect(cutOff.lastIndex).toBeLessThan(KEYS);
+      const told = (await readLastLogFileLines(dir, victim, 20)).join('\n');
+      expect(told).toContain('damaged log: the entries after the damage are kept in quarantine');
+      expect(told).toContain('repairing: no vote until the lost entries are restored');
+      expect(await readdir(join(clusterFilePaths.data(dir, victim), 'quarantine'))).toHaveLength(1);
 
-    await driver.act({ type: 'heal', fault: null });
-    await until(async () => ((await client.status(victim).catch(() => null))?.repairing === false ? true : null));
-    await until(async () =>
-      (await readLastLogFileLines(dir, victim, 20)).join('\n').includes('repaired: the log is complete again') ? true : null,
-    );
-    // A transfer is given up when its target is not quick enough; it may be asked for again.
-    await until(async () => {
-      if ((await leaderOf(client, ids(3))) === victim) return true;
-      await driver.act({ type: 'transfer', to: victim }).catch(() => null);
-      return null;
-    });
-    for (let key = 0; key < KEYS; key += 1) expect((await client.get(`key/${key}`)).kv?.value).toBe(`value ${key}`);
-  });
+      await driver.act({ type: 'heal', fault: null });
+      await until(async () =>
+        (await client.status(victim).catch(() => null))?.repairing === false ? true : null,
+      );
+      await until(async () =>
+        (await readLastLogFileLines(dir, victim, 20))
+          .join('\n')
+          .includes('repaired: the log is complete again')
+          ? true
+          : null,
+      );
+      // A transfer is given up when its target is not quick enough; it may be asked for again.
+      await until(async () => {
+        if ((await leaderOf(client, ids(3))) === victim) return true;
+        await driver.act({ type: 'transfer', to: victim }).catch(() => null);
+        return null;
+      });
+      for (let key = 0; key < KEYS; key += 1)
+        expect((await client.get(`key/${key}`)).kv?.value).toBe(`value ${key}`);
+    },
+  );
 });
 
 describe('a single node whose log was damaged', () => {
@@ -81,7 +91,9 @@ describe('a single node whose log was damaged', () => {
     const n1 = asNodeId('n1');
     await cluster.stopNode(n1);
     const file = await damageLog(dir, n1);
-    const refusal = await startCluster({ home: cluster.home }).catch((error: Error) => error.message);
+    const refusal = await startCluster({ home: cluster.home }).catch(
+      (error: Error) => error.message,
+    );
     expect(refusal).toContain(file);
     expect(refusal).toMatch(/at byte \d+: .* index \d+ in term \d+/);
     expect(refusal).toContain('raftkv-tui node --config FILE --accept-data-loss');
@@ -89,9 +101,13 @@ describe('a single node whose log was damaged', () => {
     expect(out).toContain('quarantine/');
     expect(out).toContain('-> raftkv-tui recover');
 
-    const node = spawn(process.execPath, [PROGRAM, 'node', '--config', clusterFilePaths.config(dir, n1), '--accept-data-loss'], {
-      stdio: ['ignore', 'ignore', 'pipe'],
-    });
+    const node = spawn(
+      process.execPath,
+      [PROGRAM, 'node', '--config', clusterFilePaths.config(dir, n1), '--accept-data-loss'],
+      {
+        stdio: ['ignore', 'ignore', 'pipe'],
+      },
+    );
     onTestFinished(() => void node.kill('SIGKILL'));
     let told = '';
     node.stderr.on('data', (chunk: Buffer) => {

@@ -1,4 +1,7 @@
-/** npm replaces the package while a process from it is running. That process never mixes the files of two builds. */
+/**
+ * npm replaces the package while a process from it is running. That process never mixes the files
+ * of two builds.
+ */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, mkdir, readdir, rm, writeFile } from 'node:fs/promises';
@@ -25,7 +28,11 @@ it('lets an open shell run a command whose code it has not yet loaded', async ()
   for (const path of SHELL_FILES) await cp(join(ROOT, path), inPackage(path), { recursive: true });
   await startCluster({ home: home.path, name: 'default', count: 1, detach: true });
   const env = { ...process.env, NODE_DISABLE_COMPILE_CACHE: '1' };
-  const shell = spawn(process.execPath, [inPackage('bin/raftkv-tui.js'), 'sh', '--home', home.path], { env });
+  const shell = spawn(
+    process.execPath,
+    [inPackage('bin/raftkv-tui.js'), 'sh', '--home', home.path],
+    { env },
+  );
   onTestFinished(() => void shell.kill('SIGKILL'));
   const lines = createInterface(shell.stdout)[Symbol.asyncIterator]();
   const put = async (): Promise<void> => {
@@ -37,7 +44,8 @@ it('lets an open shell run a command whose code it has not yet loaded', async ()
   await put();
 
   await writeFile(inPackage('dist/build-id'), 'another');
-  for (const name of await readdir(inPackage('dist/program'))) await rm(inPackage(`dist/program/${name}`));
+  for (const name of await readdir(inPackage('dist/program')))
+    await rm(inPackage(`dist/program/${name}`));
 
   let errors = '';
   shell.stderr.on('data', (chunk) => (errors += chunk));
@@ -46,7 +54,10 @@ it('lets an open shell run a command whose code it has not yet loaded', async ()
   expect({ errors, exitCode }).toEqual({ errors: '', exitCode: 0 });
 });
 
-/** Runs `code` in a small package, with the module under test as `files`. `replace()` puts another build in its place. */
+/**
+ * Runs `code` in a small package, with the module under test as `files`. `replace()` puts another
+ * build in its place.
+ */
 async function runInPackage(code: string): Promise<string> {
   await mkdir(inPackage('dist'), { recursive: true });
   await cp(join(ROOT, 'dist/base/package-files.js'), inPackage('dist/base/package-files.js'));
@@ -80,8 +91,16 @@ it.each([
   ['refuses a thread of the other build', `replace(); ${START_THREAD}`, REPLACED],
   ['refuses a file of the other build', `replace(); ${READ}`, REPLACED],
   ['keeps no file of the other build', `replace(); ${KEEP} ${READ}`, REPLACED],
-  ['explains a file that the other build lacks', "replace(); files.readPackageFile('dist/gone.js');", REPLACED],
-  ['continues if the same build is installed again', `install('old'); ${START_THREAD}`, 'thread of old'],
+  [
+    'explains a file that the other build lacks',
+    "replace(); files.readPackageFile('dist/gone.js');",
+    REPLACED,
+  ],
+  [
+    'continues if the same build is installed again',
+    `install('old'); ${START_THREAD}`,
+    'thread of old',
+  ],
 ])('%s', async (_, code, expected) => {
   expect(await runInPackage(code)).toContain(expected);
 });

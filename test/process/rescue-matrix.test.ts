@@ -1,8 +1,19 @@
 /**
- * Running nodes meet accidents while programs write. An operator then types what `doctor` and `stop` print, and every acknowledged
- * write must be there afterwards. test/ops/damage has the accidents of stopped nodes.
+ * Running nodes meet accidents while programs write. An operator then types what `doctor` and
+ * `stop` print, and every acknowledged write must be there afterwards. test/ops/damage has the
+ * accidents of stopped nodes.
  */
-import { closeSync, cpSync, mkdirSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
@@ -34,12 +45,17 @@ function overwrite(file: string, at: number) {
   closeSync(handle);
 }
 
-/** The record lies far from the end of the log, which the node samples to notice a replaced file. */
+/**
+ * The record lies far from the end of the log, which the node samples to notice a replaced file.
+ */
 const damageRecord = (data: string, key: number) =>
   overwrite(logOf(data), readFileSync(logOf(data)).indexOf(`early-value-${key}.`));
 
 interface Accident {
-  /** `older` is the log before the programs began to write, and `place` numbers the nodes that are hit. */
+  /**
+   * `older` is the log before the programs began to write, and `place` numbers the nodes that are
+   * hit.
+   */
   readonly apply: (data: string, older: Buffer, place: number) => void;
   readonly isNoticed: (status: Awaited<ReturnType<RaftKvClient['status']>>) => boolean;
 }
@@ -57,7 +73,10 @@ const ACCIDENTS = {
   },
   'a damaged vote': { apply: (data) => overwrite(join(data, 'meta-a'), 20), isNoticed: hasDamage },
   'damage in one place': { apply: (data) => damageRecord(data, 2), isNoticed: hasDamage },
-  'damage in different places': { apply: (data, _, place) => damageRecord(data, 2 + 2 * place), isNoticed: hasDamage },
+  'damage in different places': {
+    apply: (data, _, place) => damageRecord(data, 2 + 2 * place),
+    isNoticed: hasDamage,
+  },
 } satisfies Record<string, Accident>;
 
 type Cell = readonly [accident: keyof typeof ACCIDENTS, hit: number, size: number];
@@ -67,7 +86,9 @@ const SIZES = [
   [2, 3],
   [3, 3],
 ] as const;
-const ALL_CELLS = Object.keys(ACCIDENTS).flatMap((name) => SIZES.map(([hit, size]) => [name, hit, size] as Cell));
+const ALL_CELLS = Object.keys(ACCIDENTS).flatMap((name) =>
+  SIZES.map(([hit, size]) => [name, hit, size] as Cell),
+);
 const chooseCells = (sample: readonly Cell[]) => (RUNS_LONG_SEARCHES ? ALL_CELLS : sample);
 
 /** Writes through the library, and through commands, which the faults of clients spare. */
@@ -81,8 +102,10 @@ function startWriters({ client, run }: Site) {
       else await setImmediate();
     }
   };
-  const byLibrary = (key: string) => client.put(key, 'v', { deadlineMs: 1_000 }).then(Boolean, () => false);
-  const byCommand = async (key: string) => (await run('put', key, 'v', '--deadline', '1s')).exit === 0;
+  const byLibrary = (key: string) =>
+    client.put(key, 'v', { deadlineMs: 1_000 }).then(Boolean, () => false);
+  const byCommand = async (key: string) =>
+    (await run('put', key, 'v', '--deadline', '1s')).exit === 0;
   const writers = Promise.all([write('library', byLibrary), write('command', byCommand)]);
   const stop = () => {
     isWriting = false;
@@ -94,14 +117,17 @@ function startWriters({ client, run }: Site) {
 
 async function writeEarlyKeys({ client }: Site) {
   const keys = Array.from({ length: EARLY_KEYS }, (_, number) => `early-${number}`);
-  for (const [number, key] of keys.entries()) await client.put(key, `early-value-${number}.`, { deadlineMs: 30_000 });
+  for (const [number, key] of keys.entries())
+    await client.put(key, `early-value-${number}.`, { deadlineMs: 30_000 });
   return keys;
 }
 
 async function awaitEqualLogs({ client, ids: all }: Site) {
   await until(async () => {
     const statuses = await Promise.all(all.map((id) => client.status(id)));
-    return statuses.every(({ durableIndex, life }) => life !== undefined && durableIndex === statuses[0]?.lastIndex);
+    return statuses.every(
+      ({ durableIndex, life }) => life !== undefined && durableIndex === statuses[0]?.lastIndex,
+    );
   });
 }
 
@@ -114,8 +140,10 @@ async function causeUnderWrites(site: Site, [name, hit]: Cell) {
   await until(() => writers.acknowledged.filter((key) => key.startsWith('command')).length > 2);
 
   const accident: Accident = ACCIDENTS[name];
-  for (const [place, id] of victims.entries()) accident.apply(site.data(id), olderLogs[place] ?? Buffer.of(), place);
-  for (const id of victims) await until(async () => accident.isNoticed(await site.client.status(id)));
+  for (const [place, id] of victims.entries())
+    accident.apply(site.data(id), olderLogs[place] ?? Buffer.of(), place);
+  for (const id of victims)
+    await until(async () => accident.isNoticed(await site.client.status(id)));
   return { early, writers };
 }
 
@@ -131,7 +159,8 @@ async function askDoctor({ run }: Site): Promise<readonly Step[]> {
 }
 
 /** The cluster's flags are left out, since `run` has its own. */
-const wordsOf = (line: string) => line.replace(/^raftkv-tui | --(cluster|home) \S+/g, '').split(' ');
+const wordsOf = (line: string) =>
+  line.replace(/^raftkv-tui | --(cluster|home) \S+/g, '').split(' ');
 
 async function type({ run }: Site, line: string) {
   const words = wordsOf(line);
@@ -141,16 +170,27 @@ async function type({ run }: Site, line: string) {
 }
 
 async function expectKeys({ run }: Site, keys: readonly string[]) {
-  const { out } = await until(() => run('export', '-').then((result) => result.exit === 0 && result));
+  const { out } = await until(() =>
+    run('export', '-').then((result) => result.exit === 0 && result),
+  );
   expect(keys.filter((key) => !out.includes(`"${key}"`))).toEqual([]);
 }
 
 describe('a local cluster', () => {
   async function createSite(nodes: number): Promise<Site> {
     const cluster = await testCluster({ nodes });
-    const env = { RAFTKV_HOME: cluster.home, XDG_CONFIG_HOME: cluster.home, XDG_STATE_HOME: cluster.home };
+    const env = {
+      RAFTKV_HOME: cluster.home,
+      XDG_CONFIG_HOME: cluster.home,
+      XDG_STATE_HOME: cluster.home,
+    };
     const data = (id: string) => clusterFilePaths.data(cluster.dir, id);
-    return { ids: ids(nodes), client: await cluster.client(), data, run: (...words) => runCommand(words, env) };
+    return {
+      ids: ids(nodes),
+      client: await cluster.client(),
+      data,
+      run: (...words) => runCommand(words, env),
+    };
   }
 
   it.each(
@@ -190,9 +230,14 @@ describe('a cluster of init', () => {
     const env = { RAFTKV_HOME: join(root, 'home'), XDG_CONFIG_HOME: root, XDG_STATE_HOME: root };
     const ports = await findFreePorts(size);
     const members = ids(size).flatMap((id, at) => ['--node', `${id}=127.0.0.1:${ports[at]}`]);
-    expect(await runCommand(['init', ...members, '--out', operatorDir], env)).toMatchObject({ exit: 0 });
+    expect(await runCommand(['init', ...members, '--out', operatorDir], env)).toMatchObject({
+      exit: 0,
+    });
 
-    const nodes = new NodeGroup({ config: (id) => join(root, id, 'node.json'), log: (id) => join(root, `${id}.log`) });
+    const nodes = new NodeGroup({
+      config: (id) => join(root, id, 'node.json'),
+      log: (id) => join(root, `${id}.log`),
+    });
     const client = new RaftKvClient({
       endpoints: ports.map((port) => `wss://127.0.0.1:${port}`),
       token: readFileSync(join(operatorDir, 'client.token'), 'utf8').trim(),
@@ -209,8 +254,18 @@ describe('a cluster of init', () => {
     }
 
     const run = (...words: readonly string[]) =>
-      runCommand([...words.map((word) => (word === 'disks' ? copies : word)), '--cluster', operatorDir], env);
-    return { ids: ids(size), client, data: (id: string) => join(root, id, 'data'), run, nodes, copies };
+      runCommand(
+        [...words.map((word) => (word === 'disks' ? copies : word)), '--cluster', operatorDir],
+        env,
+      );
+    return {
+      ids: ids(size),
+      client,
+      data: (id: string) => join(root, id, 'data'),
+      run,
+      nodes,
+      copies,
+    };
   }
 
   type InitSite = Awaited<ReturnType<typeof createSite>>;
@@ -226,7 +281,8 @@ describe('a cluster of init', () => {
   }
 
   function copyAsAdvised({ copies, data }: InitSite, step: string | null) {
-    const [, id = ''] = /^leave (n\d) running, and copy its data folder to disks\/\1 /.exec(step ?? '') ?? [];
+    const [, id = ''] =
+      /^leave (n\d) running, and copy its data folder to disks\/\1 /.exec(step ?? '') ?? [];
     expect(id, step ?? '').not.toBe('');
     mkdirSync(copies, { recursive: true });
     copyLiveFolder(data(id), join(copies, id));
@@ -258,7 +314,8 @@ describe('a cluster of init', () => {
     }
     for (const id of site.ids) await site.nodes.startNode(id);
 
-    const advisesCopies = (steps: readonly Step[]) => steps.some(({ command }) => command?.includes('recover disks --live'));
+    const advisesCopies = (steps: readonly Step[]) =>
+      steps.some(({ command }) => command?.includes('recover disks --live'));
     return until(() => askDoctor(site).then((steps) => advisesCopies(steps) && steps));
   }
 
@@ -269,13 +326,19 @@ describe('a cluster of init', () => {
     expect((await site.run('recover', '--live')).err).toMatch(
       /WARNING: n1 and n2 may have intact entries.*recover disks --live/s,
     );
-    expect((await site.run('recover', 'disks', '--live', '--yes')).err).toMatch(/Nothing was changed: there is no \S+n1, /);
+    expect((await site.run('recover', 'disks', '--live', '--yes')).err).toMatch(
+      /Nothing was changed: there is no \S+n1, /,
+    );
 
     const [recovered] = await follow(site, steps);
-    expect(recovered?.err).toMatch(/have more than the running nodes.*ids of leases on etcd's API/s);
+    expect(recovered?.err).toMatch(
+      /have more than the running nodes.*ids of leases on etcd's API/s,
+    );
     expect(recovered?.err).not.toContain('WARNING');
     await expectKeys(site, keys);
-    expect((await site.run('recover', 'disks', '--live', '--yes')).out).toContain('nothing was replaced');
+    expect((await site.run('recover', 'disks', '--live', '--yes')).out).toContain(
+      'nothing was replaced',
+    );
   });
 
   it('refuses copies that are out of date or mixed up, and leaves out those that add nothing', async () => {
@@ -287,7 +350,10 @@ describe('a cluster of init', () => {
     await site.client.put('filler', 'x'.repeat(200));
     const steps = await restartDamaged(site, { n1: 5, n2: 5, n3: 5 });
     const recover = () => site.run('recover', 'disks', '--live', '--yes');
-    expect(await recover()).toMatchObject({ exit: 1, err: expect.stringContaining('is not the present data folder of n1') });
+    expect(await recover()).toMatchObject({
+      exit: 1,
+      err: expect.stringContaining('is not the present data folder of n1'),
+    });
 
     rmSync(site.copies, { recursive: true });
     copyLiveFolder(site.data('n2'), join(site.copies, 'n1'));

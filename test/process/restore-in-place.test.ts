@@ -1,4 +1,6 @@
-/** A restore over a local cluster says what has become of that cluster, and `--replace` keeps it. */
+/**
+ * A restore over a local cluster says what has become of that cluster, and `--replace` keeps it.
+ */
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -7,15 +9,20 @@ import { runCommand } from './run-command.ts';
 
 async function clusterWithOlderBackup() {
   const { home } = await testCluster({ nodes: 1 });
-  const cli = (line: string) => runCommand(line.split(' '), { RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
+  const cli = (line: string) =>
+    runCommand(line.split(' '), { RAFTKV_HOME: home, XDG_CONFIG_HOME: home, XDG_STATE_HOME: home });
   const backup = join(home, '.older.backup');
-  for (const line of ['put key older', `backup ${backup}`, 'put key newer']) expect(await cli(line)).toMatchObject({ exit: 0 });
+  for (const line of ['put key older', `backup ${backup}`, 'put key newer'])
+    expect(await cli(line)).toMatchObject({ exit: 0 });
   return { cli, restore: `restore ${backup}`, saved: join(home, '.saved') };
 }
 
 it('keeps the former cluster with --replace, so that it can be started again', async () => {
   const { cli, restore, saved } = await clusterWithOlderBackup();
-  expect(await cli(`${restore} --replace`)).toMatchObject({ exit: 1, err: expect.stringContaining('still has running nodes') });
+  expect(await cli(`${restore} --replace`)).toMatchObject({
+    exit: 1,
+    err: expect.stringContaining('still has running nodes'),
+  });
   expect(existsSync(saved)).toBe(false);
   await cli('stop');
   expect((await cli(restore)).err).toContain('--replace');
@@ -37,7 +44,10 @@ it('changes nothing if it cannot keep the former cluster, and says so when --yes
   const { cli, restore, saved } = await clusterWithOlderBackup();
   await cli('stop');
   writeFileSync(saved, '');
-  expect(await cli(`${restore} --replace`)).toMatchObject({ exit: 1, err: expect.stringContaining('Nothing was changed') });
+  expect(await cli(`${restore} --replace`)).toMatchObject({
+    exit: 1,
+    err: expect.stringContaining('Nothing was changed'),
+  });
   await cli('start --detach');
   expect((await cli('get key')).out).toBe('newer');
   await cli('stop');

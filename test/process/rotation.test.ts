@@ -1,4 +1,6 @@
-/** Tokens and certificates are replaced while a cluster over TLS works under load: no call fails. */
+/**
+ * Tokens and certificates are replaced while a cluster over TLS works under load: no call fails.
+ */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -85,18 +87,23 @@ it('replaces the tokens and certificates of a cluster under load without a faile
     const { certificate, key } = await issueNodeCertificate(authority, id, '127.0.0.1');
     await writeFile(join(folder, 'node.crt'), certificate);
     await writeFile(join(folder, 'node.key'), key, { mode: 0o600 });
-    await writeFile(join(folder, 'client.token'), `${oldToken} old\n${fresh} new\n`, { mode: 0o600 });
+    await writeFile(join(folder, 'client.token'), `${oldToken} old\n${fresh} new\n`, {
+      mode: 0o600,
+    });
   }
   // The other nodes notice the new files by themselves, and so does n1 the second time.
   n1.kill('SIGHUP');
   for (const [place, port] of ports.entries())
     await until(async () => ((await servedSerial(port, ca)) === before[place] ? null : true));
   const renewed = clientWith(fresh);
-  await Promise.all(members.map(({ id }) => until(() => renewed.status(asNodeId(id)).catch(() => null))));
+  await Promise.all(
+    members.map(({ id }) => until(() => renewed.status(asNodeId(id)).catch(() => null))),
+  );
   client = renewed;
   const lastOld = load.written;
   await until(async () => load.written > lastOld || null);
-  for (const { folder } of nodes) await writeFile(join(folder, 'client.token'), `${fresh} new\n`, { mode: 0o600 });
+  for (const { folder } of nodes)
+    await writeFile(join(folder, 'client.token'), `${fresh} new\n`, { mode: 0o600 });
   for (const { id } of members) {
     const isRefused = () =>
       clientWith(oldToken)

@@ -1,4 +1,7 @@
-/** Runs command lines in this process: the commands are those of the program, on real clusters, without the start of a process for each. */
+/**
+ * Runs command lines in this process: the commands are those of the program, on real clusters,
+ * without the start of a process for each.
+ */
 import { PassThrough } from 'node:stream';
 import { runCli } from '../../src/cli/program.ts';
 import { createProcessIo, type TextSink } from '../../src/ops/terminal/io.ts';
@@ -38,7 +41,13 @@ export async function runCommand(
   stdin.end(input);
   const { open } = createProcessIo();
   // Commands use of their input what a stream and a terminal have in common.
-  const io = { out, err, input: stdin as unknown as NodeJS.ReadStream, env: { ...process.env, ...env }, open };
+  const io = {
+    out,
+    err,
+    input: stdin as unknown as NodeJS.ReadStream,
+    env: { ...process.env, ...env },
+    open,
+  };
   const exit = await runCli(args, io);
   return { exit, out: out.text, err: err.text };
 }

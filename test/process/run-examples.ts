@@ -1,4 +1,7 @@
-/** Runs the examples of a page as a reader would: in one shell, in an empty folder, with the program on the PATH. */
+/**
+ * Runs the examples of a page as a reader would: in one shell, in an empty folder, with the program
+ * on the PATH.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises';
@@ -10,7 +13,10 @@ import { type ExampleCommand, insertSetups, isAsShown, parseExamples } from '../
 import { ROOT, readPage } from '../docs/pages.ts';
 import { SETUPS } from '../docs/setups.ts';
 
-/** These describe a cluster that may still be settling, so they are repeated until they print what the page shows. */
+/**
+ * These describe a cluster that may still be settling, so they are repeated until they print what
+ * the page shows.
+ */
 const REPORTS = /^raftkv-tui (?:status|why|doctor|member ls|can-stop)\b|^curl |\bjournalctl /;
 const SETTLE_MS = 15_000;
 
@@ -25,7 +31,10 @@ export interface Shell {
 }
 
 export interface ShellSetting {
-  /** The words before `bash`, which may take it to another computer. It must stay in the same folder. */
+  /**
+   * The words before `bash`, which may take it to another computer. It must stay in the same
+   * folder.
+   */
   readonly enter: readonly string[];
   readonly env: NodeJS.ProcessEnv;
   readonly cwd: string;
@@ -33,7 +42,10 @@ export interface ShellSetting {
   readonly outputFile: string;
 }
 
-export async function prepareFolder(home: string, program = join(ROOT, 'bin/raftkv-tui.js')): Promise<ShellSetting> {
+export async function prepareFolder(
+  home: string,
+  program = join(ROOT, 'bin/raftkv-tui.js'),
+): Promise<ShellSetting> {
   const folder = await mkdtemp(join(tmpdir(), 'raftkv-examples-'));
   onTestFinished(() => rm(folder, { recursive: true, force: true }));
   const bin = join(folder, 'bin');
@@ -70,7 +82,8 @@ export function openShell({ enter, env, cwd, outputFile }: ShellSetting): Shell 
   return {
     cwd,
     async run(line) {
-      // The output goes to a file, because a process that stays in the background would keep a pipe open.
+      // The output goes to a file, because a process that stays in the background would keep a pipe
+      // open.
       bash.stdin.write(`{ ${line}\n} >'${outputFile}' 2>&1 </dev/null; echo $?\n`);
       const exitCode = Number((await exitCodes.next()).value);
       return { exitCode, printed: await readFile(resolve(cwd, outputFile), 'utf8') };
@@ -89,7 +102,10 @@ export async function findMismatch(shell: Shell, command: ExampleCommand): Promi
   }
 }
 
-/** `home` is the RAFTKV_HOME of the commands. `program` is the built program unless an installed one is given. */
+/**
+ * `home` is the RAFTKV_HOME of the commands. `program` is the built program unless an installed one
+ * is given.
+ */
 export async function expectExamples(page: string, home: string, program?: string): Promise<void> {
   const examples = parseExamples(readPage(page));
   expect(examples, `the examples of ${page}`).not.toEqual([]);
@@ -103,7 +119,10 @@ export async function expectExamples(page: string, home: string, program?: strin
   if (report !== '') expect.fail(`${page} does not show what its commands print.\n\n${report}`);
 }
 
-/** Runs several pages in one shell. Each step builds on those before it, so the first difference ends the run. */
+/**
+ * Runs several pages in one shell. Each step builds on those before it, so the first difference
+ * ends the run.
+ */
 export async function followPages(pages: readonly string[], setting: ShellSetting): Promise<void> {
   const shell = openShell(setting);
   for (const [page, examples] of pages.map(
@@ -112,7 +131,8 @@ export async function followPages(pages: readonly string[], setting: ShellSettin
     for (const example of examples) {
       if ('name' in example) await writeFile(join(shell.cwd, example.name), example.text);
       const mismatch = 'name' in example ? null : await findMismatch(shell, example);
-      if (mismatch !== null) expect.fail(`${page} does not show what its commands print.\n\n${mismatch}`);
+      if (mismatch !== null)
+        expect.fail(`${page} does not show what its commands print.\n\n${mismatch}`);
     }
   }
 }

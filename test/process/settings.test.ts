@@ -19,10 +19,19 @@ async function setUp() {
 
 it('names the flags that an existing cluster ignores, but not those whose values hold', async () => {
   const { run } = await setUp();
-  expect(await run('start --detach --quiet --history 50000 --snapshot-entries 100000')).toMatchObject({ exit: 0, err: '' });
-  const { exit, err } = await run('start --detach --quiet --quota 1KiB --operation-log --cluster default');
-  expect([exit, err]).toEqual([0, expect.stringMatching(/^warning: --quota and --operation-log are ignored/)]);
-  expect(err).toContain(': raftkv-tui start 1 --detach --quiet --quota 1KiB --operation-log --cluster default-2\n');
+  expect(
+    await run('start --detach --quiet --history 50000 --snapshot-entries 100000'),
+  ).toMatchObject({ exit: 0, err: '' });
+  const { exit, err } = await run(
+    'start --detach --quiet --quota 1KiB --operation-log --cluster default',
+  );
+  expect([exit, err]).toEqual([
+    0,
+    expect.stringMatching(/^warning: --quota and --operation-log are ignored/),
+  ]);
+  expect(err).toContain(
+    ': raftkv-tui start 1 --detach --quiet --quota 1KiB --operation-log --cluster default-2\n',
+  );
   expect(await run('start 3 --detach --quiet --quota 1KiB')).toMatchObject({
     exit: 1,
     err: expect.stringContaining('--quota is ignored'),
@@ -38,7 +47,8 @@ it('fails ping and endpoint health on a stopped cluster, and nothing else', asyn
   await cluster.stop();
   await run('stop');
   const status = await run('status');
-  for (const line of ['ping', 'endpoint health']) expect(await run(line)).toEqual({ ...status, exit: 4 });
+  for (const line of ['ping', 'endpoint health'])
+    expect(await run(line)).toEqual({ ...status, exit: 4 });
   for (const line of ['status', 'info', 'endpoint status']) expect((await run(line)).exit).toBe(0);
   expect((await run('sh -c ping')).exit).toBe(4);
 });
@@ -48,13 +58,16 @@ it('warns of a slow heartbeat in init and sync, until the advice is followed', a
   const dir = join(cluster.home, '.prod');
   const nodes = [1, 2, 3].map((number) => `--node n${number}=127.0.0.1:700${number}`).join(' ');
   const { err } = await run(`init ${nodes} --out ${dir} --heartbeat-ms 1000`);
-  const [, electionMs, sync = ''] = /^warning: heartbeatMs 1000 .*"electionMs": (\d+).*raftkv-tui (.*)/.exec(err) ?? [];
+  const [, electionMs, sync = ''] =
+    /^warning: heartbeatMs 1000 .*"electionMs": (\d+).*raftkv-tui (.*)/.exec(err) ?? [];
   expect(await run(sync)).toMatchObject({ exit: 0, err });
   const access = JSON.parse(readFileSync(join(dir, 'access.json'), 'utf8'));
   access.settings.electionMs = Number(electionMs);
   writeFileSync(join(dir, 'access.json'), JSON.stringify(access));
   expect(await run(sync)).toMatchObject({ exit: 0, err: '' });
-  expect(JSON.parse(readFileSync(join(dir, 'n1/node.json'), 'utf8'))).toMatchObject({ electionMs: 10_000 });
+  expect(JSON.parse(readFileSync(join(dir, 'n1/node.json'), 'utf8'))).toMatchObject({
+    electionMs: 10_000,
+  });
 });
 
 it('fails the example that watches a configuration when a restore ends its mirror', async () => {

@@ -9,15 +9,23 @@ const PROGRAM = join(import.meta.dirname, '../../bin/raftkv-tui.js');
 it('the shell reads every acknowledged write after a failover and after a partition', async () => {
   const cluster = await testCluster({ nodes: 3 });
   const shell = (...lines: string[]): string => {
-    const env = { ...process.env, RAFTKV_HOME: cluster.home, XDG_STATE_HOME: join(cluster.home, '.state') };
-    const run = spawnSync(process.execPath, [PROGRAM, 'sh'], { env, input: lines.join('\n'), encoding: 'utf8' });
+    const env = {
+      ...process.env,
+      RAFTKV_HOME: cluster.home,
+      XDG_STATE_HOME: join(cluster.home, '.state'),
+    };
+    const run = spawnSync(process.execPath, [PROGRAM, 'sh'], {
+      env,
+      input: lines.join('\n'),
+      encoding: 'utf8',
+    });
     expect(run.status, run.stderr).toBe(0);
     return run.stdout;
   };
 
-  expect(shell('put color red', 'fault kill leader', 'put size 4 --deadline 30s', 'get color')).toMatch(
-    /^OK\nkilled .*OK\nred\n$/s,
-  );
+  expect(
+    shell('put color red', 'fault kill leader', 'put size 4 --deadline 30s', 'get color'),
+  ).toMatch(/^OK\nkilled .*OK\nred\n$/s);
   await cluster.heal();
   const oldLeader = await cluster.leader();
   expect(shell(`fault isolate ${oldLeader}`, 'put color blue --deadline 30s')).toMatch(/\nOK\n$/);

@@ -11,7 +11,12 @@ const home = freshHome();
 const PROGRAM = join(resolve(import.meta.dirname, '../..'), 'bin', 'raftkv-tui.js');
 
 async function totals(...args: string[]): Promise<unknown> {
-  const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, 'simulate', ...args, '--json']);
+  const { stdout } = await promisify(execFile)(process.execPath, [
+    PROGRAM,
+    'simulate',
+    ...args,
+    '--json',
+  ]);
   const { elapsedMs, jobs, ...same }: Record<string, unknown> = JSON.parse(stdout);
   expect(elapsedMs).toEqual(expect.any(Number));
   expect(jobs).toEqual(expect.any(Number));
@@ -29,7 +34,12 @@ describe('simulate --jobs', () => {
 
   it('reports the finished seeds after Ctrl-C', async () => {
     // A terminal shows progress as soon as a seed is done, and a pipe only after three seconds.
-    const screen = new PtyScreen('simulate --seed 1 --seeds 1000000 --seconds 2 --jobs 2'.split(' '), home.path, 200, 100);
+    const screen = new PtyScreen(
+      'simulate --seed 1 --seeds 1000000 --seconds 2 --jobs 2'.split(' '),
+      home.path,
+      200,
+      100,
+    );
     onTestFinished(() => screen.close());
     await screen.until((text) => /[1-9]\d* seeds?\b/.test(text), 60_000);
     screen.keys('\x03');

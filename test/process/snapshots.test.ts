@@ -23,7 +23,9 @@ describe('a cluster that takes snapshots', () => {
     const write = async (from: number, to: number): Promise<number> => {
       let last = 0;
       for (let first = from; first < to; first += BATCH) {
-        const puts = Array.from({ length: BATCH }, (_, i) => client.put(`key/${first + i}`, `value ${first + i}`));
+        const puts = Array.from({ length: BATCH }, (_, i) =>
+          client.put(`key/${first + i}`, `value ${first + i}`),
+        );
         last = Math.max(...(await Promise.all(puts)).map(({ index }) => index));
       }
       return last;
@@ -40,12 +42,16 @@ describe('a cluster that takes snapshots', () => {
     for (let part = 1, index = awayFrom; part < 3; part += 1) {
       const indexBefore = index;
       index = await write((part * KEYS) / 3, ((part + 1) * KEYS) / 3);
-      await until(async () => ((await client.status(leader)).snapshotIndex >= indexBefore ? true : null));
+      await until(async () =>
+        (await client.status(leader)).snapshotIndex >= indexBefore ? true : null,
+      );
     }
     const { compactedIndex, snapshotIndex } = await client.status(leader);
     expect(compactedIndex).toBeGreaterThan(awayFrom);
     expect(compactedIndex).toBeLessThanOrEqual(snapshotIndex);
-    await expect(client.logRows(leader, asLogIndex(1), 10)).rejects.toMatchObject({ kind: 'COMPACTED' });
+    await expect(client.logRows(leader, asLogIndex(1), 10)).rejects.toMatchObject({
+      kind: 'COMPACTED',
+    });
     // Another snapshot may come between the two questions.
     const [first] = await until(async () => {
       const from = asLogIndex((await client.status(leader)).compactedIndex + 1);
@@ -60,12 +66,15 @@ describe('a cluster that takes snapshots', () => {
       const status = await client.status(away).catch(() => null);
       return status !== null && status.keys === KEYS ? true : null;
     });
-    expect((await readLastLogFileLines(dir, away, 50)).join('\n')).toMatch(/"message":"snapshot".*"state":"installed"/);
+    expect((await readLastLogFileLines(dir, away, 50)).join('\n')).toMatch(
+      /"message":"snapshot".*"state":"installed"/,
+    );
 
     await restartAll(cluster);
     await leaderOf(client, ids(3));
     for (const id of ids(3)) expect((await client.status(id)).compactedIndex).toBeGreaterThan(0);
-    for (let key = 0; key < KEYS; key += 7) expect((await client.get(`key/${key}`)).kv?.value).toBe(`value ${key}`);
+    for (let key = 0; key < KEYS; key += 7)
+      expect((await client.get(`key/${key}`)).kv?.value).toBe(`value ${key}`);
     expect((await client.range({ countOnly: true })).count).toBe(KEYS);
   });
 });

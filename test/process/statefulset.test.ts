@@ -1,4 +1,7 @@
-/** Member changes and restarts under the real controllers of Kubernetes. CI does not run this; CONTRIBUTING.md has the command. */
+/**
+ * Member changes and restarts under the real controllers of Kubernetes. CI does not run this;
+ * CONTRIBUTING.md has the command.
+ */
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -12,7 +15,10 @@ import { PACKAGE_DIR } from './sandbox.ts';
 
 const FORWARDED = '--url wss://localhost:7000 --ca kv/ca.crt --token-file kv/admin.token';
 
-/** Writes until the file `stop` appears, and then reads every key again. A failed write ends it with an error. */
+/**
+ * Writes until the file `stop` appears, and then reads every key again. A failed write ends it with
+ * an error.
+ */
 const WRITER = `
   import { existsSync, readFileSync } from 'node:fs';
   import { setTimeout as sleep } from 'node:timers/promises';
@@ -44,7 +50,11 @@ it.runIf(process.env['REAL_KUBERNETES'] === '1')(
     const add = (pod: string) => change(`add ${pod}=${pod}.kv-peers.shop.svc:7000`);
     const untilSettled = (pods: number, voters: number, disruptionsAllowed: number) =>
       untilSuccess(async () => {
-        expect((await get('pdb kv')).status).toMatchObject({ expectedPods: pods, currentHealthy: voters, disruptionsAllowed });
+        expect((await get('pdb kv')).status).toMatchObject({
+          expectedPods: pods,
+          currentHealthy: voters,
+          disruptionsAllowed,
+        });
         expect(await desk(`member ls ${FORWARDED}`)).toContain(`\n${voters} voters`);
       }, 1_000);
 
@@ -54,7 +64,10 @@ it.runIf(process.env['REAL_KUBERNETES'] === '1')(
     await site.forward({ 7000: 'kv-0' });
     await untilSettled(3, 3, 1);
     const command = ['node', '--input-type=module', '-e', WRITER];
-    const writer = site.run({ ...containerOfPod(site, 'kv-0', (await get('pod kv-0')).spec), command });
+    const writer = site.run({
+      ...containerOfPod(site, 'kv-0', (await get('pod kv-0')).spec),
+      command,
+    });
     const stopWriter = (): Promise<string> => {
       writeFileSync(join(site.root, 'data-kv-0/stop'), '');
       return writer;
@@ -65,7 +78,10 @@ it.runIf(process.env['REAL_KUBERNETES'] === '1')(
     plane.pending.add('kv-2');
     await plane.kubectl('delete pod kv-2');
     await add('kv-3');
-    await untilSuccess(async () => expect(await desk(`member ls ${FORWARDED}`)).toContain('\n4 voters'), 1_000);
+    await untilSuccess(
+      async () => expect(await desk(`member ls ${FORWARDED}`)).toContain('\n4 voters'),
+      1_000,
+    );
     expect((await get('pod kv-2')).status.phase).toBe('Pending');
     plane.pending.clear();
     await add('kv-4');
@@ -85,8 +101,12 @@ it.runIf(process.env['REAL_KUBERNETES'] === '1')(
     expect(written).toBeGreaterThan(0);
     expect(found).toBe(written);
     const members = ['kv-0', 'kv-1', 'kv-2', 'kv-3b', 'kv-4b'].map((id) => ({ id, keys: written }));
-    await untilSuccess(async () => expect(JSON.parse(await desk(`status --json ${FORWARDED}`)).nodes).toMatchObject(members));
-    expect(existsSync(join(site.root, 'data-kv-3/data/wal')), "the removed member's data").toBe(true);
+    await untilSuccess(async () =>
+      expect(JSON.parse(await desk(`status --json ${FORWARDED}`)).nodes).toMatchObject(members),
+    );
+    expect(existsSync(join(site.root, 'data-kv-3/data/wal')), "the removed member's data").toBe(
+      true,
+    );
     expect((await get('controllerrevisions')).items).toHaveLength(1);
     expect(plane.starts.toSorted()).toEqual([...POD_NAMES, 'kv-2', 'kv-3', 'kv-4'].toSorted());
     expect((await get('pdb kv')).spec.unhealthyPodEvictionPolicy).toBe('AlwaysAllow');
@@ -104,14 +124,25 @@ it.runIf(process.env['REAL_KUBERNETES'] === '1')(
       'name' in example && example.name === 'restart-pod.sh' ? [example.text] : [],
     );
     await plane.open();
-    await site.run({ ...site.desk, command: rk('init --for kubernetes --manual-rollout --namespace shop --image old --out kv') });
+    await site.run({
+      ...site.desk,
+      command: rk('init --for kubernetes --manual-rollout --namespace shop --image old --out kv'),
+    });
     await plane.kubectl('apply -k desk/kv');
-    await plane.kubectl("wait statefulset kv --for 'jsonpath={.status.availableReplicas}=3' --timeout 5m");
-    await plane.runScript("sed -i 's/image: .*/image: new/' desk/kv/kubernetes.yaml && kubectl apply -k desk/kv");
-    await plane.kubectl("wait statefulset kv --for 'jsonpath={.status.observedGeneration}=2' --timeout 5m");
+    await plane.kubectl(
+      "wait statefulset kv --for 'jsonpath={.status.availableReplicas}=3' --timeout 5m",
+    );
+    await plane.runScript(
+      "sed -i 's/image: .*/image: new/' desk/kv/kubernetes.yaml && kubectl apply -k desk/kv",
+    );
+    await plane.kubectl(
+      "wait statefulset kv --for 'jsonpath={.status.observedGeneration}=2' --timeout 5m",
+    );
 
     expect(await plane.runScript(`set -- kv-0\n${script}`)).toContain('pod/kv-0 condition met');
-    expect(await plane.kubectl("get pods -o 'jsonpath={.items[*].spec.containers[0].image}'")).toBe('new old old');
+    expect(await plane.kubectl("get pods -o 'jsonpath={.items[*].spec.containers[0].image}'")).toBe(
+      'new old old',
+    );
     expect(plane.starts.toSorted()).toEqual(['kv-0', 'kv-0', 'kv-1', 'kv-2']);
   },
 );

@@ -30,10 +30,14 @@ describe('a start', () => {
     // The nodes never serve, so the start cannot succeed before the signal arrives.
     const hook = join(home.path, 'no-files.cjs');
     await writeFile(hook, `if (process.argv.includes('--config')) {${NO_FILES}}`);
-    const start = spawn(process.execPath, [PROGRAM, 'start', '2', '--detach', '--home', home.path], {
-      env: { ...process.env, NODE_OPTIONS: `--require "${hook}"` },
-      stdio: ['ignore', 'ignore', 'pipe'],
-    });
+    const start = spawn(
+      process.execPath,
+      [PROGRAM, 'start', '2', '--detach', '--home', home.path],
+      {
+        env: { ...process.env, NODE_OPTIONS: `--require "${hook}"` },
+        stdio: ['ignore', 'ignore', 'pipe'],
+      },
+    );
     home.atEnd(() => void start.kill('SIGKILL'));
     let said = '';
     start.stderr.on('data', (chunk: Buffer) => {
@@ -43,11 +47,15 @@ describe('a start', () => {
     });
     expect(await once(start, 'exit')).toEqual([130, null]);
     const { dir, file } = await findCluster({ home: home.path });
-    expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual(['down', 'down']);
+    expect((await findMemberProcesses(dir, file)).map(({ state }) => state)).toEqual([
+      'down',
+      'down',
+    ]);
   });
 });
 
-// The bug: the node first read its whole store and served, and only then stopped. `stop` had killed it by then.
+// The bug: the node first read its whole store and served, and only then stopped. `stop` had killed
+// it by then.
 it('a node that is told to stop while it reads its store ends at once', async () => {
   const cluster = await embeddedCluster({ nodes: 1 });
   const { dir } = cluster;
@@ -56,9 +64,13 @@ it('a node that is told to stop while it reads its store ends at once', async ()
   await cluster.stop();
   const hook = join(cluster.home, 'no-files.cjs');
   await writeFile(hook, NO_FILES);
-  const node = spawn(process.execPath, ['--require', hook, PROGRAM, 'node', '--config', clusterFilePaths.config(dir, 'n1')], {
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
+  const node = spawn(
+    process.execPath,
+    ['--require', hook, PROGRAM, 'node', '--config', clusterFilePaths.config(dir, 'n1')],
+    {
+      stdio: ['ignore', 'ignore', 'pipe'],
+    },
+  );
   onTestFinished(() => void node.kill('SIGKILL'));
   let told = '';
   node.stderr.on('data', (chunk: Buffer) => {

@@ -44,7 +44,8 @@ it('is healed only once the leader has heard from its followers again', async ()
   const cluster = await testCluster({ nodes: 2, heartbeatMs: 500, electionMs: 5_000 });
   const kv = await cluster.client();
   const leader = asNodeId(await cluster.leader());
-  const silenceMs = async () => (await kv.status(leader)).peers?.[0]?.heardAgoMs ?? expect.fail('The leader has no follower.');
+  const silenceMs = async () =>
+    (await kv.status(leader)).peers?.[0]?.heardAgoMs ?? expect.fail('The leader has no follower.');
   await cluster.fault(`isolate ${leader}`);
   await until(async () => (await silenceMs()) > 550);
   const healedAt = performance.now();
@@ -57,7 +58,9 @@ it('stops and starts under an open client, with its data', async () => {
   const kv = await cluster.client();
   await kv.put('k', 'v');
   await expect(Reflect.apply(cluster.stop, cluster, ['n1'])).rejects.toThrow("fault('kill n1')");
-  await expect(Reflect.apply(cluster.fault, cluster, ['kill', 'n1'])).rejects.toThrow('too many arguments');
+  await expect(Reflect.apply(cluster.fault, cluster, ['kill', 'n1'])).rejects.toThrow(
+    'too many arguments',
+  );
   await cluster.stop();
   await expect(kv.get('k', { deadlineMs: 100 })).rejects.toMatchObject({ kind: 'NO_QUORUM' });
   await cluster.start();
@@ -76,7 +79,9 @@ it('leaves no process and no file when the test runner is killed', async () => {
     await cluster.fault('pause n1 --for 10m');
     console.log(cluster.home);
     process.stdin.resume();`;
-  const runner = spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: ['pipe', 'pipe', 'inherit'] });
+  const runner = spawn(process.execPath, ['--input-type=module', '-e', script], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
   onTestFinished(() => void runner.kill('SIGKILL'));
   const [home] = await once(createInterface(runner.stdout), 'line');
   expect(await processesOf(home)).toContainEqual(expect.stringContaining('node --config'));
@@ -97,7 +102,9 @@ it('starts nodes whatever the loaders, the debugger and the working directory of
     await cluster.fault('pause n1 --for 1s');
     console.log((await (await cluster.client()).put('k', 'v', { deadlineMs: 30_000 })).revision);
     await cluster.close();`;
-  expect((await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script])).stdout).toBe('1\n');
+  expect(
+    (await promisify(execFile)(process.execPath, ['--input-type=module', '-e', script])).stdout,
+  ).toBe('1\n');
 });
 
 it('refuses to start while process.nextTick is fake, instead of hanging', async () => {

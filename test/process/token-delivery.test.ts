@@ -13,5 +13,7 @@ it('adds and removes a token without a refused login, which doctor would show', 
     expect(exit).toBe(0);
     expect(out + err).not.toContain('not yet in effect');
   }
-  expect(await readFile(join(home.path, 'default/n1/node.log'), 'utf8')).not.toContain('handshake refused');
+  expect(await readFile(join(home.path, 'default/n1/node.log'), 'utf8')).not.toContain(
+    'handshake refused',
+  );
 });

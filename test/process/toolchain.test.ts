@@ -1,6 +1,7 @@
 /**
- * The packed package works with the tools of its users. test/toolchain is their project, copied out of the checkout. Only full
- * searches install its tools from the registry; `npm test` uses the Node and the vitest of the checkout.
+ * The packed package works with the tools of its users. test/toolchain is their project, copied out
+ * of the checkout. Only full searches install its tools from the registry; `npm test` uses the Node
+ * and the vitest of the checkout.
  */
 import { execFile } from 'node:child_process';
 import { cp, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises';
@@ -26,9 +27,20 @@ let project = '';
 let tarball = '';
 
 /** Resolves with all output. A failure has it in its message. */
-async function run(file: string, args: readonly string[], env: NodeJS.ProcessEnv = {}, cwd = project): Promise<string> {
-  const own = Object.entries(process.env).filter(([name]) => !/^(VITEST|npm_config_(local_prefix|allow_scripts))/.test(name));
-  const options = { cwd, env: { ...Object.fromEntries(own), NO_COLOR: '1', ...env }, timeout: INSTALL_MS };
+async function run(
+  file: string,
+  args: readonly string[],
+  env: NodeJS.ProcessEnv = {},
+  cwd = project,
+): Promise<string> {
+  const own = Object.entries(process.env).filter(
+    ([name]) => !/^(VITEST|npm_config_(local_prefix|allow_scripts))/.test(name),
+  );
+  const options = {
+    cwd,
+    env: { ...Object.fromEntries(own), NO_COLOR: '1', ...env },
+    timeout: INSTALL_MS,
+  };
   const { stdout, stderr } = await promisify(execFile)(file, args, options).catch((error) =>
     expect.fail(`${error.message}\n${error.stdout}`),
   );
@@ -59,18 +71,26 @@ const cluster = sharedCluster({ nodes: 1 });
 const withTools = it.runIf(RUNS_FULL_SEARCHES);
 
 withTools('passes publint', async () => {
-  expect(await run(process.execPath, ['node_modules/.bin/publint', '--strict', tarball])).toContain('All good');
+  expect(await run(process.execPath, ['node_modules/.bin/publint', '--strict', tarball])).toContain(
+    'All good',
+  );
 });
 
 withTools('has the right types for every kind of module resolution', async () => {
-  expect(await run(process.execPath, ['node_modules/.bin/attw', tarball])).toContain('No problems found');
+  expect(await run(process.execPath, ['node_modules/.bin/attw', tarball])).toContain(
+    'No problems found',
+  );
 });
 
 withTools('passes the jest test of the manual', async () => {
-  const [example] = parseExamples(readPage('docs/guides/failover-tests.md')).filter((each) => 'name' in each);
+  const [example] = parseExamples(readPage('docs/guides/failover-tests.md')).filter(
+    (each) => 'name' in each,
+  );
   const { name, text } = example ?? expect.fail('The page has no file.');
   await writeFile(join(project, name), text);
-  expect(await run(process.execPath, [JEST, '--runTestsByPath', name])).toMatch(/Tests: +1 passed, 1 total/);
+  expect(await run(process.execPath, [JEST, '--runTestsByPath', name])).toMatch(
+    /Tests: +1 passed, 1 total/,
+  );
 });
 
 withTools('tells a test that was bundled to leave the package external', async () => {
@@ -78,20 +98,36 @@ withTools('tells a test that was bundled to leave the package external', async (
     join(project, 'start.mjs'),
     "(await import('raftkv-tui/testing')).startCluster().catch(({ message }) => console.log(message));",
   );
-  await run('node_modules/.bin/esbuild', ['start.mjs', '--bundle', '--platform=node', '--format=esm', '--outfile=bundled.mjs']);
+  await run('node_modules/.bin/esbuild', [
+    'start.mjs',
+    '--bundle',
+    '--platform=node',
+    '--format=esm',
+    '--outfile=bundled.mjs',
+  ]);
   expect(await run(process.execPath, ['bundled.mjs'])).toContain('leave raftkv-tui external');
 });
 
 type Runtime = readonly [name: string, path: () => string, version: string];
-const OLDEST_NODE: Runtime = ['the oldest supported Node', () => join(project, 'node_modules/node/bin/node'), 'v22.12.0'];
+const OLDEST_NODE: Runtime = [
+  'the oldest supported Node',
+  () => join(project, 'node_modules/node/bin/node'),
+  'v22.12.0',
+];
 const OWN_NODE: Runtime = ['the Node of the checkout', () => process.execPath, process.version];
 
 type Runner = readonly [name: string, args: readonly string[]];
-const vitestWith = (pool: string): Runner => [`vitest with ${pool}`, [VITEST, 'run', '--pool', pool, 'vitest.test.mjs']];
+const vitestWith = (pool: string): Runner => [
+  `vitest with ${pool}`,
+  [VITEST, 'run', '--pool', pool, 'vitest.test.mjs'],
+];
 const RUNNERS: readonly Runner[] = [
   ['jest', [JEST, '--runTestsByPath', 'jest.test.js']],
   ['ts-jest', [JEST, '--preset', 'ts-jest', '--runTestsByPath', 'ts-jest.test.ts']],
-  ['jest with ES modules', ['--experimental-vm-modules', JEST, '--runTestsByPath', 'jest.test.mjs']],
+  [
+    'jest with ES modules',
+    ['--experimental-vm-modules', JEST, '--runTestsByPath', 'jest.test.mjs'],
+  ],
   ...['forks', 'threads', 'vmForks', 'vmThreads'].map(vitestWith),
   ['vitest with fake timers from the start', [VITEST, 'run', 'vitest-setup.test.mjs']],
   ['mocha', ['node_modules/.bin/mocha', 'mocha.test.js']],
@@ -112,8 +148,22 @@ describe.each(searchCases([OLDEST_NODE, OWN_NODE], [OWN_NODE]))('on %s', (_, nod
   ])('runs a client that esbuild has bundled as %s', async (format, name) => {
     const elsewhere = await temporaryFolder();
     onTestFinished(() => rm(elsewhere, { recursive: true }));
-    const flags = ['--bundle', '--minify', '--platform=node', `--format=${format}`, '--log-level=warning'];
-    expect(await run('node_modules/.bin/esbuild', ['app.mjs', ...flags, `--outfile=${join(elsewhere, name)}`])).toBe('');
-    expect(await run(node(), [name, format], { RAFTKV_HOME: (await cluster()).home }, elsewhere)).toBe(`${format}\n`);
+    const flags = [
+      '--bundle',
+      '--minify',
+      '--platform=node',
+      `--format=${format}`,
+      '--log-level=warning',
+    ];
+    expect(
+      await run('node_modules/.bin/esbuild', [
+        'app.mjs',
+        ...flags,
+        `--outfile=${join(elsewhere, name)}`,
+      ]),
+    ).toBe('');
+    expect(
+      await run(node(), [name, format], { RAFTKV_HOME: (await cluster()).home }, elsewhere),
+    ).toBe(`${format}\n`);
   });
 });

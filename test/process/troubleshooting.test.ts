@@ -1,4 +1,7 @@
-/** Causes each failure that the page on troubleshooting quotes, and compares the quotation with what the program prints. */
+/**
+ * Causes each failure that the page on troubleshooting quotes, and compares the quotation with what
+ * the program prints.
+ */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
@@ -30,7 +33,9 @@ beforeAll(async () => {
   await createStoppedClusters(join(folder, 'home'));
   await once(portHolder.listen(0, '127.0.0.1'), 'listening');
   const { port } = portHolder.address() as AddressInfo;
-  expect((await cli(['init', '--node', `n1=127.0.0.1:${port}`, '--out', join(folder, 'prod')])).exit).toBe(0);
+  expect(
+    (await cli(['init', '--node', `n1=127.0.0.1:${port}`, '--out', join(folder, 'prod')])).exit,
+  ).toBe(0);
 });
 afterAll(async () => {
   portHolder.close();
@@ -38,20 +43,29 @@ afterAll(async () => {
 });
 
 /** Resolves with both output streams in one text. */
-function runNode(...args: readonly string[]): Promise<{ readonly printed: string; readonly exitCode: unknown }> {
+function runNode(
+  ...args: readonly string[]
+): Promise<{ readonly printed: string; readonly exitCode: unknown }> {
   const env = { ...process.env, RAFTKV_HOME: join(folder, 'home'), XDG_CONFIG_HOME: folder };
   return new Promise((resolve) => {
-    execFile(process.execPath, args, { cwd: folder, env, timeout: 60_000 }, (error, stdout, stderr) =>
-      resolve({ printed: stdout + stderr, exitCode: error?.code ?? 0 }),
+    execFile(
+      process.execPath,
+      args,
+      { cwd: folder, env, timeout: 60_000 },
+      (error, stdout, stderr) => resolve({ printed: stdout + stderr, exitCode: error?.code ?? 0 }),
     );
   });
 }
 
-const run = async (line: string): Promise<string> => (await runNode(PROGRAM, ...line.split(' '))).printed;
+const run = async (line: string): Promise<string> =>
+  (await runNode(PROGRAM, ...line.split(' '))).printed;
 
 /** For commands that do not depend on the working directory. */
 async function runHere(line: string): Promise<string> {
-  const { out, err } = await runCommand(line.split(' '), { RAFTKV_HOME: join(folder, 'home'), XDG_CONFIG_HOME: folder });
+  const { out, err } = await runCommand(line.split(' '), {
+    RAFTKV_HOME: join(folder, 'home'),
+    XDG_CONFIG_HOME: folder,
+  });
   return out + err;
 }
 
@@ -63,13 +77,18 @@ async function runLauncherAlone(...options: readonly string[]): Promise<string> 
 }
 
 /** Starts a copy of n1 after `damage`, and returns the reason that it logs. */
-async function startDamaged(exitCode: number, damage: (dir: string) => Promise<unknown>): Promise<string> {
+async function startDamaged(
+  exitCode: number,
+  damage: (dir: string) => Promise<unknown>,
+): Promise<string> {
   const dir = await mkdtemp(join(folder, 'node-'));
   await cp(join(folder, 'prod/n1'), dir, { recursive: true });
   await damage(dir);
   const result = await runNode(PROGRAM, 'node', '--config', join(dir, 'node.json'));
   expect(result.exitCode).toBe(exitCode);
-  const lines = result.printed.split('\n').filter((line) => line.includes('"message":"cannot start"'));
+  const lines = result.printed
+    .split('\n')
+    .filter((line) => line.includes('"message":"cannot start"'));
   return lines.map((line) => JSON.parse(line).error).join('\n');
 }
 
@@ -88,16 +107,21 @@ async function refusedWith(kind: ErrorKind, data: ErrorData = {}): Promise<strin
 
 const CAUSES: Readonly<Record<string, () => Promise<string>>> = {
   'Node is too old': () =>
-    runLauncherAlone('--import', 'data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.0.0"})'),
+    runLauncherAlone(
+      '--import',
+      'data:text/javascript,Object.defineProperty(process.versions,"node",{value:"20.0.0"})',
+    ),
   'The program is not built': () => runLauncherAlone(),
   'There is no cluster': () => run('get k --home no-such-folder'),
   'The cluster has another size': () => runHere('start 3 --detach'),
   'The cluster is stopped': () => runHere('get k'),
   'The configuration is wrong': () => startDamaged(78, replaceInConfig('dataDir', 'dataDri')),
   'The configuration is not JSON': () => startDamaged(78, replaceInConfig('{', '{,')),
-  'A variable is missing': () => startDamaged(78, replaceInConfig('"data"', `"\${NO_SUCH_VARIABLE}"`)),
+  'A variable is missing': () =>
+    startDamaged(78, replaceInConfig('"data"', `"\${NO_SUCH_VARIABLE}"`)),
   'A file cannot be read': () => startDamaged(78, (dir) => rm(join(dir, 'node.json'))),
-  'A secret is open to others': () => startDamaged(78, (dir) => chmod(join(dir, 'peer.token'), 0o644)),
+  'A secret is open to others': () =>
+    startDamaged(78, (dir) => chmod(join(dir, 'peer.token'), 0o644)),
   'The port is taken': () => startDamaged(1, async () => {}),
   'The data folder is in use': () =>
     startDamaged(1, async (dir) => {

@@ -11,7 +11,8 @@ describe('a watch', () => {
     const world = await VirtualEnvironment.open({ nodes: 3, snapshotEntries: null });
     onTestFinished(() => world.close());
     const { driver } = world;
-    const waitFor = async (isDone: () => boolean) => expect(await world.until(async () => isDone(), 60_000)).toBe(true);
+    const waitFor = async (isDone: () => boolean) =>
+      expect(await world.until(async () => isDone(), 60_000)).toBe(true);
     const controller = new AbortController();
     const events: WatchEvent[] = [];
     const nodes: string[] = [];
@@ -25,7 +26,9 @@ describe('a watch', () => {
     let stopped = false;
     const load = (async () => {
       for (let i = 0; !stopped; i += 1) {
-        const { revision } = await driver.kv.put(`${i % 3 === 0 ? 'x' : 'w'}/${i % 7}`, String(i), { deadlineMs: 20_000 });
+        const { revision } = await driver.kv.put(`${i % 3 === 0 ? 'x' : 'w'}/${i % 7}`, String(i), {
+          deadlineMs: 20_000,
+        });
         acknowledged.set(revision, String(i));
       }
     })();
@@ -37,7 +40,9 @@ describe('a watch', () => {
       await waitFor(() => events.length > seen + 100);
       await world.run(driver.act({ type: 'heal', fault: null }));
       const { revision } = events.at(-1) ?? expect.fail('no event');
-      await waitFor(() => driver.status().nodes.every(({ status }) => (status?.revision ?? 0) >= revision));
+      await waitFor(() =>
+        driver.status().nodes.every(({ status }) => (status?.revision ?? 0) >= revision),
+      );
     }
     stopped = true;
     await world.run(load);
@@ -48,7 +53,9 @@ describe('a watch', () => {
     await world.run(watching);
 
     const expected = [...acknowledged].filter(([, value]) => Number(value) % 3 !== 0);
-    expect(events.slice(0, -1).map((event) => [event.revision, event.kv?.value])).toEqual(expected.toSorted(([a], [b]) => a - b));
+    expect(events.slice(0, -1).map((event) => [event.revision, event.kv?.value])).toEqual(
+      expected.toSorted(([a], [b]) => a - b),
+    );
     expect(last).toBe(revision - 1);
     expect(new Set(nodes).size).toBeGreaterThan(1);
   });
@@ -67,7 +74,9 @@ describe('a watch', () => {
     }
     expect(heard).toEqual(['10', '11', '12', '13', '14', '15', '16', '17', '18', '19', '(gone)']);
     expect((await client.get('k', { revision: 5 })).kv?.value).toBe('4');
-    expect((await client.range({ prefix: 'k' }, { revision: 20 })).kvs.map(({ value }) => value)).toEqual(['19']);
+    expect(
+      (await client.range({ prefix: 'k' }, { revision: 20 })).kvs.map(({ value }) => value),
+    ).toEqual(['19']);
     expect((await client.get('k')).kv).toBeNull();
     const { versions, more, compactedBelow } = await client.history('k', { limit: 2 });
     expect(versions).toMatchObject([
@@ -81,7 +90,9 @@ describe('a watch', () => {
     const cluster = await embeddedCluster({ nodes: 1, snapshotEntries: 50, historyChanges: 100 });
     const first = await cluster.client();
     for (let i = 0; i < 120; i += 1) await first.put('k', String(i));
-    await until(async () => ((await first.status(ids(1)[0] ?? expect.fail('no node'))).snapshotIndex > 60 ? true : null));
+    await until(async () =>
+      (await first.status(ids(1)[0] ?? expect.fail('no node'))).snapshotIndex > 60 ? true : null,
+    );
     await restartAll(cluster);
     const client = await cluster.client();
     // The read waits until the node has applied its log.
@@ -97,6 +108,8 @@ describe('a watch', () => {
       kind: 'COMPACTED',
       data: { compactedBelow },
     });
-    expect((await client.get('k', { revision: compactedBelow })).kv?.value).toBe(String(compactedBelow - 1));
+    expect((await client.get('k', { revision: compactedBelow })).kv?.value).toBe(
+      String(compactedBelow - 1),
+    );
   });
 });

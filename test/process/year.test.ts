@@ -1,7 +1,7 @@
 /**
- * A year in the life of a cluster over three machines: members are added, replaced, removed and moved, and the program is upgraded,
- * while clients continue. operate.test.ts makes the same changes without load, and test/store/node/write-gaps.test.ts limits
- * their pauses in virtual time.
+ * A year in the life of a cluster over three machines: members are added, replaced, removed and
+ * moved, and the program is upgraded, while clients continue. operate.test.ts makes the same
+ * changes without load, and test/store/node/write-gaps.test.ts limits their pauses in virtual time.
  */
 
 import { join } from 'node:path';
@@ -58,7 +58,8 @@ it.runIf(canBuildRelease())(
     for (const id of first) machines.startReleased(id, released);
     const leader = await machines.untilVoters(...first);
     await underLoad(machines, async (serve) => {
-      // The followers first: nodes of the old release may need several elections when their leader stops.
+      // The followers first: nodes of the old release may need several elections when their leader
+      // stops.
       for (const id of [...first.filter((id) => id !== leader), leader]) {
         await machines.stop(id);
         machines.start(id);
@@ -73,7 +74,8 @@ it.runIf(canBuildRelease())(
       await machines.run('member remove n2');
       await add(machines, serve, 'n6', 'host6:7000', ['n1', 'n3', 'n4', 'n5', 'n6']);
       const left = await removeLeader(machines, serve, ['n1', 'n3', 'n4', 'n5', 'n6']);
-      for (const [at, id] of left.slice(0, 2).entries()) await move(machines, serve, id, `host${7 + at}:7000`, left);
+      for (const [at, id] of left.slice(0, 2).entries())
+        await move(machines, serve, id, `host${7 + at}:7000`, left);
       for (const id of left) {
         await machines.stop(id);
         machines.start(id);
@@ -103,7 +105,13 @@ async function transferLeadership(machines: Machines, to: NodeId): Promise<void>
   }).finally(() => driver.close());
 }
 
-async function add(machines: Machines, serve: Serve, id: string, address: string, voters: readonly string[]): Promise<void> {
+async function add(
+  machines: Machines,
+  serve: Serve,
+  id: string,
+  address: string,
+  voters: readonly string[],
+): Promise<void> {
   await machines.run(`member add ${id}=${address}`);
   machines.start(id);
   await machines.untilVoters(...voters);
@@ -111,7 +119,11 @@ async function add(machines: Machines, serve: Serve, id: string, address: string
 }
 
 /** Resolves with the voters that are left. */
-async function removeLeader(machines: Machines, serve: Serve, voters: readonly string[]): Promise<readonly string[]> {
+async function removeLeader(
+  machines: Machines,
+  serve: Serve,
+  voters: readonly string[],
+): Promise<readonly string[]> {
   const leader = await machines.untilVoters(...voters);
   const left = voters.filter((id) => id !== leader);
   await machines.run(`member remove ${leader}`);
@@ -121,7 +133,13 @@ async function removeLeader(machines: Machines, serve: Serve, voters: readonly s
   return left;
 }
 
-async function move(machines: Machines, serve: Serve, id: string, address: string, voters: readonly string[]): Promise<void> {
+async function move(
+  machines: Machines,
+  serve: Serve,
+  id: string,
+  address: string,
+  voters: readonly string[],
+): Promise<void> {
   await machines.run(`member update ${id}=${address}`);
   await machines.stop(id);
   machines.start(id);
@@ -130,7 +148,10 @@ async function move(machines: Machines, serve: Serve, id: string, address: strin
   await serve();
 }
 
-/** Clients that know the three first machines write and read until `year` is over; then their history is judged. */
+/**
+ * Clients that know the three first machines write and read until `year` is over; then their
+ * history is judged.
+ */
 async function underLoad(machines: Machines, year: (serve: Serve) => Promise<void>): Promise<void> {
   const history: RecordedOperation[] = [];
   const recorder = new OperationRecorder((operation) => history.push(operation));
@@ -159,7 +180,9 @@ async function underLoad(machines: Machines, year: (serve: Serve) => Promise<voi
   });
   try {
     await year(serve);
-    await until(() => history.filter(({ outcome }) => outcome === 'ok').length > MIN_OPERATIONS || null);
+    await until(
+      () => history.filter(({ outcome }) => outcome === 'ok').length > MIN_OPERATIONS || null,
+    );
   } finally {
     await load.stop();
   }
@@ -169,7 +192,9 @@ async function underLoad(machines: Machines, year: (serve: Serve) => Promise<voi
   for (const key of tortureEpochKeys(1)) await reader.get(key);
   recorder.end();
   const report = checkLinearizability(history);
-  expect(report.verdict, renderTimelineText(report, { width: 120, ascii: true }).join('\n')).toBe('linearizable');
+  expect(report.verdict, renderTimelineText(report, { width: 120, ascii: true }).join('\n')).toBe(
+    'linearizable',
+  );
   await expectEqualStates(machines);
 }
 

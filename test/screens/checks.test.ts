@@ -1,4 +1,7 @@
-/** The view of the checks on a real cluster: green while all is well, red when one node's store differs. */
+/**
+ * The view of the checks on a real cluster: green while all is well, red when one node's store
+ * differs.
+ */
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { embeddedCluster } from '../process/embedded-cluster.ts';
 import { moveToProcess } from '../process/embedded-nodes.ts';
@@ -6,7 +9,8 @@ import { runCommand } from '../process/run-command.ts';
 import { PtyScreen } from '../support/pty-screen.ts';
 import { startRotten } from '../support/rotten-node.ts';
 
-const line = (text: string, part: string): string => text.split('\n').find((each) => each.includes(part)) ?? '';
+const line = (text: string, part: string): string =>
+  text.split('\n').find((each) => each.includes(part)) ?? '';
 
 describe('the view of the checks', () => {
   it('shows which invariant a damaged store violates, and restores the terminal on SIGHUP', async () => {
@@ -30,8 +34,12 @@ describe('the view of the checks', () => {
     // The nodes find the difference by themselves, which may be later than the console.
     await screen.until((text) => text.includes('2/3 up'));
     // The violation stays on the screen after the node is repaired.
-    expect(await runCommand(['refill', 'n3', '--yes'], { RAFTKV_HOME: cluster.home })).toMatchObject({ exit: 0 });
-    await screen.until((text) => text.includes('3/3 up') && text.includes('✗ state machine safety'));
+    expect(
+      await runCommand(['refill', 'n3', '--yes'], { RAFTKV_HOME: cluster.home }),
+    ).toMatchObject({ exit: 0 });
+    await screen.until(
+      (text) => text.includes('3/3 up') && text.includes('✗ state machine safety'),
+    );
     process.kill(screen.pid, 'SIGHUP');
     expect(await screen.exited).toBe(129);
     await screen.until(() => !screen.alternate);

@@ -1,4 +1,7 @@
-/** The console on a real terminal and a real cluster: what a person would try in the first five minutes. */
+/**
+ * The console on a real terminal and a real cluster: what a person would try in the first five
+ * minutes.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
@@ -47,60 +50,85 @@ describe('the console on a cluster of its own', () => {
   const home = freshHome();
   const open = (...options: OpenOptions) => openScreen(home.path, ...options);
 
-  it.runIf(RUNS_FULL_SEARCHES)('puts a key, kills the leader, elects another, heals, and finds the key', async () => {
-    const screen = open(['start', '3']);
-    const first = leaderOn(await screen.until((text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null));
-    await screen.press('8', has('SHELL'));
-    await screen.press('put fruit "wild apple"\r', has('OK', 'rev 1'));
-    await screen.press('\x1b', has('LEADER'));
-    // The cursor starts on n1; the leader is as many cards to the right.
-    const steps = Number(first?.slice(1)) - 1;
-    await screen.press('j'.repeat(steps), (text) => text.includes(`▸${first} `));
-    await screen.press('f', has(`FAULT ON ${first}`, 'a new leader'));
-    await screen.press('k', (text) => has('2/3 up', `kill ${first}`, 'fault 1')(text) && ![null, first].includes(leaderOn(text)));
-    await screen.press('8', has('SHELL'));
-    await screen.press('get fruit\r', has('"wild apple"'));
-    await screen.press('\x1b', has('LEADER'));
-    await screen.press('u', has('3/3 up'));
-    await screen.until((text) => !text.includes('fault 1') && text.includes('All nodes follow'));
-    await screen.press('q', has('y/N'));
-    const code = await answer(screen, 'y', screen.exited);
-    expect(code).toBe(0);
-    expect(screen.alternate).toBe(false);
-    expect(screen.bracketedPaste).toBe(false);
-    expect(await running(home.path)).toBe(0);
-  });
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'puts a key, kills the leader, elects another, heals, and finds the key',
+    async () => {
+      const screen = open(['start', '3']);
+      const first = leaderOn(
+        await screen.until(
+          (text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null,
+        ),
+      );
+      await screen.press('8', has('SHELL'));
+      await screen.press('put fruit "wild apple"\r', has('OK', 'rev 1'));
+      await screen.press('\x1b', has('LEADER'));
+      // The cursor starts on n1; the leader is as many cards to the right.
+      const steps = Number(first?.slice(1)) - 1;
+      await screen.press('j'.repeat(steps), (text) => text.includes(`▸${first} `));
+      await screen.press('f', has(`FAULT ON ${first}`, 'a new leader'));
+      await screen.press(
+        'k',
+        (text) =>
+          has('2/3 up', `kill ${first}`, 'fault 1')(text) &&
+          ![null, first].includes(leaderOn(text)),
+      );
+      await screen.press('8', has('SHELL'));
+      await screen.press('get fruit\r', has('"wild apple"'));
+      await screen.press('\x1b', has('LEADER'));
+      await screen.press('u', has('3/3 up'));
+      await screen.until((text) => !text.includes('fault 1') && text.includes('All nodes follow'));
+      await screen.press('q', has('y/N'));
+      const code = await answer(screen, 'y', screen.exited);
+      expect(code).toBe(0);
+      expect(screen.alternate).toBe(false);
+      expect(screen.bracketedPaste).toBe(false);
+      expect(await running(home.path)).toBe(0);
+    },
+  );
 
-  it.runIf(RUNS_FULL_SEARCHES)('explains an election, goes back before it, and replays what it saw', async () => {
-    const screen = open(['start', '3'], 120, 40);
-    const first = leaderOn(await screen.until((text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null));
-    await screen.press(
-      ':kill leader\r',
-      (text) => has('2/3 up', '> kill leader')(text) && ![null, first].includes(leaderOn(text)),
-    );
-    const next = leaderOn(screen.text);
-    await screen.press(
-      ':why leader\r',
-      has(`${next} leads term`, `${first} led term`, 'started an election', 'voted for it', `${first} killed`),
-    );
-    await screen.press('\x1b', (text) => !text.includes('voted for it'));
-    await screen.press('<', has('PAST', `The leader ${first} is killed`));
-    // The first election was over before this console looked; the time before the fault was not.
-    await screen.press('[[[[[', has('PAST', `${first} leads`, '3/3 up'));
-    await screen.press('R', has('this is a past moment'));
-    await screen.press('\x1b', has('LIVE', `${next} leads`));
-    await screen.press(':record save story.ndjson\r', has('saved story.ndjson'));
-    screen.keys('q');
-    await answer(screen, 'y', screen.exited);
-    const replay = open(['replay', 'story.ndjson'], 80, 24);
-    await replay.until(has('REPLAY', `${next} leads`, '2/3 up'));
-    await replay.press('<', has(`The leader ${first} is killed`));
-    await replay.press('P', has('STEP 2 OF'));
-    await replay.until(has('STEP 3 OF'));
-    await replay.press('[[[[[', has('3/3 up', `${first} leads`));
-    replay.keys('q');
-    expect(await replay.exited).toBe(0);
-  });
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'explains an election, goes back before it, and replays what it saw',
+    async () => {
+      const screen = open(['start', '3'], 120, 40);
+      const first = leaderOn(
+        await screen.until(
+          (text) => has('3/3 up', 'All nodes follow')(text) && leaderOn(text) !== null,
+        ),
+      );
+      await screen.press(
+        ':kill leader\r',
+        (text) => has('2/3 up', '> kill leader')(text) && ![null, first].includes(leaderOn(text)),
+      );
+      const next = leaderOn(screen.text);
+      await screen.press(
+        ':why leader\r',
+        has(
+          `${next} leads term`,
+          `${first} led term`,
+          'started an election',
+          'voted for it',
+          `${first} killed`,
+        ),
+      );
+      await screen.press('\x1b', (text) => !text.includes('voted for it'));
+      await screen.press('<', has('PAST', `The leader ${first} is killed`));
+      // The first election was over before this console looked; the time before the fault was not.
+      await screen.press('[[[[[', has('PAST', `${first} leads`, '3/3 up'));
+      await screen.press('R', has('this is a past moment'));
+      await screen.press('\x1b', has('LIVE', `${next} leads`));
+      await screen.press(':record save story.ndjson\r', has('saved story.ndjson'));
+      screen.keys('q');
+      await answer(screen, 'y', screen.exited);
+      const replay = open(['replay', 'story.ndjson'], 80, 24);
+      await replay.until(has('REPLAY', `${next} leads`, '2/3 up'));
+      await replay.press('<', has(`The leader ${first} is killed`));
+      await replay.press('P', has('STEP 2 OF'));
+      await replay.until(has('STEP 3 OF'));
+      await replay.press('[[[[[', has('3/3 up', `${first} leads`));
+      replay.keys('q');
+      expect(await replay.exited).toBe(0);
+    },
+  );
 
   it('leaves the nodes running on d, and attach finds them and runs a lesson that deletes its keys', async () => {
     const first = open(['start', '1']);
@@ -128,9 +156,12 @@ async function followResizes(screen: PtyScreen): Promise<void> {
   ] as const) {
     screen.resize(columns, rows);
     await screen.until((text) =>
-      columns < 40 ? text.includes('needed, have 30x8') : has('3/3 up', ': command', 'q quit')(text),
+      columns < 40
+        ? text.includes('needed, have 30x8')
+        : has('3/3 up', ': command', 'q quit')(text),
     );
-    // A frame arrives in pieces: the whole of the new size must come, none of it wider than the terminal.
+    // A frame arrives in pieces: the whole of the new size must come, none of it wider than the
+    // terminal.
     await until(() => {
       const lines = screen.lines();
       const isWithin = lines.every((line) => line.length <= columns);
@@ -174,7 +205,8 @@ async function retryUnknownWrite(screen: PtyScreen): Promise<void> {
   const others = ['n1', 'n2', 'n3'].filter((id) => id !== first).join(',');
   await screen.press('8', has('SHELL'));
   await screen.press('put fruit fig\r', has('OK', 'rev '));
-  // Followers with hung disks answer heartbeats, so the leader still accepts the write however late it comes.
+  // Followers with hung disks answer heartbeats, so the leader still accepts the write however late
+  // it comes.
   await screen.press(`disk ${others} --hang\r`, has('no quorum', 'y/N'));
   await answer(
     screen,
@@ -182,11 +214,17 @@ async function retryUnknownWrite(screen: PtyScreen): Promise<void> {
     screen.until((text) => /fault \d/.test(text)),
   );
   // Ctrl-U: the answer may have been given once more, to the prompt.
-  await screen.press('\x15put fruit pear --deadline 1500ms\r', has('(unknown)', 'retry sends it again'));
+  await screen.press(
+    '\x15put fruit pear --deadline 1500ms\r',
+    has('(unknown)', 'retry sends it again'),
+  );
   await screen.press('heal\r', has('healed disk'));
   await screen.press('retry\r', has('put "fruit" was applied once'));
   await screen.press('clear\r', (text) => !text.includes('healed'));
-  await screen.press('history fruit\r', (text) => has('v1 "fig"', 'v2 "pear"')(text) && !text.includes('v3'));
+  await screen.press(
+    'history fruit\r',
+    (text) => has('v1 "fig"', 'v2 "pear"')(text) && !text.includes('v3'),
+  );
 }
 
 describe('the console on a running cluster', () => {

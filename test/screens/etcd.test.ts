@@ -1,4 +1,7 @@
-/** Changes of a real member of etcd from a real terminal: each is shown first, and runs only after a yes. */
+/**
+ * Changes of a real member of etcd from a real terminal: each is shown first, and runs only after a
+ * yes.
+ */
 
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { ClusterDriver } from '../../src/ops/cluster/driver.ts';
@@ -58,6 +61,9 @@ describe('a change of etcd', needs('etcd'), () => {
     await asking.until(has('creates "tree" with "oak". Continue? y/N'));
     asking.keys('n\r');
     expect([await asking.exited, await stored('tree')]).toEqual([1, undefined]);
-    expect([await open('put', 'tree', 'oak', '--yes', '--url').exited, await stored('tree')]).toEqual([0, 'oak']);
+    expect([
+      await open('put', 'tree', 'oak', '--yes', '--url').exited,
+      await stored('tree'),
+    ]).toEqual([0, 'oak']);
   });
 });

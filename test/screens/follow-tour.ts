@@ -4,8 +4,14 @@ import { answer, type PtyScreen } from '../support/pty-screen.ts';
 
 const NAMED_KEYS: Readonly<Record<string, string>> = { Enter: '\r', Esc: '\x1b' };
 
-/** Types the keys of a tour, and waits for its texts. `open` starts the program with the arguments of a command. */
-export async function followTour(steps: readonly TourStep[], open: (command: string) => PtyScreen): Promise<void> {
+/**
+ * Types the keys of a tour, and waits for its texts. `open` starts the program with the arguments
+ * of a command.
+ */
+export async function followTour(
+  steps: readonly TourStep[],
+  open: (command: string) => PtyScreen,
+): Promise<void> {
   let screen: PtyScreen | undefined;
   for (const { inputs, texts } of steps) {
     const hasTexts = (text: string): boolean => texts.every((part) => text.includes(part));

@@ -1,6 +1,6 @@
 /**
- * Random keys at any time on a real terminal and a real cluster. `npm run monkey` plays for a minute with each of some
- * seeds; MONKEY_SEED and MONKEY_SECONDS say which and for how long.
+ * Random keys at any time on a real terminal and a real cluster. `npm run monkey` plays for a
+ * minute with each of some seeds; MONKEY_SEED and MONKEY_SECONDS say which and for how long.
  */
 import { tmpdir } from 'node:os';
 import { describe, expect, it, onTestFinished } from 'vitest';
@@ -24,15 +24,16 @@ const LEAVE = '\x1b[?1049l';
 const FRAME_END = '\x1b[?2026l';
 
 /**
- * Looks at the frames that are whole; returns the rest, which begins where the next part goes on. While the console is away, and
- * between its last frame and its end, the terminal may echo keys.
+ * Looks at the frames that are whole; returns the rest, which begins where the next part goes on.
+ * While the console is away, and between its last frame and its end, the terminal may echo keys.
  */
 function checked(written: string, told: string): string {
   const frame = written.lastIndexOf(FRAME_END);
   if (frame < 0) return written;
   const end = frame + FRAME_END.length;
   const parts = written.slice(0, end).split(ENTER);
-  for (const part of parts) expect(strayBytes(part.split(LEAVE)[0] ?? ''), told).not.toMatch(/\p{Cc}/u);
+  for (const part of parts)
+    expect(strayBytes(part.split(LEAVE)[0] ?? ''), told).not.toMatch(/\p{Cc}/u);
   return ((parts.at(-1) ?? '').includes(LEAVE) ? LEAVE : '') + written.slice(end);
 }
 
@@ -50,7 +51,8 @@ async function play(home: string, random: RandomSource, end: number, told: strin
   let rest = '';
   while (code === null && performance.now() < end) {
     if (random.next() < 0.06) screen.resize(random.integer(1, 220), random.integer(1, 66));
-    else screen.keys(Array.from({ length: random.integer(1, 4) }, () => pick(random, BYTES)).join(''));
+    else
+      screen.keys(Array.from({ length: random.integer(1, 4) }, () => pick(random, BYTES)).join(''));
     await new Promise((resolve) => setTimeout(resolve, random.integer(5, 40)));
     rest = checked(rest + screen.takeWritten(), told);
   }
@@ -61,7 +63,10 @@ async function play(home: string, random: RandomSource, end: number, told: strin
     await Promise.race([screen.exited, new Promise((resolve) => setTimeout(resolve, 200))]);
   }
   expect(await screen.exited, `${told}: ${screen.text}`).toBe(0);
-  expect({ alternate: screen.alternate, paste: screen.bracketedPaste }, told).toEqual({ alternate: false, paste: false });
+  expect({ alternate: screen.alternate, paste: screen.bracketedPaste }, told).toEqual({
+    alternate: false,
+    paste: false,
+  });
 }
 
 describe('a monkey at a real terminal', () => {

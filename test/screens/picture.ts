@@ -1,4 +1,7 @@
-/** Records docs/console.svg, the README's animation, on five real nodes and in real time: `npm run picture`. */
+/**
+ * Records docs/console.svg, the README's animation, on five real nodes and in real time:
+ * `npm run picture`.
+ */
 
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -34,9 +37,13 @@ class Recording {
     return this.frames.length === 0 ? 0 : Math.round(performance.now() - this.#startedAt);
   }
 
-  /** Presses `keys`, and records under `caption` until the screen has shown `wanted` for `holdMs`. */
+  /**
+   * Presses `keys`, and records under `caption` until the screen has shown `wanted` for `holdMs`.
+   */
   async scene(caption: string, keys: string, wanted: RegExp, holdMs: number): Promise<void> {
-    const played = this.#screen.press(keys, (text) => wanted.test(text)).then(() => sleep(holdMs, true));
+    const played = this.#screen
+      .press(keys, (text) => wanted.test(text))
+      .then(() => sleep(holdMs, true));
     do this.#addFrame(caption);
     while (!(await Promise.race([played, sleep(FRAME_MS, false)])));
     this.essential.add(this.frames.at(-1));
@@ -56,7 +63,10 @@ class Recording {
   }
 
   #addFrame(caption: string): void {
-    this.frames.push({ atMs: this.elapsedMs, elements: [...this.#screen.svgElements, captionElement(caption, ROWS + 1)] });
+    this.frames.push({
+      atMs: this.elapsedMs,
+      elements: [...this.#screen.svgElements, captionElement(caption, ROWS + 1)],
+    });
   }
 }
 
@@ -65,13 +75,35 @@ async function record(screen: PtyScreen): Promise<string> {
   const leader = Number(/● n(\d) leads/.exec(screen.text)?.[1]);
   await screen.press('l'.repeat(leader - 1), (text) => text.includes(`▸n${leader}`));
   const recording = new Recording(screen);
-  await recording.scene('Press t: traffic starts, and all five nodes commit it.', 't', /[1-9]\d* acknowledged/, 3_000);
-  await recording.scene('Write a key of your own: put color red.', ':put color red\r', /color +red +rev/, 2_000);
+  await recording.scene(
+    'Press t: traffic starts, and all five nodes commit it.',
+    't',
+    /[1-9]\d* acknowledged/,
+    3_000,
+  );
+  await recording.scene(
+    'Write a key of your own: put color red.',
+    ':put color red\r',
+    /color +red +rev/,
+    2_000,
+  );
   await recording.scene('Press f: the faults, and what each of them does.', 'f', /FAULT ON/, 2_000);
   const elected = new RegExp(`4/5 up .*● n(?!${leader})\\d leads`);
-  await recording.scene('Press k: the leader is killed. The others elect a new one, and writes continue.', 'k', elected, 3_000);
-  await recording.election('Press P: the election is played step by step, with each vote and its rule.');
-  await recording.scene('Press u: the node restarts as a follower, and catches up.', 'u', /5\/5 up/, 3_000);
+  await recording.scene(
+    'Press k: the leader is killed. The others elect a new one, and writes continue.',
+    'k',
+    elected,
+    3_000,
+  );
+  await recording.election(
+    'Press P: the election is played step by step, with each vote and its rule.',
+  );
+  await recording.scene(
+    'Press u: the node restarts as a follower, and catches up.',
+    'u',
+    /5\/5 up/,
+    3_000,
+  );
   await recording.scene(
     'Cut two nodes off: the majority keeps serving.',
     ':partition n1,n2,n3 / n4,n5\r',
@@ -85,11 +117,24 @@ async function record(screen: PtyScreen): Promise<string> {
     4_000,
   );
   const still = recording.frames.at(-1) as SvgFrame;
-  await recording.scene('Press H: the partition heals, and color is blue on all nodes.', 'H', /All nodes follow/, 3_000);
+  await recording.scene(
+    'Press H: the partition heals, and color is blue on all nodes.',
+    'H',
+    /All nodes follow/,
+    3_000,
+  );
   const durationMs = recording.elapsedMs + FRAME_MS;
   for (let stride = 1; stride <= recording.frames.length; stride += 1) {
-    const frames = recording.frames.filter((frame, i) => i % stride === 0 || recording.essential.has(frame));
-    const svg = animationSvg({ cols: COLUMNS, rows: ROWS + 2 }, TITLE, frames, durationMs, frames.indexOf(still));
+    const frames = recording.frames.filter(
+      (frame, i) => i % stride === 0 || recording.essential.has(frame),
+    );
+    const svg = animationSvg(
+      { cols: COLUMNS, rows: ROWS + 2 },
+      TITLE,
+      frames,
+      durationMs,
+      frames.indexOf(still),
+    );
     if (Buffer.byteLength(svg) <= MAX_BYTES) return svg;
   }
   throw new Error('The election was too long for the picture. Record it again.');

@@ -1,4 +1,7 @@
-/** Types the keys of each tour in the README and the manual, and waits for the texts that the page promises. */
+/**
+ * Types the keys of each tour in the README and the manual, and waits for the texts that the page
+ * promises.
+ */
 import { expect, it, onTestFinished } from 'vitest';
 import { parseTours, type TourStep } from '../docs/examples.ts';
 import { MANUAL_PAGES, readPage } from '../docs/pages.ts';
@@ -22,10 +25,14 @@ function open(command: string): PtyScreen {
 }
 
 it('types exactly the keys that the README shows', () => {
-  const keysOf = (steps: readonly TourStep[]): readonly string[] => steps.flatMap(({ inputs }) => inputs);
+  const keysOf = (steps: readonly TourStep[]): readonly string[] =>
+    steps.flatMap(({ inputs }) => inputs);
   expect(README_TOURS.map(keysOf)).toEqual(parseTours(readPage('README.md')).map(keysOf));
 });
 
-it.each(searchCases(TOURS, TOURS.slice(0, 1)))('follows the tour of $page that begins with $start', async ({ steps }) => {
-  await followTour(steps, open);
-});
+it.each(searchCases(TOURS, TOURS.slice(0, 1)))(
+  'follows the tour of $page that begins with $start',
+  async ({ steps }) => {
+    await followTour(steps, open);
+  },
+);

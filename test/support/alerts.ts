@@ -14,10 +14,20 @@ export const RULES = resolve(import.meta.dirname, '../../monitoring/alerts.yml')
 export type Scrape = ReadonlyMap<string, MemberStatus | null>;
 
 export const scrape = (nodes: readonly SimNode[]): Scrape =>
-  new Map(nodes.map(({ id, parts, state }) => [id, state === 'paused' ? null : (parts?.status() ?? null)]));
+  new Map(
+    nodes.map(({ id, parts, state }) => [
+      id,
+      state === 'paused' ? null : (parts?.status() ?? null),
+    ]),
+  );
 
 export const samplesOf = (page: string): ReadonlyMap<string, number> =>
-  new Map([...page.matchAll(/^((?:etcd|raftkv)_\S+) (\S+)$/gm)].map(([, name = '', value]) => [name, Number(value)]));
+  new Map(
+    [...page.matchAll(/^((?:etcd|raftkv)_\S+) (\S+)$/gm)].map(([, name = '', value]) => [
+      name,
+      Number(value),
+    ]),
+  );
 
 export const labelled = (name: string, instance = 'n1'): string =>
   `${name.includes('{') ? `${name.slice(0, -1)},` : `${name}{`}job="raftkv",instance="${instance}"}`;
@@ -27,7 +37,9 @@ export function runRuleTests(tests: readonly object[], evaluation_interval = '1m
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const file = join(folder, 'test.yml');
   writeFileSync(file, JSON.stringify({ rule_files: [RULES], evaluation_interval, tests }));
-  const { status, stderr, stdout } = spawnSync('promtool', ['test', 'rules', file], { encoding: 'utf8' });
+  const { status, stderr, stdout } = spawnSync('promtool', ['test', 'rules', file], {
+    encoding: 'utf8',
+  });
   expect(status, `${stdout}${stderr}`).toBe(0);
 }
 
@@ -35,7 +47,9 @@ let printed: MemberStatus;
 /** Each instance watches the process until it ends, so all nodes share one. */
 const metrics = new NodeMetrics(() => printed);
 
-/** Expects that an alert has fired for the node `instance`, or for null that none has fired at all. */
+/**
+ * Expects that an alert has fired for the node `instance`, or for null that none has fired at all.
+ */
 export async function expectAlertFor(
   instance: string | null,
   scrapes: readonly Scrape[],
@@ -48,7 +62,10 @@ export async function expectAlertFor(
       const samples = status === null ? [] : samplesOf(await metrics.text());
       for (const [name, value] of [['up', Number(status !== null)] as const, ...samples]) {
         const series = labelled(name, id);
-        rows.set(series, (rows.get(series) ?? scrapes.map((): number | 'stale' => 'stale')).with(at, value));
+        rows.set(
+          series,
+          (rows.get(series) ?? scrapes.map((): number | 'stale' => 'stale')).with(at, value),
+        );
       }
     }
   }

@@ -3,9 +3,18 @@ import { asNodeId } from '../../src/base/brand.ts';
 import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { fakeClusterStatus } from './fake-picture.ts';
 
-/** The first `voters` nodes vote and the others learn. `outgoing`: the last voters of a joint configuration. Names begin at `from`. */
-export function withMembers(status: ClusterStatus, voters: number, { outgoing = 0, from = 1 } = {}): ClusterStatus {
-  const renamed: ClusterStatus = JSON.parse(JSON.stringify(status).replace(/"n(\d)"/g, (_, n) => `"n${Number(n) + from - 1}"`));
+/**
+ * The first `voters` nodes vote and the others learn. `outgoing`: the last voters of a joint
+ * configuration. Names begin at `from`.
+ */
+export function withMembers(
+  status: ClusterStatus,
+  voters: number,
+  { outgoing = 0, from = 1 } = {},
+): ClusterStatus {
+  const renamed: ClusterStatus = JSON.parse(
+    JSON.stringify(status).replace(/"n(\d)"/g, (_, n) => `"n${Number(n) + from - 1}"`),
+  );
   const ids = renamed.nodes.map(({ id }) => asNodeId(id));
   const configuration = {
     voters: ids.slice(0, voters),

@@ -1,7 +1,12 @@
 import { asLogIndex } from '../../src/base/brand.ts';
 import { LIMITS } from '../../src/base/limits.ts';
 import { encodeKvCommand } from '../../src/store/kv/command-text.ts';
-import type { KvCommand, KvCommandReply, RangeQuery, TransactionCommand } from '../../src/store/kv/commands.ts';
+import type {
+  KvCommand,
+  KvCommandReply,
+  RangeQuery,
+  TransactionCommand,
+} from '../../src/store/kv/commands.ts';
 import { HistoryRestorer } from '../../src/store/kv/history-records.ts';
 import { KvMachine } from '../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../src/store/kv/snapshot.ts';
@@ -27,14 +32,24 @@ export class AppliedStore {
   }
 
   transact(parts: Partial<TransactionCommand>): KvCommandReply {
-    return this.apply({ type: 'transaction', compares: [], success: [], failure: [], request: null, ...parts });
+    return this.apply({
+      type: 'transaction',
+      compares: [],
+      success: [],
+      failure: [],
+      request: null,
+      ...parts,
+    });
   }
 
   put(keys: readonly string[], value: string, lease: number | null = null): void {
     this.transact({ success: keys.map((key) => ({ type: 'put', key, value, lease })) });
   }
 
-  /** Replaces the machine by one from its snapshot and history, which verifies the hash. Returns the size of the largest chunk. */
+  /**
+   * Replaces the machine by one from its snapshot and history, which verifies the hash. Returns the
+   * size of the largest chunk.
+   */
   restart(): number {
     using source = createSnapshotChunkSource(this.machine, LIMITS.snapshotChunkBytes);
     const restorer = new SnapshotRestorer();

@@ -10,7 +10,11 @@ import {
   type Term,
   type WallClockTime,
 } from '../../src/base/brand.ts';
-import { RAFT_DISK_DATA_STATES, type RaftMessage, VOTE_REFUSAL_REASONS } from '../../src/store/raft/messages.ts';
+import {
+  RAFT_DISK_DATA_STATES,
+  type RaftMessage,
+  VOTE_REFUSAL_REASONS,
+} from '../../src/store/raft/messages.ts';
 import type { LogEntry } from '../../src/store/raft/stored-state.ts';
 import { anyCodePoint } from './code-points.ts';
 
@@ -35,7 +39,10 @@ const bodies: fc.Arbitrary<Body> = fc
   .map((body) => (body.kind === 'noop' ? { ...body, data: '' } : body));
 
 /** Entries after `previous`, with terms that never go back; the last one's term comes with them. */
-function entriesAfter(previous: { index: LogIndex; term: Term }, parts: readonly Body[]): readonly LogEntry[] {
+function entriesAfter(
+  previous: { index: LogIndex; term: Term },
+  parts: readonly Body[],
+): readonly LogEntry[] {
   let newest: number = Math.max(1, previous.term);
   return parts.map(({ kind, data, time, step }, i) => {
     newest += step;
@@ -56,14 +63,27 @@ const appends = fc
     const previous = { index: asLogIndex(index), term: asTerm(previousTerm) };
     const entries = entriesAfter(previous, parts);
     const newest = entries.at(-1)?.term ?? previous.term;
-    return { type: 'append-request', from: FROM, to: TO, term: asTerm(newest + ahead), previous, entries, commit, readRound };
+    return {
+      type: 'append-request',
+      from: FROM,
+      to: TO,
+      term: asTerm(newest + ahead),
+      previous,
+      entries,
+      commit,
+      readRound,
+    };
   });
 
 const configurations = fc
   .record({
-    names: fc.uniqueArray(fc.constantFrom('n1', 'n2', 'n3', 'n4', 'n5').map(asNodeId), { minLength: 2 }),
+    names: fc.uniqueArray(fc.constantFrom('n1', 'n2', 'n3', 'n4', 'n5').map(asNodeId), {
+      minLength: 2,
+    }),
     // fc.webUrl builds the large map that code-points.ts avoids.
-    url: fc.tuple(fc.domain(), fc.string()).map(([host, path]) => `wss://${host}/${encodeURI(path)}`),
+    url: fc
+      .tuple(fc.domain(), fc.string())
+      .map(([host, path]) => `wss://${host}/${encodeURI(path)}`),
   })
   .map(({ names: [learner = FROM, ...voters], url }) => ({
     ...{ voters, outgoing: voters.slice(1), learners: [learner], joining: [learner] },
@@ -86,7 +106,9 @@ export const messages: fc.Arbitrary<RaftMessage> = fc.oneof(
       leads: fc.boolean(),
       features: fc.array(fc.string()),
       version: fc.constantFrom('0.1.0', '10.20.30-rc.1'),
-      members: fc.option(fc.record({ since: fc.integer({ min: 1 }).map(asLogIndex), configuration: configurations })),
+      members: fc.option(
+        fc.record({ since: fc.integer({ min: 1 }).map(asLogIndex), configuration: configurations }),
+      ),
       isFirstStart: fc.boolean(),
     })
     .map((rest): RaftMessage => ({ type: 'hello', from: FROM, to: TO, ...rest })),
@@ -94,7 +116,15 @@ export const messages: fc.Arbitrary<RaftMessage> = fc.oneof(
     .record({ a: terms, b: terms, index: indexes, preVote: fc.boolean(), transfer: fc.boolean() })
     .map(({ a, b, index, preVote, transfer }): RaftMessage => {
       const [older, newer] = a < b ? [a, b] : [b, a];
-      return { type: 'vote-request', from: FROM, to: TO, term: newer, last: { index, term: older }, preVote, transfer };
+      return {
+        type: 'vote-request',
+        from: FROM,
+        to: TO,
+        term: newer,
+        last: { index, term: older },
+        preVote,
+        transfer,
+      };
     }),
   fc
     .record({ term: terms, preVote: fc.boolean(), granted: fc.boolean(), refusal: refusals })
@@ -119,7 +149,11 @@ export const messages: fc.Arbitrary<RaftMessage> = fc.oneof(
     })
     .map(({ a, b, index, offset, rest, bytes }): RaftMessage => {
       const [older, newer] = a < b ? [a, b] : [b, a];
-      const snapshot = { last: { index, term: older }, sizeBytes: offset + rest, hash: 'ab'.repeat(32) };
+      const snapshot = {
+        last: { index, term: older },
+        sizeBytes: offset + rest,
+        hash: 'ab'.repeat(32),
+      };
       return {
         type: 'install-snapshot',
         from: FROM,

@@ -1,7 +1,8 @@
 /**
- * Makes this process and its children take the branches for macOS on Linux: `ps` instead of /proc, and locks by O_EXLOCK, for
- * which flock(1) stands in. It hides the files that a Mac lacks, and run-as-macos.ts hides the programs. It says nothing about the
- * kernel or the file system of a real Mac.
+ * Makes this process and its children take the branches for macOS on Linux: `ps` instead of /proc,
+ * and locks by O_EXLOCK, for which flock(1) stands in. It hides the files that a Mac lacks, and
+ * run-as-macos.ts hides the programs. It says nothing about the kernel or the file system of a real
+ * Mac.
  */
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -10,7 +11,18 @@ import { syncBuiltinESMExports } from 'node:module';
 const O_NONBLOCK = 0x04;
 const O_EXLOCK = 0x20;
 const LINUX_PATH = /^\/(?:proc|sys|dev\/(?:full|shm))(?:\/|$)/;
-const PATH_FUNCTIONS = ['access', 'exists', 'lstat', 'open', 'opendir', 'readdir', 'readFile', 'readlink', 'stat', 'writeFile'];
+const PATH_FUNCTIONS = [
+  'access',
+  'exists',
+  'lstat',
+  'open',
+  'opendir',
+  'readdir',
+  'readFile',
+  'readlink',
+  'stat',
+  'writeFile',
+];
 const FLOCK = '/usr/bin/flock';
 
 function claimMacOs() {
@@ -27,7 +39,8 @@ function hideLinuxFiles() {
   const hide = (module, name) => {
     const original = module[name];
     if (original === undefined) return;
-    const hiding = (path, ...rest) => original(LINUX_PATH.test(String(path)) ? `/nonexistent${path}` : path, ...rest);
+    const hiding = (path, ...rest) =>
+      original(LINUX_PATH.test(String(path)) ? `/nonexistent${path}` : path, ...rest);
     module[name] = Object.assign(hiding, original);
   };
   for (const name of PATH_FUNCTIONS) {
@@ -43,7 +56,10 @@ function addFileLocks() {
     if (typeof flags !== 'number' || (flags & O_EXLOCK) === 0) return open(path, flags, mode);
     const descriptor = open(path, flags & ~(O_EXLOCK | O_NONBLOCK), mode);
     // The lock belongs to the open file, so it outlives the child.
-    if (spawnSync(FLOCK, ['--nonblock', '3'], { stdio: ['ignore', 'ignore', 'inherit', descriptor] }).status === 0)
+    if (
+      spawnSync(FLOCK, ['--nonblock', '3'], { stdio: ['ignore', 'ignore', 'inherit', descriptor] })
+        .status === 0
+    )
       return descriptor;
     fs.closeSync(descriptor);
     throw Object.assign(new Error(`EAGAIN: ${path} is locked`), { code: 'EAGAIN' });
@@ -52,7 +68,8 @@ function addFileLocks() {
 
 if (process.platform === 'linux') {
   const option = `--import=${import.meta.url}`;
-  if (!process.env.NODE_OPTIONS?.includes(option)) process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${option}`;
+  if (!process.env.NODE_OPTIONS?.includes(option))
+    process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${option}`;
   claimMacOs();
   hideLinuxFiles();
   addFileLocks();

@@ -8,11 +8,13 @@ const BUILD_INPUTS = ['src/**', 'build/**', 'package.json', 'package-lock.json',
 const BUILD_STAMP = 'dist/built';
 
 /**
- * Lists the inputs of the build in `root` that have changed since it began, or all if there is no build. It
- * compares the time of the last status change, which a copy or a move cannot set back. A folder changes when it loses a file.
+ * Lists the inputs of the build in `root` that have changed since it began, or all if there is no
+ * build. It compares the time of the last status change, which a copy or a move cannot set back. A
+ * folder changes when it loses a file.
  */
 export function findChangedSinceBuild(root: string): readonly string[] {
   const stampedAt = statSync(join(root, BUILD_STAMP), { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  const changedAt = (path: string): number => statSync(join(root, path), { throwIfNoEntry: false })?.ctimeMs ?? stampedAt;
+  const changedAt = (path: string): number =>
+    statSync(join(root, path), { throwIfNoEntry: false })?.ctimeMs ?? stampedAt;
   return globSync(BUILD_INPUTS, { cwd: root }).filter((path) => changedAt(path) >= stampedAt);
 }

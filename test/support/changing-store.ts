@@ -13,10 +13,14 @@ export interface ChangingStore {
 }
 
 /** The store remembers `changes` revisions. `between` writes after each page that is read. */
-export function changingStore(changes: number, between: (write: WriteKey, page: number) => void): ChangingStore {
+export function changingStore(
+  changes: number,
+  between: (write: WriteKey, page: number) => void,
+): ChangingStore {
   const store = new FakeStore();
   store.machine.limitHistory({ changes, units: 1e9 });
-  const write: WriteKey = (key, value) => (value === null ? store.delete(key) : store.put({ key, value }));
+  const write: WriteKey = (key, value) =>
+    value === null ? store.delete(key) : store.put({ key, value });
   const cluster = fakeCluster(undefined, undefined, store);
   let pages = 0;
   const range: KvClient['range'] = async (query, options) => {
@@ -25,5 +29,9 @@ export function changingStore(changes: number, between: (write: WriteKey, page: 
     between(write, pages);
     return page;
   };
-  return { cluster: { ...cluster, kv: withMethods(cluster.kv, { range }) }, machine: store.machine, write };
+  return {
+    cluster: { ...cluster, kv: withMethods(cluster.kv, { range }) },
+    machine: store.machine,
+    write,
+  };
 }

@@ -13,7 +13,10 @@ interface Layout {
   readonly token: (role: string) => string;
 }
 
-/** Embedded nodes whose node.json the test writes, as an operator would. Commands do not find them as a local cluster. */
+/**
+ * Embedded nodes whose node.json the test writes, as an operator would. Commands do not find them
+ * as a local cluster.
+ */
 export class ConfiguredNodes extends NodeGroup {
   readonly folder: string;
   readonly #layout: Layout;
@@ -35,11 +38,21 @@ export class ConfiguredNodes extends NodeGroup {
   /** `settings` are fields of node.json, and include at least `members` and `dataDir`. */
   configure(id: string, port: number | undefined, settings: object): void {
     const file = this.#layout.config(id);
-    const tokens = Object.fromEntries(ROLES.map((role) => [role, relative(dirname(file), this.#layout.token(role))]));
+    const tokens = Object.fromEntries(
+      ROLES.map((role) => [role, relative(dirname(file), this.#layout.token(role))]),
+    );
     const listen = { host: '127.0.0.1', port };
     this.write(
       file,
-      JSON.stringify({ id, clusterId: CLUSTER, clusterName: 'test', listen, tokens, logLevel: 'error', ...settings }),
+      JSON.stringify({
+        id,
+        clusterId: CLUSTER,
+        clusterName: 'test',
+        listen,
+        tokens,
+        logLevel: 'error',
+        ...settings,
+      }),
     );
   }
 

@@ -38,7 +38,12 @@ export class ConsoleBench {
   readonly clock: StandingClock = new StandingClock();
   readonly ended: Promise<ConsoleExitResult>;
 
-  constructor(driver: ClusterDriver, columns: number, rows: number, options: Partial<ConsoleOptions> = {}) {
+  constructor(
+    driver: ClusterDriver,
+    columns: number,
+    rows: number,
+    options: Partial<ConsoleOptions> = {},
+  ) {
     this.output = new FakeOutput(columns, rows);
     this.ended = runConsole(driver, {
       ascii: false,

@@ -30,7 +30,11 @@ export class ConsoleSession {
   readonly #timers = new Set<() => void>();
 
   /** With `driver`, the console runs on it instead of the fake cluster. */
-  constructor(changes: Partial<State> = {}, driver?: ClusterDriver, recording = new ClusterRecording()) {
+  constructor(
+    changes: Partial<State> = {},
+    driver?: ClusterDriver,
+    recording = new ClusterRecording(),
+  ) {
     this.#recording = recording;
     const kv = new KvClient(fakeBackend(this.store, (method) => this.onCall(method)));
     const gate = createWriteProtection({ isOpen: changes.writable !== false, pinned: null });
@@ -43,11 +47,26 @@ export class ConsoleSession {
       dispatch: (message) => this.#console.dispatch(message),
       take: (message) => this.#console.take(message),
       state: () => this.state,
-      clock: { now: () => this.state.now, wall: () => this.state.wall, after: (_, run) => this.#startTimer(run) },
+      clock: {
+        now: () => this.state.now,
+        wall: () => this.state.wall,
+        after: (_, run) => this.#startTimer(run),
+      },
       openEditor: async (text) => this.editor(text),
       navigator: new RecordingNavigator(this.#recording),
-      ...{ quit: nothing, suspend: nothing, redraw: nothing, copy: nothing, lesson: nothing, record: nothing },
-      ...{ openLesson: async () => '', playScenario: async () => '', saveRecording: async (file) => file ?? 'recording.ndjson' },
+      ...{
+        quit: nothing,
+        suspend: nothing,
+        redraw: nothing,
+        copy: nothing,
+        lesson: nothing,
+        record: nothing,
+      },
+      ...{
+        openLesson: async () => '',
+        playScenario: async () => '',
+        saveRecording: async (file) => file ?? 'recording.ndjson',
+      },
     });
     const start = { ...consoleState(undefined, this.driver.status()), ...changes };
     this.#console = new Store(
@@ -97,7 +116,13 @@ export class ConsoleSession {
     const rows = this.text.split('\n');
     const y = rows.findIndex((row) => row.includes(text));
     if (y < 0) throw new Error(`"${text}" is not on the screen:\n${this.text}`);
-    return this.send({ type: 'click', x: rows[y]?.indexOf(text) ?? 0, y, now: this.state.now, wall: this.state.wall });
+    return this.send({
+      type: 'click',
+      x: rows[y]?.indexOf(text) ?? 0,
+      y,
+      now: this.state.now,
+      wall: this.state.wall,
+    });
   }
 
   /** Like `send`, without drawing the screen. */
@@ -123,7 +148,9 @@ export class ConsoleSession {
 
   /** Without `nextGapMs`, the keys arrive in one chunk. */
   async type(names: readonly string[], nextGapMs: (() => number) | null): Promise<void> {
-    for (const chunk of nextGapMs === null ? [keys(...names)] : keys(...names).map((key) => [key])) {
+    for (const chunk of nextGapMs === null
+      ? [keys(...names)]
+      : keys(...names).map((key) => [key])) {
       const now = this.state.now + (nextGapMs?.() ?? 0);
       await this.#pauseUntil(now);
       const wall = this.state.wall + now - this.state.now;
@@ -133,11 +160,21 @@ export class ConsoleSession {
     await this.#pauseUntil(Number.POSITIVE_INFINITY, true);
   }
 
-  /** Stands in for the console's timer for held letters. The pause after the last key takes no time. */
+  /**
+   * Stands in for the console's timer for held letters. The pause after the last key takes no time.
+   */
   async #pauseUntil(end: number, isLast = false): Promise<void> {
-    for (let dueAt = typingDueAt(this.state); dueAt !== null && dueAt <= end; dueAt = typingDueAt(this.state)) {
+    for (
+      let dueAt = typingDueAt(this.state);
+      dueAt !== null && dueAt <= end;
+      dueAt = typingDueAt(this.state)
+    ) {
       const ms = isLast ? 0 : Math.max(0, dueAt - this.state.now);
-      this.#console.dispatch({ type: 'typing-pause', now: this.state.now + ms, wall: this.state.wall + ms });
+      this.#console.dispatch({
+        type: 'typing-pause',
+        now: this.state.now + ms,
+        wall: this.state.wall + ms,
+      });
       await new Promise((resolve) => setImmediate(resolve));
     }
   }

@@ -1,4 +1,6 @@
-/** States of the console for tests of reducers and views: a scene, a size, and keys pressed in it. */
+/**
+ * States of the console for tests of reducers and views: a scene, a size, and keys pressed in it.
+ */
 
 import type { Size } from '../../src/console/drawing/layout.ts';
 import { plainText } from '../../src/console/drawing/rows.ts';
@@ -18,7 +20,10 @@ import { ALL_CAPABILITIES } from './fake-driver.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 import { sceneStatus } from './fake-scene.ts';
 
-export function consoleState(size: Size = { columns: 80, rows: 24 }, status: ClusterStatus = sceneStatus()): State {
+export function consoleState(
+  size: Size = { columns: 80, rows: 24 },
+  status: ClusterStatus = sceneStatus(),
+): State {
   return createState(PANES, {
     size,
     status,
@@ -55,7 +60,12 @@ export function press(start: State, names: readonly string[], gapMs = 300): Play
   let state = start;
   const effects: Effect[] = [];
   for (const key of keys(...names)) {
-    const step = update(state, { type: 'key', key, now: state.now + gapMs, wall: state.wall + gapMs });
+    const step = update(state, {
+      type: 'key',
+      key,
+      now: state.now + gapMs,
+      wall: state.wall + gapMs,
+    });
     state = step.state;
     effects.push(...step.effects);
   }
@@ -79,7 +89,8 @@ export function send(start: State, ...messages: readonly Message[]): Played {
 }
 
 /** The text at the open prompt. */
-export const promptOf = (state: State): string | null => ownState(state, commandLine)?.prompt.line.text ?? null;
+export const promptOf = (state: State): string | null =>
+  ownState(state, commandLine)?.prompt.line.text ?? null;
 
 export function screenText(state: State): string {
   return renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');

@@ -1,6 +1,7 @@
 /**
- * Several cores, their disks and the messages between them, all driven by hand: nothing moves unless a test moves it.
- * After every step Raft's invariants are checked, and a few that only an all-seeing observer can check.
+ * Several cores, their disks and the messages between them, all driven by hand: nothing moves
+ * unless a test moves it. After every step Raft's invariants are checked, and a few that only an
+ * all-seeing observer can check.
  */
 
 import { assert } from '../../src/base/assert.ts';
@@ -18,7 +19,10 @@ import {
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
 import { RaftCore, type RaftCoreLimits } from '../../src/store/raft/core.ts';
 import { InvariantChecker } from '../../src/store/raft/invariants/invariant-checker.ts';
-import type { MembershipChange, MembershipChangeStartResult } from '../../src/store/raft/members/change.ts';
+import type {
+  MembershipChange,
+  MembershipChangeStartResult,
+} from '../../src/store/raft/members/change.ts';
 import type {
   LinearizableReadMode,
   RaftCoreInput,
@@ -28,7 +32,12 @@ import type {
   RaftReady,
   ReadIndexTicket,
 } from '../../src/store/raft/messages.ts';
-import type { HardState, LogEntry, LogEntryId, MembershipConfiguration } from '../../src/store/raft/stored-state.ts';
+import type {
+  HardState,
+  LogEntry,
+  LogEntryId,
+  MembershipConfiguration,
+} from '../../src/store/raft/stored-state.ts';
 import { copyAsJson } from './copy-as-json.ts';
 
 export class Disk {
@@ -39,7 +48,10 @@ export class Disk {
   readonly #lost = new Set<string>();
   hasLostData = false;
 
-  /** What storage makes of damage at `from`: the log ends before it, in a new term without a vote (0005-repair.md). */
+  /**
+   * What storage makes of damage at `from`: the log ends before it, in a new term without a vote
+   * (0005-repair.md).
+   */
   damage(from: LogIndex): void {
     for (const entry of this.entries.splice(from - 1)) this.#lost.add(keyOf(entry));
     this.commit = asLogIndex(Math.min(this.commit, this.entries.length));
@@ -63,8 +75,14 @@ export class Disk {
     if (hardState !== null) this.hardState = hardState;
     const first = entries[0];
     if (first !== undefined) {
-      assert(first.index <= this.entries.length + 1, 'batches leave no gap on disk', () => [first.index, this.entries.length]);
-      assert(first.index > this.commit, 'what is committed is never overwritten on disk', () => [first.index, this.commit]);
+      assert(first.index <= this.entries.length + 1, 'batches leave no gap on disk', () => [
+        first.index,
+        this.entries.length,
+      ]);
+      assert(first.index > this.commit, 'what is committed is never overwritten on disk', () => [
+        first.index,
+        this.commit,
+      ]);
       this.entries.splice(first.index - 1, Number.POSITIVE_INFINITY, ...entries);
     }
     this.commit = asLogIndex(Math.max(this.commit, Math.min(commit, this.entries.length)));
@@ -103,9 +121,15 @@ export interface ClusterOptions {
   /** Whether disks write at once; otherwise each batch waits for `persist`. */
   readonly quickDisks?: boolean;
   readonly limits?: Partial<RaftCoreLimits>;
-  /** Not given: no leases. Of a member whose election timeout is ELECTION_MS; with another, the lease is as much longer or shorter. */
+  /**
+   * Not given: no leases. Of a member whose election timeout is ELECTION_MS; with another, the
+   * lease is as much longer or shorter.
+   */
   readonly leaseMs?: number;
-  /** Whether hellos are delivered. By default they are lost, and every node is told that its cluster is new. */
+  /**
+   * Whether hellos are delivered. By default they are lost, and every node is told that its cluster
+   * is new.
+   */
   readonly hellos?: boolean;
   /** Messages are delivered as they are, which is quicker than a copy through JSON. */
   readonly sharesMessages?: boolean;
@@ -212,7 +236,8 @@ export class CoreCluster {
     node.core = new RaftCore({
       id,
       // A node that is added later is configured as a learner.
-      configuration: node.configuration ?? (isKnown ? configuration : { ...configuration, learners: [id] }),
+      configuration:
+        node.configuration ?? (isKnown ? configuration : { ...configuration, learners: [id] }),
       hardState,
       entries: [...entries],
       commitHint: commit,
@@ -243,7 +268,10 @@ export class CoreCluster {
     node.unsynced = [];
   }
 
-  /** The node is down and gets another disk. No message from before reaches it or comes from it afterwards: its connections have ended. */
+  /**
+   * The node is down and gets another disk. No message from before reaches it or comes from it
+   * afterwards: its connections have ended.
+   */
   wipe(id: NodeId): void {
     this.crash(id);
     this.node(id).disk.replace();
@@ -271,7 +299,11 @@ export class CoreCluster {
     this.start(id);
   }
 
-  changeMembers(id: NodeId, change: MembershipChange, isForced = false): MembershipChangeStartResult {
+  changeMembers(
+    id: NodeId,
+    change: MembershipChange,
+    isForced = false,
+  ): MembershipChangeStartResult {
     const result = this.core(id).changeMembers(this.now, change, isForced);
     this.collect(id);
     return result;
@@ -309,7 +341,8 @@ export class CoreCluster {
   hand(message: RaftMessage): void {
     // No core ever shares an object with another.
     const copy = this.#sharesMessages ? message : copyAsJson(message);
-    if (this.node(message.to).core !== null) this.step(message.to, { type: 'message', message: copy });
+    if (this.node(message.to).core !== null)
+      this.step(message.to, { type: 'message', message: copy });
   }
 
   /** The oldest batch of `id` becomes durable. */
@@ -330,7 +363,8 @@ export class CoreCluster {
   #refuseBatches(node: CoreNode, batches: readonly RaftReady[]): void {
     for (const { persist, seq } of batches) {
       if (persist?.hardState) node.disk.hardState = persist.hardState;
-      if (seq !== null) node.core?.step(this.now, { type: persist?.entries.length ? 'no-room' : 'persisted', seq });
+      if (seq !== null)
+        node.core?.step(this.now, { type: persist?.entries.length ? 'no-room' : 'persisted', seq });
     }
     this.collect(node.id);
   }
@@ -347,7 +381,8 @@ export class CoreCluster {
       this.#apply(node, ready);
     }
     this.#observe(id);
-    if (wasReady && this.quickDisks) while (node.unsynced.length > 0 && node.core === core) this.persist(id);
+    if (wasReady && this.quickDisks)
+      while (node.unsynced.length > 0 && node.core === core) this.persist(id);
   }
 
   #send(message: RaftMessage): void {
@@ -359,17 +394,21 @@ export class CoreCluster {
 
   #apply(node: CoreNode, ready: RaftReady): void {
     for (const entry of ready.committed) {
-      assert(entry.index === node.appliedIndex + 1, 'entries are applied one by one, in order', () => [
-        node.id,
-        node.appliedIndex,
-        entry.index,
-      ]);
+      assert(
+        entry.index === node.appliedIndex + 1,
+        'entries are applied one by one, in order',
+        () => [node.id, node.appliedIndex, entry.index],
+      );
       node.appliedIndex = entry.index;
     }
     for (const { ticket, index } of ready.grantedReads) {
       const name = this.#readName(node.id, ticket);
       const asked = this.#reads.get(name);
-      assert(asked !== undefined && this.#reads.delete(name), 'a read is answered once', () => name);
+      assert(
+        asked !== undefined && this.#reads.delete(name),
+        'a read is answered once',
+        () => name,
+      );
       assert(index >= asked.atLeast, 'no read is stale', () => [name, index, asked.atLeast]);
       this.granted.set(name, index);
     }
@@ -387,17 +426,32 @@ export class CoreCluster {
     const status = core.status(this.now);
     const before = this.checker.commitIndex;
     this.checker.observe({ status, entries: (from, limit) => core.entries(from, limit) });
-    // Whatever is committed is on the disks of a majority, without anyone's word for it (or was, before damage took it).
-    for (let index = logIndexAfter(before); index <= this.checker.commitIndex; index = logIndexAfter(index)) {
+    // Whatever is committed is on the disks of a majority, without anyone's word for it (or was,
+    // before damage took it).
+    for (
+      let index = logIndexAfter(before);
+      index <= this.checker.commitIndex;
+      index = logIndexAfter(index)
+    ) {
       const at = core.termAt(index) ?? asTerm(0);
       const { outgoing, voters } = status.configuration;
       // A joint configuration may have begun only after the commit.
       const deciding = outgoing.length === 0 ? voters : outgoing;
-      const durable = deciding.filter((each) => this.nodes.get(each)?.disk.hasHeld({ index, term: at }));
-      assert(durable.length > deciding.length / 2, 'what is committed is on the disks of a majority', () => ({ id, index, at }));
+      const durable = deciding.filter((each) =>
+        this.nodes.get(each)?.disk.hasHeld({ index, term: at }),
+      );
+      assert(
+        durable.length > deciding.length / 2,
+        'what is committed is on the disks of a majority',
+        () => ({ id, index, at }),
+      );
     }
     for (const never of this.proposalDropped) {
-      assert(!this.checker.isCommitted(never), 'what was reported as never happened is never committed', () => never);
+      assert(
+        !this.checker.isCommitted(never),
+        'what was reported as never happened is never committed',
+        () => never,
+      );
     }
   }
 

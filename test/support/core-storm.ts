@@ -1,4 +1,7 @@
-/** Bad weather for a CoreCluster: one seed decides every loss, delay, crash and pause. Afterwards it must still work. */
+/**
+ * Bad weather for a CoreCluster: one seed decides every loss, delay, crash and pause. Afterwards it
+ * must still work.
+ */
 import { assert } from '../../src/base/assert.ts';
 import { asMillis, asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../src/base/random.ts';
@@ -19,8 +22,8 @@ export interface StormReport {
 }
 
 /**
- * Which disks are lost: none; a minority at a time, the next only when the others are whole again; or any, as long as one is left that
- * has entries, which may end in no service.
+ * Which disks are lost: none; a minority at a time, the next only when the others are whole again;
+ * or any, as long as one is left that has entries, which may end in no service.
  */
 export type Wipes = 'none' | 'minority' | 'any';
 /** Steps between two deliveries of hellos. */
@@ -67,7 +70,10 @@ export class CoreStorm {
       hellos: wipes !== 'none' || changesMembers,
     });
     this.cluster.accepts = (message) => !this.#cut.has(`${message.from}>${message.to}`);
-    this.#actions = [...this.#weather(), ...(leases.leaseMs === undefined ? [] : this.#leaseReads())];
+    this.#actions = [
+      ...this.#weather(),
+      ...(leases.leaseMs === undefined ? [] : this.#leaseReads()),
+    ];
     if (wipes !== 'none') this.#actions.push(...this.#lostDisks(wipes));
     if (changesMembers) this.#actions.push(...this.#memberChanges());
     this.#totalWeight = this.#actions.reduce((sum, { weight }) => sum + weight, 0);
@@ -87,17 +93,25 @@ export class CoreStorm {
     return this.#report();
   }
 
-  /** Restarts are so many here that hellos one by one would leave no time for anything else; few of them come late. */
+  /**
+   * Restarts are so many here that hellos one by one would leave no time for anything else; few of
+   * them come late.
+   */
   #greet(): void {
     const { wire } = this.cluster;
-    for (const message of wire.filter(({ type, to }) => type === 'hello' && !this.#paused.has(to))) {
+    for (const message of wire.filter(
+      ({ type, to }) => type === 'hello' && !this.#paused.has(to),
+    )) {
       const fate = this.#random.next();
       if (fate < 0.7) this.cluster.deliver(message);
       else if (fate < 0.95) this.cluster.drop(message);
     }
   }
 
-  /** Everything is repaired; within `limitMs` of virtual time there must be one leader, and all must commit its word. */
+  /**
+   * Everything is repaired; within `limitMs` of virtual time there must be one leader, and all must
+   * commit its word.
+   */
   calm(limitMs: number): void {
     const { cluster } = this;
     this.#cut.clear();
@@ -118,7 +132,9 @@ export class CoreStorm {
       cluster.advance(10);
       for (const { id } of cluster.up()) cluster.tick(id);
     }
-    assert(cluster.openReads().length === 0, 'every read is granted or refused in the end', () => cluster.openReads());
+    assert(cluster.openReads().length === 0, 'every read is granted or refused in the end', () =>
+      cluster.openReads(),
+    );
   }
 
   #report(): StormReport {
@@ -159,7 +175,10 @@ export class CoreStorm {
     const { learners, outgoing, voters } = this.cluster.status(leader).configuration;
     return [...voters, ...outgoing, ...learners]
       .map((id) => this.cluster.node(id))
-      .every(({ id, appliedIndex }) => this.#holds(id, marker) && appliedIndex === this.cluster.status(id).lastIndex);
+      .every(
+        ({ id, appliedIndex }) =>
+          this.#holds(id, marker) && appliedIndex === this.cluster.status(id).lastIndex,
+      );
   }
 
   /** Each storm has its own mixture, so that rare combinations become common in some. */
@@ -187,8 +206,14 @@ export class CoreStorm {
       maybe(0.3, () => this.#isolateSomeone()),
       maybe(0.3, () => this.#paused.add(this.#anyNode())),
       maybe(0.5, () => this.#time(this.#random.integer(ELECTION_MS, 4 * ELECTION_MS))),
-      maybe(1, () => this.#onNode((id) => this.cluster.step(id, { type: 'peer-closed', peer: this.#anyNode() }))),
-      maybe(0.3, () => this.#onNode((id) => this.cluster.step(id, { type: 'transfer-leadership', to: this.#anyNode() }))),
+      maybe(1, () =>
+        this.#onNode((id) => this.cluster.step(id, { type: 'peer-closed', peer: this.#anyNode() })),
+      ),
+      maybe(0.3, () =>
+        this.#onNode((id) =>
+          this.cluster.step(id, { type: 'transfer-leadership', to: this.#anyNode() }),
+        ),
+      ),
       maybe(0.3, () => this.#onNode((id) => this.cluster.step(id, { type: 'campaign' }))),
     ];
   }
@@ -201,7 +226,10 @@ export class CoreStorm {
       { weight: 0.5, run: () => this.#onLeaders((id) => this.#isolate(id)) },
       {
         weight: 0.5,
-        run: () => this.#onLeaders((id) => this.cluster.step(id, { type: 'transfer-leadership', to: this.#anyNode() })),
+        run: () =>
+          this.#onLeaders((id) =>
+            this.cluster.step(id, { type: 'transfer-leadership', to: this.#anyNode() }),
+          ),
       },
       { weight: 0.5, run: () => this.#onNode((id) => this.#restart(id)) },
     ];
@@ -209,7 +237,8 @@ export class CoreStorm {
 
   /** All nodes in the role of a leader, also deposed ones. */
   #onLeaders(act: (id: NodeId) => void): void {
-    for (const { id } of this.cluster.up()) if (!this.#paused.has(id) && this.cluster.status(id).role === 'leader') act(id);
+    for (const { id } of this.cluster.up())
+      if (!this.#paused.has(id) && this.cluster.status(id).role === 'leader') act(id);
   }
 
   #restart(id: NodeId): void {
@@ -238,7 +267,9 @@ export class CoreStorm {
   }
 
   #proposeSomewhere(): void {
-    const leaders = this.cluster.up().filter(({ id }) => !this.#paused.has(id) && this.cluster.status(id).role === 'leader');
+    const leaders = this.cluster
+      .up()
+      .filter(({ id }) => !this.#paused.has(id) && this.cluster.status(id).role === 'leader');
     const leader = leaders[this.#random.integer(0, leaders.length)];
     if (leader === undefined) return;
     this.#proposed += 1;
@@ -250,13 +281,17 @@ export class CoreStorm {
     this.cluster.crash(this.#anyNode());
   }
 
-  /** Others may still hold what it sent last, on fewer disks than a majority: the ground for figure 8. */
+  /**
+   * Others may still hold what it sent last, on fewer disks than a majority: the ground for figure
+   * 8.
+   */
   #crashLeader(): void {
     const leader = this.cluster.leader();
     if (leader === null) return;
     this.#crashes += 1;
     this.cluster.crash(leader);
-    for (const { id } of this.cluster.up()) this.cluster.step(id, { type: 'peer-closed', peer: leader });
+    for (const { id } of this.cluster.up())
+      this.cluster.step(id, { type: 'peer-closed', peer: leader });
   }
 
   #restartSomeone(): void {
@@ -265,11 +300,15 @@ export class CoreStorm {
     if (chosen !== undefined) this.cluster.start(chosen.id);
   }
 
-  /** Nodes are added with empty disks, promoted and removed, by all who believe to lead, in all weathers. */
+  /**
+   * Nodes are added with empty disks, promoted and removed, by all who believe to lead, in all
+   * weathers.
+   */
   #memberChanges(): { weight: number; run: Action }[] {
     const change = (make: (id: NodeId) => MembershipChange): void =>
       this.#onLeaders((id) => {
-        if (this.cluster.changeMembers(id, make(this.#anyNode()), this.#random.next() < 0.5).ok) this.#changes += 1;
+        if (this.cluster.changeMembers(id, make(this.#anyNode()), this.#random.next() < 0.5).ok)
+          this.#changes += 1;
       });
     return [
       { weight: 40, run: () => this.#onWire((message) => this.cluster.deliver(message), 1) },
@@ -282,9 +321,12 @@ export class CoreStorm {
   #addSomeone(): void {
     const id = asNodeId(`n${this.cluster.nodes.size + 1}`);
     const staysLearner = this.#random.next() < 0.2;
-    for (const leader of this.cluster.up().filter((node) => this.cluster.status(node.id).role === 'leader')) {
+    for (const leader of this.cluster
+      .up()
+      .filter((node) => this.cluster.status(node.id).role === 'leader')) {
       const change = { type: 'add', id, url: `ws://${id}`, staysLearner } as const;
-      if (this.#paused.has(leader.id) || !this.cluster.changeMembers(leader.id, change).ok) continue;
+      if (this.#paused.has(leader.id) || !this.cluster.changeMembers(leader.id, change).ok)
+        continue;
       this.#changes += 1;
       if (!this.cluster.nodes.has(id)) this.cluster.createNode(id);
     }
@@ -310,15 +352,21 @@ export class CoreStorm {
     if (!isAllowed || !this.#leavesMajorities(new Set(whole.map(({ id }) => id)))) return;
     this.#wipes += 1;
     this.cluster.wipe(chosen);
-    for (const { id } of this.cluster.up()) this.cluster.step(id, { type: 'peer-closed', peer: chosen });
+    for (const { id } of this.cluster.up())
+      this.cluster.step(id, { type: 'peer-closed', peer: chosen });
     if (this.#random.next() < 0.7) this.cluster.start(chosen);
   }
 
-  /** Whether these are a majority of the voters of each configuration that some node has, and of those before it. */
+  /**
+   * Whether these are a majority of the voters of each configuration that some node has, and of
+   * those before it.
+   */
   #leavesMajorities(whole: ReadonlySet<NodeId>): boolean {
     if (!this.#changesMembers) return true;
     const halves = [...this.cluster.nodes.values()].flatMap(({ core, disk }) => {
-      const { outgoing, voters } = core?.configuration ?? new MembershipHistory(this.cluster.configuration, disk.entries).current;
+      const { outgoing, voters } =
+        core?.configuration ??
+        new MembershipHistory(this.cluster.configuration, disk.entries).current;
       return outgoing.length === 0 ? [voters] : [voters, outgoing];
     });
     return halves.every((half) => 2 * half.filter((id) => whole.has(id)).length > half.length);

@@ -1,9 +1,17 @@
-/** What every ClusterDriver keeps, whatever stands behind it. The suite asks for capabilities, as the console and the commands do. */
+/**
+ * What every ClusterDriver keeps, whatever stands behind it. The suite asks for capabilities, as
+ * the console and the commands do.
+ */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type NodeId } from '../../src/base/brand.ts';
 import { Locks } from '../../src/client/lock/locks.ts';
-import type { ClusterAction, ClusterDriver, ClusterEvent, DriverCapability } from '../../src/ops/cluster/driver.ts';
+import type {
+  ClusterAction,
+  ClusterDriver,
+  ClusterEvent,
+  DriverCapability,
+} from '../../src/ops/cluster/driver.ts';
 import { capabilitiesOf } from '../../src/ops/cluster/driver.ts';
 import { withNodeFaultDefaults } from '../../src/store/fault/node-fault-effect.ts';
 
@@ -37,7 +45,12 @@ const ACTIONS: readonly (readonly [DriverCapability, (node: NodeId) => ClusterAc
   ['link-faults', (node) => ({ type: 'isolate', nodes: [node], forMs: null })],
   [
     'node-faults',
-    (node) => ({ type: 'disk', nodes: [node], effect: withNodeFaultDefaults('disk', { hang: true }), forMs: null }),
+    (node) => ({
+      type: 'disk',
+      nodes: [node],
+      effect: withNodeFaultDefaults('disk', { hang: true }),
+      forMs: null,
+    }),
   ],
   ['power-loss', (node) => ({ type: 'power-loss', nodes: [node], seed: 1, forMs: null })],
   ['transfer-leadership', (node) => ({ type: 'transfer', to: node })],
@@ -52,7 +65,13 @@ const FAULTS = ACTIONS.slice(0, 4);
 
 export function describeDriverContract(
   open: () => Promise<DriverUnderTest>,
-  { capabilities, isWritable, showsLog = isWritable, ids = ['n1', 'n2', 'n3'], unknown = [] }: DriverContractOptions,
+  {
+    capabilities,
+    isWritable,
+    showsLog = isWritable,
+    ids = ['n1', 'n2', 'n3'],
+    unknown = [],
+  }: DriverContractOptions,
 ): void {
   let subject: DriverUnderTest;
   let driver: ClusterDriver;
@@ -76,7 +95,9 @@ export function describeDriverContract(
   const isWhole = (): boolean => {
     const { faults, leader, nodes } = driver.status();
     const follows = nodes.every((node) =>
-      unknown.includes(node.id) ? node.unknown !== undefined : node.state === 'up' && node.status?.leader === leader,
+      unknown.includes(node.id)
+        ? node.unknown !== undefined
+        : node.state === 'up' && node.status?.leader === leader,
     );
     return faults.length === 0 && leader !== null && follows;
   };
@@ -96,14 +117,22 @@ export function describeDriverContract(
   it('writes and reads keys, or says why not', async () => {
     const { kv } = driver;
     if (!isWritable) {
-      const writes: readonly Promise<unknown>[] = [kv.put('k', 'v'), kv.delete('k'), kv.cas('k', null, 'v')];
+      const writes: readonly Promise<unknown>[] = [
+        kv.put('k', 'v'),
+        kv.delete('k'),
+        kv.cas('k', null, 'v'),
+      ];
       for (const refused of writes) await expect(subject.run(refused)).rejects.toThrow(/past/);
       return;
     }
     const { revision } = await subject.run(kv.put('k', 'v'));
-    expect(await subject.run(kv.get('k'))).toMatchObject({ kv: { value: 'v', modRevision: revision } });
+    expect(await subject.run(kv.get('k'))).toMatchObject({
+      kv: { value: 'v', modRevision: revision },
+    });
     expect(await subject.run(kv.cas('k', 'other', 'w'))).toMatchObject({ swapped: false });
-    expect((await subject.run(kv.range({ prefix: 'k' }))).kvs).toMatchObject([{ key: 'k', value: 'v' }]);
+    expect((await subject.run(kv.range({ prefix: 'k' }))).kvs).toMatchObject([
+      { key: 'k', value: 'v' },
+    ]);
     expect(await subject.run(kv.delete('k'))).toMatchObject({ deleted: true });
   });
 
@@ -131,10 +160,15 @@ export function describeDriverContract(
       leases: [{ id: lease.id, ttlMs: 60_000, keyCount: 1 }],
     });
     expect(await subject.run(kv.keepLeasesAlive([lease.id]))).toEqual([60_000]);
-    expect(await subject.run(kv.revokeLease(lease.id))).toMatchObject({ revoked: true, deleted: 1 });
+    expect(await subject.run(kv.revokeLease(lease.id))).toMatchObject({
+      revoked: true,
+      deleted: 1,
+    });
     expect(await subject.run(kv.revokeLease(lease.id))).toMatchObject({ revoked: false });
     expect(await subject.run(kv.keepLeasesAlive([lease.id]))).toEqual([null]);
-    await expect(subject.run(kv.put('t/a', '1', { lease }))).rejects.toMatchObject({ kind: 'LEASE_NOT_FOUND' });
+    await expect(subject.run(kv.put('t/a', '1', { lease }))).rejects.toMatchObject({
+      kind: 'LEASE_NOT_FOUND',
+    });
     expect(await subject.run(kv.deleteRange({ prefix: 't/' }))).toMatchObject({ deleted: 2 });
   });
 
@@ -149,7 +183,9 @@ export function describeDriverContract(
   });
 
   it('gives the rows of a log in order, no more than it is asked for', async () => {
-    const rows = await subject.run(driver.logRows?.(asNodeId('n1'), asLogIndex(1), 2) ?? Promise.resolve(null));
+    const rows = await subject.run(
+      driver.logRows?.(asNodeId('n1'), asLogIndex(1), 2) ?? Promise.resolve(null),
+    );
     expect(rows?.map(({ index }) => index)).toEqual(showsLog ? [1, 2] : undefined);
   });
 
@@ -162,9 +198,12 @@ export function describeDriverContract(
       const to = follower();
       await act({ type: 'transfer', to });
       await eventually(() => driver.status().leader === to && isWhole());
-      expect(await subject.until(async () => heard.some(({ kind, node }) => kind === 'role' && node === to), PATIENCE_MS)).toBe(
-        true,
-      );
+      expect(
+        await subject.until(
+          async () => heard.some(({ kind, node }) => kind === 'role' && node === to),
+          PATIENCE_MS,
+        ),
+      ).toBe(true);
     }
     expect(heard.length).toBeGreaterThan(0);
     expect(new Set(heard.map(({ seq }) => seq)).size).toBe(heard.length);
@@ -182,28 +221,35 @@ export function describeDriverContract(
       const [active] = driver.status().faults;
       expect(active).toMatchObject({ id: fault, kind: action.type, nodes: [node], until: null });
       expect(active?.command).toMatch(new RegExp(`^${action.type} ${node}`));
-      if (action.type === 'kill' || action.type === 'power-loss') await eventually(() => stateOf(node) === 'down');
+      if (action.type === 'kill' || action.type === 'power-loss')
+        await eventually(() => stateOf(node) === 'down');
       await act({ type: 'heal', fault });
       await eventually(isWhole);
     });
   });
 
-  it.runIf(has('defragmentation'))('compacts, defragments one node after the other, and keeps the keys', async () => {
-    await eventually(isWhole);
-    const { kv } = driver;
-    for (let version = 1; version <= 20; version += 1) await subject.run(kv.put('grown', 'x'.repeat(10_000)));
-    const { revision } = await subject.run(kv.put('grown', 'last'));
-    await act({ type: 'compact', revision: null });
-    await expect(subject.run(kv.get('grown', { revision: revision - 5 }))).rejects.toMatchObject({ kind: 'COMPACTED' });
-    const nodes = ids.filter((id) => !unknown.includes(id)).map(asNodeId);
-    const { text } = await act({ type: 'defragment', nodes });
-    const { leader } = driver.status();
-    // The leader comes last.
-    const last = nodes.find((id) => id === leader) ?? nodes.at(-1);
-    expect(text.indexOf(`${last} `)).toBe(Math.max(...nodes.map((id) => text.indexOf(`${id} `))));
-    expect(await subject.run(kv.get('grown'))).toMatchObject({ kv: { value: 'last' } });
-    await eventually(isWhole);
-  });
+  it.runIf(has('defragmentation'))(
+    'compacts, defragments one node after the other, and keeps the keys',
+    async () => {
+      await eventually(isWhole);
+      const { kv } = driver;
+      for (let version = 1; version <= 20; version += 1)
+        await subject.run(kv.put('grown', 'x'.repeat(10_000)));
+      const { revision } = await subject.run(kv.put('grown', 'last'));
+      await act({ type: 'compact', revision: null });
+      await expect(subject.run(kv.get('grown', { revision: revision - 5 }))).rejects.toMatchObject({
+        kind: 'COMPACTED',
+      });
+      const nodes = ids.filter((id) => !unknown.includes(id)).map(asNodeId);
+      const { text } = await act({ type: 'defragment', nodes });
+      const { leader } = driver.status();
+      // The leader comes last.
+      const last = nodes.find((id) => id === leader) ?? nodes.at(-1);
+      expect(text.indexOf(`${last} `)).toBe(Math.max(...nodes.map((id) => text.indexOf(`${id} `))));
+      expect(await subject.run(kv.get('grown'))).toMatchObject({ kv: { value: 'last' } });
+      await eventually(isWhole);
+    },
+  );
 
   it.runIf(has('link-faults'))('undo heals the newest fault alone', async () => {
     const node = follower();
@@ -212,7 +258,14 @@ export function describeDriverContract(
       .nodes.map(({ id }) => id)
       .filter((id) => id !== node);
     if (first === undefined || second === undefined) throw new Error('three nodes are needed');
-    const delay = { type: 'link', bothWays: false, drop: 0, delayMs: [1, 2], duplicate: 0, forMs: null } as const;
+    const delay = {
+      type: 'link',
+      bothWays: false,
+      drop: 0,
+      delayMs: [1, 2],
+      duplicate: 0,
+      forMs: null,
+    } as const;
     const { fault } = await act({ ...delay, from: first, to: second });
     await act({ ...delay, from: second, to: first });
     await act({ type: 'undo' });

@@ -5,9 +5,10 @@ import { FakeDriver } from './fake-driver.ts';
 /** A driver for `kv`, whose nodes report that they keep this many changes. */
 export function driverWithHistory(kv: KvClient, historyChanges: number): ClusterDriver {
   const driver = new FakeDriver();
-  const nodes = driver
-    .status()
-    .nodes.map((node) => ({ ...node, status: node.status && { ...node.status, settings: { historyChanges } } }));
+  const nodes = driver.status().nodes.map((node) => ({
+    ...node,
+    status: node.status && { ...node.status, settings: { historyChanges } },
+  }));
   const status = { ...driver.status(), nodes };
   return { ...driver, kv, status: () => status };
 }

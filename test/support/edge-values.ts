@@ -1,4 +1,7 @@
-/** Derives legal values at the edges of a zod schema. It knows no method: each field's own schema selects among candidates. */
+/**
+ * Derives legal values at the edges of a zod schema. It knows no method: each field's own schema
+ * selects among candidates.
+ */
 import { z } from 'zod';
 import { LIMITS } from '../../src/base/limits.ts';
 import type { RandomSource } from '../../src/base/random.ts';
@@ -14,7 +17,10 @@ const SIZES = [LIMITS.valueBytes, LIMITS.rangeBoundBytes, LIMITS.keyBytes, NODE_
 const ATTEMPTS = 500;
 
 const accepts = (schema: Schema, value: unknown): boolean => z.safeParse(schema, value).success;
-/** Remembers the result for each schema, since zod is slow to reject a value and to check a large one. */
+/**
+ * Remembers the result for each schema, since zod is slow to reject a value and to check a large
+ * one.
+ */
 function perSchema<T>(compute: (schema: Schema) => T): (schema: Schema) => T {
   const results = new WeakMap<Schema, T>();
   return (schema) => {
@@ -25,7 +31,9 @@ function perSchema<T>(compute: (schema: Schema) => T): (schema: Schema) => T {
 const isOptional = perSchema((schema) => accepts(schema, undefined));
 const acceptsKey = perSchema((schema) => accepts(schema, 'key0'));
 const candidates = perSchema(listCandidates);
-const legalCandidates = perSchema((schema) => [...new Set(candidates(schema))].filter((value) => accepts(schema, value)));
+const legalCandidates = perSchema((schema) =>
+  [...new Set(candidates(schema))].filter((value) => accepts(schema, value)),
+);
 const isWrapper = (schema: Schema) =>
   schema instanceof z.ZodOptional ||
   schema instanceof z.ZodDefault ||
@@ -42,41 +50,64 @@ export class EdgeValues {
     this.#usual = usual;
   }
 
-  /** Each edge of each field at least once, beside random other fields. Now and then a second field is at an edge too. */
+  /**
+   * Each edge of each field at least once, beside random other fields. Now and then a second field
+   * is at an edge too.
+   */
   of(schema: Schema): unknown[] {
-    if (isWrapper(schema)) return [...this.of(schema.unwrap()), ...(accepts(schema, null) ? [null] : [])];
+    if (isWrapper(schema))
+      return [...this.of(schema.unwrap()), ...(accepts(schema, null) ? [null] : [])];
     if (schema instanceof z.ZodUnion) return schema.options.flatMap((option) => this.of(option));
     if (schema instanceof z.ZodObject) return this.#objects(schema);
     if (schema instanceof z.ZodURL) {
       // Nodes dial a url, so only its path varies.
       const url = String(this.#usual['url']?.());
-      return [url, ...['x', '€', '"'].map((character) => `${url}/`.padEnd(schema.maxLength ?? 0, character))];
+      return [
+        url,
+        ...['x', '€', '"'].map((character) => `${url}/`.padEnd(schema.maxLength ?? 0, character)),
+      ];
     }
     if (schema instanceof z.ZodArray) {
       const length = Number(zodToJsonSchema(schema, 'input')['maxItems']);
       const items = this.of(schema.element);
-      const small = items.filter((item) => JSON.stringify(item).length < LIMITS.recordBytes / length);
-      const full = [() => this.#pick(small), () => this.#ordinary(schema.element)].map((make) => Array.from({ length }, make));
+      const small = items.filter(
+        (item) => JSON.stringify(item).length < LIMITS.recordBytes / length,
+      );
+      const full = [() => this.#pick(small), () => this.#ordinary(schema.element)].map((make) =>
+        Array.from({ length }, make),
+      );
       return [[], ...items.map((item) => [item]), ...full].filter((list) => accepts(schema, list));
     }
     return [...legalCandidates(schema)];
   }
 
   #objects(schema: z.ZodObject): unknown[] {
-    const fields = Object.entries(schema.shape).map(([name, field]) => this.of(field).map((value) => ({ [name]: value })));
+    const fields = Object.entries(schema.shape).map(([name, field]) =>
+      this.of(field).map((value) => ({ [name]: value })),
+    );
     if (fields.length === 0) return [{}];
     return fields.flat().flatMap((edge) => {
-      const pair = this.#random.next() < 0.25 ? this.#complete(schema, { ...this.#pick(this.#pick(fields)), ...edge }) : [];
+      const pair =
+        this.#random.next() < 0.25
+          ? this.#complete(schema, { ...this.#pick(this.#pick(fields)), ...edge })
+          : [];
       return [...this.#complete(schema, edge), ...pair];
     });
   }
 
   /** Returns one object with the given fields, or none if the rules between fields allow none. */
   #complete(schema: z.ZodObject, given: object): object[] {
-    const isLarge = Object.values(given).some((value) => typeof value === 'string' && value.length > 4_096);
+    const isLarge = Object.values(given).some(
+      (value) => typeof value === 'string' && value.length > 4_096,
+    );
     for (let attempt = 0; attempt < (isLarge ? ATTEMPTS / 10 : ATTEMPTS); attempt += 1) {
-      const fields = Object.entries(schema.shape).filter(([, field]) => !isOptional(field) || this.#random.next() < 0.5);
-      const value = { ...Object.fromEntries(fields.map(([name, field]) => [name, this.#ordinary(field, name)])), ...given };
+      const fields = Object.entries(schema.shape).filter(
+        ([, field]) => !isOptional(field) || this.#random.next() < 0.5,
+      );
+      const value = {
+        ...Object.fromEntries(fields.map(([name, field]) => [name, this.#ordinary(field, name)])),
+        ...given,
+      };
       if (accepts(schema, value)) return [value];
     }
     return [];
@@ -111,9 +142,19 @@ function listCandidates(schema: Schema): readonly unknown[] {
     return lists.filter((list) => accepts(schema, list));
   }
   if (schema instanceof z.ZodBase64)
-    return ['', '/w==', ...[0, 0xff].map((byte) => Buffer.alloc(LIMITS.valueBytes, byte).toString('base64'))];
-  if (!(schema instanceof z.ZodString)) throw new Error(`Add the edges of ${schema.constructor.name}.`);
+    return [
+      '',
+      '/w==',
+      ...[0, 0xff].map((byte) => Buffer.alloc(LIMITS.valueBytes, byte).toString('base64')),
+    ];
+  if (!(schema instanceof z.ZodString))
+    throw new Error(`Add the edges of ${schema.constructor.name}.`);
   const size = schema.maxLength ?? SIZES.find((bytes) => accepts(schema, 'x'.repeat(bytes))) ?? 0;
-  if (accepts(schema, 'x'.repeat(size + 1))) throw new Error('A text has a limit that SIZES does not list.');
-  return ['', '\0', ...CHARACTERS.map((character) => character.repeat(size / Buffer.byteLength(character)))];
+  if (accepts(schema, 'x'.repeat(size + 1)))
+    throw new Error('A text has a limit that SIZES does not list.');
+  return [
+    '',
+    '\0',
+    ...CHARACTERS.map((character) => character.repeat(size / Buffer.byteLength(character))),
+  ];
 }

@@ -2,7 +2,12 @@
 import { on } from 'node:events';
 import { type ChannelCredentials, Client, credentials, Metadata } from '@grpc/grpc-js';
 import type { Init } from '../../src/store/etcd-proto/schema.ts';
-import { grpcMethod, type MethodName, type RequestOf, type ResponseOf } from '../../src/store/etcd-proto/services.ts';
+import {
+  grpcMethod,
+  type MethodName,
+  type RequestOf,
+  type ResponseOf,
+} from '../../src/store/etcd-proto/services.ts';
 
 export interface EtcdStream<M extends MethodName> {
   send(request: Init<RequestOf<M>>): void;
@@ -22,7 +27,11 @@ export class EtcdGrpc {
     metadata: Readonly<Record<string, string>> = {},
     tls: ChannelCredentials = credentials.createInsecure(),
   ) {
-    const options = { 'grpc.enable_http_proxy': 0, 'grpc.enable_channelz': 0, 'grpc.enable_retries': 0 };
+    const options = {
+      'grpc.enable_http_proxy': 0,
+      'grpc.enable_channelz': 0,
+      'grpc.enable_retries': 0,
+    };
     this.client = new Client(endpoint, tls, {
       ...options,
       'grpc.use_local_subchannel_pool': 1,
@@ -55,7 +64,12 @@ export class EtcdGrpc {
 
   stream<M extends 'Watch' | 'LeaseKeepAlive'>(method: M): EtcdStream<M> {
     const { path, requestSerialize, responseDeserialize } = grpcMethod(method);
-    const call = this.client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, this.#metadata);
+    const call = this.client.makeBidiStreamRequest(
+      path,
+      requestSerialize,
+      responseDeserialize,
+      this.#metadata,
+    );
     const responses = on(
       call.on('error', () => {}),
       'data',
@@ -71,7 +85,13 @@ export class EtcdGrpc {
 
   observe(name: Buffer): Pick<EtcdStream<'Observe'>, 'next' | 'cancel'> {
     const { path, requestSerialize, responseDeserialize } = grpcMethod('Observe');
-    const call = this.client.makeServerStreamRequest(path, requestSerialize, responseDeserialize, { name }, this.#metadata);
+    const call = this.client.makeServerStreamRequest(
+      path,
+      requestSerialize,
+      responseDeserialize,
+      { name },
+      this.#metadata,
+    );
     const responses = on(
       call.on('error', () => {}),
       'data',

@@ -1,4 +1,7 @@
-/** Members of etcd with the flags of a test, as operators start them. Unlike a local cluster, they need no proxy and no guard. */
+/**
+ * Members of etcd with the flags of a test, as operators start them. Unlike a local cluster, they
+ * need no proxy and no guard.
+ */
 import { type ChildProcess, execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -9,22 +12,36 @@ import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { poll } from '../../src/base/wait.ts';
-import { createCertificateAuthority, issueNodeCertificate } from '../../src/ops/cluster/files/certificates.ts';
+import {
+  createCertificateAuthority,
+  issueNodeCertificate,
+} from '../../src/ops/cluster/files/certificates.ts';
 import { reservePorts } from '../../src/ops/cluster/files/ports.ts';
 import { type EtcdCredentials, NO_CREDENTIALS } from '../../src/ops/etcd/transport/transport.ts';
 
 const run = promisify(execFile);
-/** Go spends much of a small member's processor time on threads that look for work, and on collections. */
+/**
+ * Go spends much of a small member's processor time on threads that look for work, and on
+ * collections.
+ */
 const FRUGAL_GO = { GOMAXPROCS: '1', GOGC: '400' };
 const START_MS = 40_000;
-/** A member that is alone waits for one election timeout at its start, and cannot lose the election. */
+/**
+ * A member that is alone waits for one election timeout at its start, and cannot lose the election.
+ */
 const QUICK_ELECTION = ['--heartbeat-interval=50', '--election-timeout=250'];
 
 export interface EtcdMembersOptions {
   readonly names?: readonly string[];
-  /** As kubeadm and k3s: TLS with client certificates, and no gateway. The client's certificate names the user `ann`. */
+  /**
+   * As kubeadm and k3s: TLS with client certificates, and no gateway. The client's certificate
+   * names the user `ann`.
+   */
   readonly isSecure?: boolean;
-  /** Whether the members advertise a loopback address at which they do not listen, so that only their own URLs work. */
+  /**
+   * Whether the members advertise a loopback address at which they do not listen, so that only
+   * their own URLs work.
+   */
   readonly isHidden?: boolean;
   /** For each member, the snapshot from which it starts. */
   readonly snapshots?: readonly string[];
@@ -51,7 +68,13 @@ export interface EtcdMembers {
 }
 
 export async function startEtcdMembers(options: EtcdMembersOptions = {}): Promise<EtcdMembers> {
-  const { names = ['m1'], isSecure = false, isHidden = false, snapshots = [], etcdFlags = [] } = options;
+  const {
+    names = ['m1'],
+    isSecure = false,
+    isHidden = false,
+    snapshots = [],
+    etcdFlags = [],
+  } = options;
   const dir = await mkdtemp(join(tmpdir(), 'raftkv-etcd-'));
   const { basePort, release } = await reservePorts();
   const scheme = isSecure ? 'https' : 'http';
@@ -59,18 +82,33 @@ export async function startEtcdMembers(options: EtcdMembersOptions = {}): Promis
   const peers = names.map((_, at) => `http://127.0.0.1:${basePort + names.length + at}`);
   const file = (name: string): string => join(dir, name);
   const credentials = isSecure ? await writeCertificates(dir) : NO_CREDENTIALS;
-  const tls = [`--cert-file=${file('server.crt')}`, `--key-file=${file('server.key')}`, `--trusted-ca-file=${file('ca.crt')}`];
-  const flags = isSecure ? ['--cacert', file('ca.crt'), '--cert', file('ann.crt'), '--key', file('ann.key')] : [];
+  const tls = [
+    `--cert-file=${file('server.crt')}`,
+    `--key-file=${file('server.key')}`,
+    `--trusted-ca-file=${file('ca.crt')}`,
+  ];
+  const flags = isSecure
+    ? ['--cacert', file('ca.crt'), '--cert', file('ann.crt'), '--key', file('ann.key')]
+    : [];
   const commandLines: (readonly string[])[] = [];
   for (const [at, name] of names.entries()) {
     const identity = [
-      ...[`--name=${name}`, `--data-dir=${file(name)}`, `--initial-advertise-peer-urls=${peers[at]}`],
+      ...[
+        `--name=${name}`,
+        `--data-dir=${file(name)}`,
+        `--initial-advertise-peer-urls=${peers[at]}`,
+      ],
       `--initial-cluster=${names.map((each, place) => `${each}=${peers[place]}`).join(',')}`,
     ];
     const snapshot = snapshots[at];
-    const tool = snapshot !== undefined && spawnSync('etcdutl', ['version']).status === 0 ? 'etcdutl' : 'etcdctl';
+    const tool =
+      snapshot !== undefined && spawnSync('etcdutl', ['version']).status === 0
+        ? 'etcdutl'
+        : 'etcdctl';
     if (snapshot !== undefined) await run(tool, ['snapshot', 'restore', snapshot, ...identity]);
-    const advertised = isHidden ? `${scheme}://localhost:${basePort + 2 * names.length + at}` : urls[at];
+    const advertised = isHidden
+      ? `${scheme}://localhost:${basePort + 2 * names.length + at}`
+      : urls[at];
     const addresses = [
       `--listen-client-urls=${urls[at]}`,
       `--advertise-client-urls=${advertised}`,
@@ -79,12 +117,21 @@ export async function startEtcdMembers(options: EtcdMembersOptions = {}): Promis
     const security = isSecure
       ? [...tls, '--client-cert-auth', '--enable-grpc-gateway=false', '--bcrypt-cost=4']
       : ['--bcrypt-cost=4'];
-    commandLines.push([...identity, ...addresses, ...security, ...(names.length === 1 ? QUICK_ELECTION : []), ...etcdFlags]);
+    commandLines.push([
+      ...identity,
+      ...addresses,
+      ...security,
+      ...(names.length === 1 ? QUICK_ELECTION : []),
+      ...etcdFlags,
+    ]);
   }
   const processes: ChildProcess[] = [];
   const start = (at: number): Promise<void> => {
     const env = { ...process.env, ...FRUGAL_GO };
-    const member = spawn('etcd', commandLines[at] ?? [], { env, stdio: ['ignore', 'ignore', 'pipe'] });
+    const member = spawn('etcd', commandLines[at] ?? [], {
+      env,
+      stdio: ['ignore', 'ignore', 'pipe'],
+    });
     processes[at] = member;
     return untilServing(member.stderr);
   };
@@ -110,7 +157,10 @@ export async function startEtcdMembers(options: EtcdMembersOptions = {}): Promis
   return { dir, urls, endpoints, processes, credentials, flags, etcdctl, stop, start, close };
 }
 
-/** A member logs that it is ready once the cluster has committed its client URLs, so there is a leader. */
+/**
+ * A member logs that it is ready once the cluster has committed its client URLs, so there is a
+ * leader.
+ */
 async function untilServing(output: Readable): Promise<void> {
   let log = '';
   const append = (data: Buffer): void => {
@@ -136,7 +186,10 @@ async function writeCertificates(dir: string): Promise<EtcdCredentials> {
   return { ...NO_CREDENTIALS, ca: authority.certificate, cert: certificate, key };
 }
 
-/** A port in front of a plain member that lets only one protocol through, as with --listen-client-http-urls. */
+/**
+ * A port in front of a plain member that lets only one protocol through, as with
+ * --listen-client-http-urls.
+ */
 export async function portServingOnly(
   protocol: 'gRPC' | 'HTTP',
   member: string,
@@ -146,7 +199,9 @@ export async function portServingOnly(
       ? createHttpServer((incoming, response) => {
           const { method, headers, url = '' } = incoming;
           const outgoing = request(member + url, { method, headers, agent: false }, (answer) =>
-            answer.on('error', () => response.destroy()).pipe(response.writeHead(answer.statusCode ?? 502)),
+            answer
+              .on('error', () => response.destroy())
+              .pipe(response.writeHead(answer.statusCode ?? 502)),
           );
           response.on('close', () => outgoing.destroy());
           incoming.pipe(outgoing.on('error', () => response.destroy()));

@@ -1,4 +1,7 @@
-/** Real etcd and this store side by side. Each has a user `app` that may write the prefix `a/`, and a user with all rights. */
+/**
+ * Real etcd and this store side by side. Each has a user `app` that may write the prefix `a/`, and
+ * a user with all rights.
+ */
 import { onTestFinished } from 'vitest';
 import { prefixRangeEnd } from '../../src/store/kv/key-order.ts';
 import { bytes, EtcdNodes, tokenOf } from '../store/net/etcd-api/nodes.ts';
@@ -17,7 +20,10 @@ export interface StoreWithUser {
   stopFirstMember(): Promise<void>;
 }
 
-const keysUnder = (prefix: string) => ({ key: bytes(prefix), range_end: bytes(prefixRangeEnd(prefix) ?? '\0') });
+const keysUnder = (prefix: string) => ({
+  key: bytes(prefix),
+  range_end: bytes(prefixRangeEnd(prefix) ?? '\0'),
+});
 
 /** A new connection, which is closed at the end of the test. */
 export function connect(endpoint: string, token?: string, Client = EtcdGrpc): EtcdGrpc {
@@ -35,7 +41,10 @@ export async function startEtcdWithUser(count: number): Promise<StoreWithUser> {
   onTestFinished(() => members.close());
   const endpoint = members.endpoints.at(-1) ?? '';
   const grant = (client: EtcdGrpc, prefix: string): Promise<unknown> =>
-    client.call('RoleGrantPermission', { name: 'app', perm: { permType: 'READWRITE', ...keysUnder(prefix) } });
+    client.call('RoleGrantPermission', {
+      name: 'app',
+      perm: { permType: 'READWRITE', ...keysUnder(prefix) },
+    });
   const setup = connect(endpoint);
   for (const name of ['root', 'app']) {
     await setup.call('UserAdd', { name, password: tokenOf(name), options: { no_password: false } });
@@ -49,7 +58,9 @@ export async function startEtcdWithUser(count: number): Promise<StoreWithUser> {
     endpoint,
     root,
     movePrefix: (prefix) =>
-      root.call('RoleRevokePermission', { role: 'app', ...keysUnder('a/') }).then(() => grant(root, prefix)),
+      root
+        .call('RoleRevokePermission', { role: 'app', ...keysUnder('a/') })
+        .then(() => grant(root, prefix)),
     changePassword: (password) => root.call('UserChangePassword', { name: 'app', password }),
     removeUser: () => root.call('UserDelete', { name: 'app' }),
     stopFirstMember: () => members.stop(0, 'SIGKILL'),

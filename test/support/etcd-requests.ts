@@ -1,12 +1,32 @@
-/** Seeded requests of etcd's API over few keys and leases, so that they meet. They avoid the differences in docs/reference/etcd-api.md. */
+/**
+ * Seeded requests of etcd's API over few keys and leases, so that they meet. They avoid the
+ * differences in docs/reference/etcd-api.md.
+ */
 import type { RandomSource } from '../../src/base/random.ts';
 import type * as etcd from '../../src/store/etcd-proto/generated/messages.ts';
 import type { Init } from '../../src/store/etcd-proto/schema.ts';
 
-const TEXT_KEYS = ['\0', 'a', 'a\0', 'a/1', 'a/2', 'a/3', 'b', 'b/x', '¿', '¿x', 'À', '\ud7ff', '\uffff', '😀', '\u{10ffff}'].map(
-  (key) => Buffer.from(key),
-);
-const KEYS = [...TEXT_KEYS, ...['612fff', '80', 'c2', 'c361', 'c3ff', 'f09f98', 'ffff'].map((it) => Buffer.from(it, 'hex'))];
+const TEXT_KEYS = [
+  '\0',
+  'a',
+  'a\0',
+  'a/1',
+  'a/2',
+  'a/3',
+  'b',
+  'b/x',
+  '¿',
+  '¿x',
+  'À',
+  '\ud7ff',
+  '\uffff',
+  '😀',
+  '\u{10ffff}',
+].map((key) => Buffer.from(key));
+const KEYS = [
+  ...TEXT_KEYS,
+  ...['612fff', '80', 'c2', 'c361', 'c3ff', 'f09f98', 'ffff'].map((it) => Buffer.from(it, 'hex')),
+];
 const BOUNDS = [
   ...KEYS,
   ...['a/', 'a0'].map((it) => Buffer.from(it)),
@@ -67,10 +87,14 @@ export class EtcdRequests {
       if (this.is(0.1)) return this.someRevision();
       return this.is(0.01) ? -1 : 0;
     };
-    const sort_target = this.is(0.5) ? 'KEY' : this.pick(['VERSION', 'CREATE', 'MOD', 'VALUE'] as const);
+    const sort_target = this.is(0.5)
+      ? 'KEY'
+      : this.pick(['VERSION', 'CREATE', 'MOD', 'VALUE'] as const);
     const limit = this.pick([0, 0, 0, 1, 2, 5, -1]);
     const sort_order = this.pick(
-      sort_target === 'KEY' || limit <= 0 ? (['NONE', 'ASCEND', 'DESCEND'] as const) : (['ASCEND', 'DESCEND'] as const),
+      sort_target === 'KEY' || limit <= 0
+        ? (['NONE', 'ASCEND', 'DESCEND'] as const)
+        : (['ASCEND', 'DESCEND'] as const),
     );
     return {
       ...{
@@ -83,7 +107,12 @@ export class EtcdRequests {
         count_only: this.is(0.1),
       },
       revision: this.is(0.3) ? this.someRevision() : this.pick([0, 0, 0, -1]),
-      ...{ min_mod_revision: filter(), max_mod_revision: filter(), min_create_revision: filter(), max_create_revision: filter() },
+      ...{
+        min_mod_revision: filter(),
+        max_mod_revision: filter(),
+        min_create_revision: filter(),
+        max_create_revision: filter(),
+      },
     };
   }
 
@@ -91,7 +120,12 @@ export class EtcdRequests {
     const ignore_value = this.is(0.08);
     const ignore_lease = this.is(0.08);
     return {
-      ...{ key: this.is(0.005) ? NONE : this.key(), prev_kv: this.is(0.3), ignore_value, ignore_lease },
+      ...{
+        key: this.is(0.005) ? NONE : this.key(),
+        prev_kv: this.is(0.3),
+        ignore_value,
+        ignore_lease,
+      },
       value: ignore_value && this.is(0.9) ? NONE : this.pick(VALUES),
       lease: this.is(ignore_lease ? 0.05 : 0.2) ? this.lease() : 0,
     };
@@ -102,14 +136,26 @@ export class EtcdRequests {
   }
 
   txn(writes = this.is(0.75), depth = 0): Init<etcd.TxnRequest> {
-    const some = <Item>(draw: () => Item): Item[] => Array.from({ length: this.#random.integer(0, 4 - depth) }, draw);
+    const some = <Item>(draw: () => Item): Item[] =>
+      Array.from({ length: this.#random.integer(0, 4 - depth) }, draw);
     const op = (): Init<etcd.RequestOp> => {
       if (depth < 2 && this.is(0.15)) return { request_txn: this.txn(writes, depth + 1) };
       if (!writes || this.is(0.4))
-        return { request_range: { ...this.range(), revision: !writes && this.is(0.3) ? this.someRevision() : 0 } };
-      return this.is(0.75) ? { request_put: this.put() } : { request_delete_range: this.deleteRange() };
+        return {
+          request_range: {
+            ...this.range(),
+            revision: !writes && this.is(0.3) ? this.someRevision() : 0,
+          },
+        };
+      return this.is(0.75)
+        ? { request_put: this.put() }
+        : { request_delete_range: this.deleteRange() };
     };
-    return { compare: some(() => this.#compare()).slice(0, 2), success: some(op), failure: some(op) };
+    return {
+      compare: some(() => this.#compare()).slice(0, 2),
+      success: some(op),
+      failure: some(op),
+    };
   }
 
   #compare(): Init<etcd.Compare> {

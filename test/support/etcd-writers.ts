@@ -4,12 +4,20 @@ import { pause } from '../../src/base/wait.ts';
 import { grpcMethod } from '../../src/store/etcd-proto/services.ts';
 
 const PUT = grpcMethod('Put');
-const HEADERS = { ':method': 'POST', ':path': PUT.path, 'content-type': 'application/grpc', te: 'trailers' };
+const HEADERS = {
+  ':method': 'POST',
+  ':path': PUT.path,
+  'content-type': 'application/grpc',
+  te: 'trailers',
+};
 const REFUSED = 'refused';
 const WRITERS = 4;
 const PAUSE_MS = 10;
 
-/** Like gRPC's clients, it lets no call go out before the server's settings have arrived. The session may have failed. */
+/**
+ * Like gRPC's clients, it lets no call go out before the server's settings have arrived. The
+ * session may have failed.
+ */
 async function openSession(endpoint: string): Promise<ClientHttp2Session> {
   const session = connect(`http://${endpoint}`, { maxSessionMemory: 1_000 }).on('error', () => {});
   await Promise.race([once(session, 'remoteSettings'), once(session, 'close')]).catch(() => {});
@@ -23,12 +31,20 @@ function encodePut(key: string, value = Buffer.alloc(0)): Buffer {
   return frame;
 }
 
-/** Resolves with `ok`, with `refused` if HTTP/2 reports the stream as not processed, or else with the failure. */
-async function sendPut(session: ClientHttp2Session, frame: Buffer, timeoutSeconds: number): Promise<string> {
+/**
+ * Resolves with `ok`, with `refused` if HTTP/2 reports the stream as not processed, or else with
+ * the failure.
+ */
+async function sendPut(
+  session: ClientHttp2Session,
+  frame: Buffer,
+  timeoutSeconds: number,
+): Promise<string> {
   const stream = session.request({ ...HEADERS, 'grpc-timeout': `${timeoutSeconds}S` });
   let status = '';
   const note = (headers: Record<string, unknown>): void => {
-    if ('grpc-status' in headers) status = `${headers['grpc-status']} ${headers['grpc-message'] ?? ''}`.trim();
+    if ('grpc-status' in headers)
+      status = `${headers['grpc-status']} ${headers['grpc-message'] ?? ''}`.trim();
   };
   stream
     .on('response', note)
@@ -41,18 +57,30 @@ async function sendPut(session: ClientHttp2Session, frame: Buffer, timeoutSecond
   return status || `no status, reset with ${stream.rstCode}`;
 }
 
-/** Sends all puts at once on a new connection, and resolves with their distinct outcomes. A call has 20 s. */
-export async function putInBurst(endpoint: string, count: number, valueBytes: number): Promise<ReadonlySet<string>> {
+/**
+ * Sends all puts at once on a new connection, and resolves with their distinct outcomes. A call has
+ * 20 s.
+ */
+export async function putInBurst(
+  endpoint: string,
+  count: number,
+  valueBytes: number,
+): Promise<ReadonlySet<string>> {
   const session = await openSession(endpoint);
   const frame = encodePut('burst', Buffer.alloc(valueBytes, 'x'));
   const deadline = setTimeout(() => session.destroy(), 20_000);
-  const outcomes = await Promise.all(Array.from({ length: count }, () => sendPut(session, frame, 20)));
+  const outcomes = await Promise.all(
+    Array.from({ length: count }, () => sendPut(session, frame, 20)),
+  );
   clearTimeout(deadline);
   session.destroy();
   return new Set(outcomes);
 }
 
-/** Puts new keys through one member until it is stopped. It uses HTTP/2 directly, so that no library repeats or hides a failure. */
+/**
+ * Puts new keys through one member until it is stopped. It uses HTTP/2 directly, so that no library
+ * repeats or hides a failure.
+ */
 export class EtcdWriters {
   readonly acknowledged = new Set<string>();
   /** The keys whose streams HTTP/2 has reported as not processed. */
@@ -77,7 +105,8 @@ export class EtcdWriters {
     for (; !this.#isStopped; await pause(PAUSE_MS)) {
       const session = await openSession(endpoint);
       const write = async (): Promise<void> => {
-        for (; !this.#isStopped && !session.closed && !session.destroyed; await pause(PAUSE_MS)) await this.#put(session);
+        for (; !this.#isStopped && !session.closed && !session.destroyed; await pause(PAUSE_MS))
+          await this.#put(session);
       };
       await Promise.all(Array.from({ length: WRITERS }, write));
       session.destroy();

@@ -1,6 +1,13 @@
 import { asWallClockTime } from '../../src/base/brand.ts';
-import type { InvariantCheckResult, LinearizabilityStatus, SafetyChecks } from '../../src/ops/cluster/driver.ts';
-import { CLUSTER_INVARIANTS, type ClusterInvariantId } from '../../src/store/raft/invariants/invariant-list.ts';
+import type {
+  InvariantCheckResult,
+  LinearizabilityStatus,
+  SafetyChecks,
+} from '../../src/ops/cluster/driver.ts';
+import {
+  CLUSTER_INVARIANTS,
+  type ClusterInvariantId,
+} from '../../src/store/raft/invariants/invariant-list.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 
 /** Everything was compared and holds; `broken` names what does not. */
@@ -10,9 +17,16 @@ export function fakeChecks(
 ): SafetyChecks {
   const promises = CLUSTER_INVARIANTS.map((promise, at): InvariantCheckResult => {
     const detail = broken[promise.id] ?? null;
-    if (promise.id === 'leader-completeness') return { ...promise, state: 'not-yet', checked: 0, lastAt: null, detail: null };
+    if (promise.id === 'leader-completeness')
+      return { ...promise, state: 'not-yet', checked: 0, lastAt: null, detail: null };
     const state = detail === null ? 'holds' : 'broken';
-    return { ...promise, state, checked: 1_284 + 7 * at, lastAt: asWallClockTime(FAKE_NOW - 1_000 * at), detail };
+    return {
+      ...promise,
+      state,
+      checked: 1_284 + 7 * at,
+      lastAt: asWallClockTime(FAKE_NOW - 1_000 * at),
+      detail,
+    };
   });
   return {
     promises,

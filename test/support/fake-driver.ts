@@ -1,4 +1,7 @@
-/** A cluster without a cluster: a picture that a test sets, events it emits, a store in memory, and a list of what was asked. */
+/**
+ * A cluster without a cluster: a picture that a test sets, events it emits, a store in memory, and
+ * a list of what was asked.
+ */
 
 import type { NodeId } from '../../src/base/brand.ts';
 import type {
@@ -168,9 +171,15 @@ export class FakeDriver implements ClusterDriver {
         this.#setState(action.nodes, 'paused');
         return this.#fault(`pause ${action.nodes.join(',')}`, `paused ${action.nodes.join(', ')}`);
       case 'isolate':
-        return this.#fault(`isolate ${action.nodes.join(',')}`, `isolated ${action.nodes.join(', ')}`);
+        return this.#fault(
+          `isolate ${action.nodes.join(',')}`,
+          `isolated ${action.nodes.join(', ')}`,
+        );
       case 'partition':
-        return this.#fault(`partition ${action.groups.map((group) => group.join(',')).join(' / ')}`, 'partitioned the cluster');
+        return this.#fault(
+          `partition ${action.groups.map((group) => group.join(',')).join(' / ')}`,
+          'partitioned the cluster',
+        );
       case 'link':
         return this.#fault(
           `link ${action.from} ${action.to} --drop ${action.drop}`,
@@ -179,7 +188,10 @@ export class FakeDriver implements ClusterDriver {
       case 'restart':
       case 'resume':
         this.#setState(action.nodes, 'up');
-        return { text: `${action.type === 'restart' ? 'restarted' : 'resumed'} ${action.nodes.join(', ')}`, fault: null };
+        return {
+          text: `${action.type === 'restart' ? 'restarted' : 'resumed'} ${action.nodes.join(', ')}`,
+          fault: null,
+        };
       case 'heal':
         return this.#heal(action.fault);
       case 'undo':
@@ -199,15 +211,23 @@ export class FakeDriver implements ClusterDriver {
   #heal(id: number | null): ClusterActionResult {
     const healed = this.#status.faults.filter((fault) => id === null || fault.id === id);
     if (healed.length === 0) return { text: 'no fault is active', fault: null };
-    const back = healed.filter((fault) => fault.kind === 'kill' || fault.kind === 'pause').flatMap((fault) => fault.nodes);
+    const back = healed
+      .filter((fault) => fault.kind === 'kill' || fault.kind === 'pause')
+      .flatMap((fault) => fault.nodes);
     this.#setState(back, 'up');
-    this.setClusterStatus({ ...this.#status, faults: this.#status.faults.filter((fault) => !healed.includes(fault)) });
+    this.setClusterStatus({
+      ...this.#status,
+      faults: this.#status.faults.filter((fault) => !healed.includes(fault)),
+    });
     return { text: `healed ${healed.map((fault) => fault.command).join('; ')}`, fault: null };
   }
 
   #setState(ids: readonly NodeId[], state: 'up' | 'down' | 'paused'): void {
-    const nodes = this.#status.nodes.map((node) => (ids.includes(node.id) ? { ...node, state } : node));
-    const leader = nodes.find((node) => node.id === this.#status.leader && node.state === 'up')?.id ?? null;
+    const nodes = this.#status.nodes.map((node) =>
+      ids.includes(node.id) ? { ...node, state } : node,
+    );
+    const leader =
+      nodes.find((node) => node.id === this.#status.leader && node.state === 'up')?.id ?? null;
     this.setClusterStatus({ ...this.#status, nodes, leader });
   }
 }

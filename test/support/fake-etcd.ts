@@ -19,7 +19,12 @@ export async function fakeEtcd(
   answer: FakeAnswer = () => undefined,
 ): Promise<{ readonly url: string; readonly requests: FakeRequest[]; readonly close: () => void }> {
   const requests: FakeRequest[] = [];
-  const header = { cluster_id: String(ids.cluster ?? 7), member_id: String(ids.member), revision: '9', raft_term: '2' };
+  const header = {
+    cluster_id: String(ids.cluster ?? 7),
+    member_id: String(ids.member),
+    revision: '9',
+    raft_term: '2',
+  };
   const server = createServer((request, response) => {
     request.resume();
     const { authorization: token, 'grpc-metadata-hasleader': hasLeader } = request.headers;
@@ -33,7 +38,9 @@ export async function fakeEtcd(
     if (body === null) return;
     if (typeof body === 'string') return void response.end(body);
     if (body === undefined && request.method === 'GET') return void response.writeHead(404).end();
-    response.writeHead(body !== undefined && 'code' in body ? 400 : 200).end(JSON.stringify({ header, ...body }));
+    response
+      .writeHead(body !== undefined && 'code' in body ? 400 : 200)
+      .end(JSON.stringify({ header, ...body }));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const close = (): void => void server.close().closeAllConnections();

@@ -1,4 +1,7 @@
-/** The real client, handlers and state machine in one process, with hooks that let a test watch a call or make it fail. */
+/**
+ * The real client, handlers and state machine in one process, with hooks that let a test watch a
+ * call or make it fail.
+ */
 
 import { assert } from '../../src/base/assert.ts';
 import { asRevision } from '../../src/base/brand.ts';
@@ -39,7 +42,10 @@ export class FakeStore extends FakeService {
     clock: realClock,
   });
 
-  /** A copy of the present keys for assertions, in the order of their creation. It follows the store. */
+  /**
+   * A copy of the present keys for assertions, in the order of their creation. It follows the
+   * store.
+   */
   get rows(): ReadonlyMap<string, KeyValue> {
     return this.#rows;
   }
@@ -50,7 +56,8 @@ export class FakeStore extends FakeService {
     const handler = SERVED_METHODS.test(method) ? this.#handlers.get(method) : undefined;
     if (handler === undefined) throw new RpcError('METHOD_NOT_FOUND');
     const result = copyAsJson(await handler(copyAsJson(params), CONTEXT)) as object;
-    const versions = method === 'kv.history' ? this.versions.get((params as Query).key ?? '') : undefined;
+    const versions =
+      method === 'kv.history' ? this.versions.get((params as Query).key ?? '') : undefined;
     return (versions === undefined ? result : { ...result, versions, compactedBelow: 0 }) as never;
   };
 
@@ -66,10 +73,20 @@ export class FakeStore extends FakeService {
   put({ key, value }: Pick<KeyValue, 'key' | 'value'>): void {
     const { reply } = this.apply(
       isBinary(value)
-        ? { type: 'transaction', compares: [], success: [{ type: 'put', key, value, lease: null }], failure: [], request: null }
+        ? {
+            type: 'transaction',
+            compares: [],
+            success: [{ type: 'put', key, value, lease: null }],
+            failure: [],
+            request: null,
+          }
         : { type: 'put', key, value, request: null },
     );
-    assert(reply.type === 'put' || reply.type === 'transaction', 'the store accepts what a test puts', () => ({ key, value }));
+    assert(
+      reply.type === 'put' || reply.type === 'transaction',
+      'the store accepts what a test puts',
+      () => ({ key, value }),
+    );
   }
 
   delete(key: string): void {
@@ -77,7 +94,10 @@ export class FakeStore extends FakeService {
   }
 
   /** Starts from the keys of a recorded store, with their revisions and without a history. */
-  restore(kvs: readonly KeyValue[], staleKeys: Readonly<Record<string, readonly KeyValue[]>> = {}): void {
+  restore(
+    kvs: readonly KeyValue[],
+    staleKeys: Readonly<Record<string, readonly KeyValue[]>> = {},
+  ): void {
     for (const [node, own] of Object.entries(staleKeys)) {
       const store = new FakeStore();
       store.restore(own);
@@ -87,16 +107,27 @@ export class FakeStore extends FakeService {
     this.#rows.clear();
     for (const kv of kvs) {
       for (let version = 1; version <= kv.version; version += 1)
-        parts.versions.put(kv.key, kv.value, version === 1 ? kv.createRevision : kv.modRevision, kv.lease);
+        parts.versions.put(
+          kv.key,
+          kv.value,
+          version === 1 ? kv.createRevision : kv.modRevision,
+          kv.lease,
+        );
       this.#rows.set(kv.key, kv);
     }
-    this.machine = new KvMachine({ ...parts, revision: asRevision(Math.max(0, ...kvs.map(({ modRevision }) => modRevision))) });
+    this.machine = new KvMachine({
+      ...parts,
+      revision: asRevision(Math.max(0, ...kvs.map(({ modRevision }) => modRevision))),
+    });
     this.index = this.machine.revision + 1;
   }
 }
 
 /** `enter` runs before each call, and may throw. A watch reports the present keys and ends. */
-export function fakeBackend(store: FakeStore, enter: (method: string, key: string) => void): Backend {
+export function fakeBackend(
+  store: FakeStore,
+  enter: (method: string, key: string) => void,
+): Backend {
   return {
     call: async (method, params, options) => {
       const { key, prefix, start } = params as Query;
@@ -106,13 +137,16 @@ export function fakeBackend(store: FakeStore, enter: (method: string, key: strin
     watch: async function* ({ key }) {
       enter('watch', '');
       for (const kv of store.rows.values())
-        if (key === undefined || kv.key === key) yield { type: 'put', key: kv.key, revision: kv.modRevision, kv };
+        if (key === undefined || kv.key === key)
+          yield { type: 'put', key: kv.key, revision: kv.modRevision, kv };
     },
     hasTransactions: true,
   };
 }
 
-/** A store without transactions that lists its calls. While `fail` is set, they end with that error. */
+/**
+ * A store without transactions that lists its calls. While `fail` is set, they end with that error.
+ */
 export class FakeKv extends KvClient {
   readonly calls: { readonly method: string; readonly key: string }[] = [];
   /** What a watch reports before it ends. */

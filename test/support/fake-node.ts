@@ -15,7 +15,11 @@ import type { VoterList } from '../../src/store/raft/member-list.ts';
 import { accessTokens } from './access-tokens.ts';
 import { FakeService } from './fake-service.ts';
 
-export const TOKENS = { client: 'client-secret', admin: 'admin-secret', peer: 'peer-secret' } as const;
+export const TOKENS = {
+  client: 'client-secret',
+  admin: 'admin-secret',
+  peer: 'peer-secret',
+} as const;
 export const CLUSTER = '0123456789abcdef0123456789abcdef';
 export const MEMBERS: readonly NodeId[] = ['n1', 'n2', 'n3'].map(asNodeId);
 
@@ -76,7 +80,15 @@ export class FakeNode {
       REAL_DIAL_HOST,
     );
     const handlers =
-      options.handlers ?? createPublicRpcHandlers({ self, clusterId: 'c', service, admin: service, forwarder, clock: realClock });
+      options.handlers ??
+      createPublicRpcHandlers({
+        self,
+        clusterId: 'c',
+        service,
+        admin: service,
+        forwarder,
+        clock: realClock,
+      });
     const accepted: RpcSocket[] = [];
     const bugs: unknown[] = [];
     const onConnection = (socket: WebSocket, identity: AuthenticatedCaller): void => {
@@ -126,8 +138,15 @@ export class FakeNode {
   }
 
   /** An honest client; closed with the node. */
-  async client(role: 'client' | 'admin' = 'client', handlers: ReadonlyMap<string, RpcHandler> = new Map()): Promise<RpcSocket> {
-    const socket = await connectRpcSocket({ url: this.url, token: TOKENS[role] }, { handlers, log: () => {} }, REAL_DIAL_HOST);
+  async client(
+    role: 'client' | 'admin' = 'client',
+    handlers: ReadonlyMap<string, RpcHandler> = new Map(),
+  ): Promise<RpcSocket> {
+    const socket = await connectRpcSocket(
+      { url: this.url, token: TOKENS[role] },
+      { handlers, log: () => {} },
+      REAL_DIAL_HOST,
+    );
     this.#clients.push(socket);
     return socket;
   }

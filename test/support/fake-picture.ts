@@ -1,4 +1,7 @@
-/** Builders for pictures of a cluster: every field has a plausible value, tests name only what they are about. */
+/**
+ * Builders for pictures of a cluster: every field has a plausible value, tests name only what they
+ * are about.
+ */
 import {
   asLogIndex,
   asMillis,
@@ -9,7 +12,12 @@ import {
   type NodeId,
   type Term,
 } from '../../src/base/brand.ts';
-import type { ActiveFault, ClusterEvent, ClusterStatus, ObservedNode } from '../../src/ops/cluster/driver.ts';
+import type {
+  ActiveFault,
+  ClusterEvent,
+  ClusterStatus,
+  ObservedNode,
+} from '../../src/ops/cluster/driver.ts';
 import { parseStoredFault } from '../../src/ops/cluster/faults/active-fault.ts';
 import type { PeerReplicationStatus } from '../../src/store/raft/messages.ts';
 import type { LogRow, MemberStatus } from '../../src/store/replica/status.ts';
@@ -52,7 +60,9 @@ export function fakeStatus(
     sessions: 1,
     tail: { first: asLogIndex(1), terms: [] },
     checkpoints: [],
-    links: members.filter((peer) => peer !== id).map((peer) => ({ peer, connected: true, rttMs: 1.2, queuedBytes: 0 })),
+    links: members
+      .filter((peer) => peer !== id)
+      .map((peer) => ({ peer, connected: true, rttMs: 1.2, queuedBytes: 0 })),
     queues: { proposals: 0, reads: 0, unsynced: 0 },
     loopDelay: { p99Ms: 1.1, maxMs: 4 },
     sync: { p50Ms: 0.6, p99Ms: 2.4, maxMs: 9, count: 40 },
@@ -79,7 +89,11 @@ export function fakeLog(terms: readonly number[], commit: number): Partial<Membe
   };
 }
 
-export function fakePeer(id: string, match: number, changes: Partial<PeerReplicationStatus> = {}): PeerReplicationStatus {
+export function fakePeer(
+  id: string,
+  match: number,
+  changes: Partial<PeerReplicationStatus> = {},
+): PeerReplicationStatus {
   return {
     id: asNodeId(id),
     state: 'replicate',
@@ -91,7 +105,11 @@ export function fakePeer(id: string, match: number, changes: Partial<PeerReplica
   };
 }
 
-export function fakeNode(id: string, status: MemberStatus | null, changes: Partial<ObservedNode> = {}): ObservedNode {
+export function fakeNode(
+  id: string,
+  status: MemberStatus | null,
+  changes: Partial<ObservedNode> = {},
+): ObservedNode {
   const number = Number(id.slice(1));
   return {
     id: asNodeId(id),
@@ -105,7 +123,11 @@ export function fakeNode(id: string, status: MemberStatus | null, changes: Parti
 }
 
 /** `count` nodes, n1 leading term `at`, all logs equal and committed. */
-export function fakeClusterStatus(count = 5, terms: readonly number[] = [1, 1, 1], commit: number = terms.length): ClusterStatus {
+export function fakeClusterStatus(
+  count = 5,
+  terms: readonly number[] = [1, 1, 1],
+  commit: number = terms.length,
+): ClusterStatus {
   const ids = fakeIds(count);
   const at: Term = asTerm(terms.at(-1) ?? 1);
   const nodes = ids.map((id, i) => {
@@ -114,12 +136,24 @@ export function fakeClusterStatus(count = 5, terms: readonly number[] = [1, 1, 1
     const peers = leads ? ids.slice(1).map((peer) => fakePeer(peer, terms.length)) : [];
     const role = leads ? 'leader' : 'follower';
     const election = leads ? null : { elapsedMs: asMillis(12), timeoutMs: asMillis(700) };
-    return fakeNode(id, fakeStatus(id, { ...log, term: at, role, peers, election, votedFor: asNodeId('n1') }, ids));
+    return fakeNode(
+      id,
+      fakeStatus(id, { ...log, term: at, role, peers, election, votedFor: asNodeId('n1') }, ids),
+    );
   });
-  return { name: 'demo', dir: '/home/user/.raftkv/demo', nodes, leader: asNodeId('n1'), term: at, faults: [] };
+  return {
+    name: 'demo',
+    dir: '/home/user/.raftkv/demo',
+    nodes,
+    leader: asNodeId('n1'),
+    term: at,
+    faults: [],
+  };
 }
 
-/** The same picture with one node changed. `status` null leaves a node of which nothing is known. */
+/**
+ * The same picture with one node changed. `status` null leaves a node of which nothing is known.
+ */
 export function withNode(
   cluster: ClusterStatus,
   id: string,
@@ -128,16 +162,27 @@ export function withNode(
 ): ClusterStatus {
   const nodes = cluster.nodes.map((node) => {
     if (node.id !== id) return node;
-    return { ...node, ...changes, status: status === null || node.status === null ? null : { ...node.status, ...status } };
+    return {
+      ...node,
+      ...changes,
+      status: status === null || node.status === null ? null : { ...node.status, ...status },
+    };
   });
   return { ...cluster, nodes };
 }
 
-export function fakeFault(id: number, command: string, changes: Partial<ActiveFault> = {}): ActiveFault {
+export function fakeFault(
+  id: number,
+  command: string,
+  changes: Partial<ActiveFault> = {},
+): ActiveFault {
   const kind = command.split(' ')[0];
   return parseStoredFault({
     id,
-    kind: kind === 'kill' || kind === 'pause' || kind === 'isolate' || kind === 'partition' ? kind : 'link',
+    kind:
+      kind === 'kill' || kind === 'pause' || kind === 'isolate' || kind === 'partition'
+        ? kind
+        : 'link',
     command,
     nodes: (command.match(/n\d+/g) ?? []).map(asNodeId),
     since: FAKE_NOW - 14_000,
@@ -147,8 +192,21 @@ export function fakeFault(id: number, command: string, changes: Partial<ActiveFa
   });
 }
 
-export function fakeEvent(seq: number, text: string, changes: Partial<ClusterEvent> = {}): ClusterEvent {
-  return { seq, time: FAKE_NOW + seq * 100, node: asNodeId('n1'), kind: 'note', severity: 'info', text, fault: null, ...changes };
+export function fakeEvent(
+  seq: number,
+  text: string,
+  changes: Partial<ClusterEvent> = {},
+): ClusterEvent {
+  return {
+    seq,
+    time: FAKE_NOW + seq * 100,
+    node: asNodeId('n1'),
+    kind: 'note',
+    severity: 'info',
+    text,
+    fault: null,
+    ...changes,
+  };
 }
 
 /** Rows as `logRows` answers them: a no-op at the start of each term, puts after it. */
@@ -158,12 +216,18 @@ export function fakeRows(terms: readonly number[]): readonly LogRow[] {
     term: asTerm(at),
     kind: i === 0 || terms[i - 1] !== at ? 'noop' : 'command',
     time: asWallClockTime(FAKE_NOW + i * 10),
-    text: i === 0 || terms[i - 1] !== at ? '' : `put key:${String(i + 1).padStart(4, '0')} = value ${i + 1}`,
+    text:
+      i === 0 || terms[i - 1] !== at
+        ? ''
+        : `put key:${String(i + 1).padStart(4, '0')} = value ${i + 1}`,
     request: null,
   }));
 }
 
 /** The same node before it has told anything of itself. */
 export function withoutStatus(status: ClusterStatus, id: string): ClusterStatus {
-  return { ...status, nodes: status.nodes.map((node) => (node.id === id ? { ...node, status: null } : node)) };
+  return {
+    ...status,
+    nodes: status.nodes.map((node) => (node.id === id ? { ...node, status: null } : node)),
+  };
 }

@@ -1,8 +1,19 @@
-/** Statuses for tests of keys and reducers, with every state of a node, a log and a link at once. Golden screens do not use them. */
+/**
+ * Statuses for tests of keys and reducers, with every state of a node, a log and a link at once.
+ * Golden screens do not use them.
+ */
 import { asMillis, asNodeId } from '../../src/base/brand.ts';
 import type { ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { FakeDriver } from './fake-driver.ts';
-import { FAKE_NOW, fakeClusterStatus, fakeFault, fakeLog, fakePeer, fakeRows, withNode } from './fake-picture.ts';
+import {
+  FAKE_NOW,
+  fakeClusterStatus,
+  fakeFault,
+  fakeLog,
+  fakePeer,
+  fakeRows,
+  withNode,
+} from './fake-picture.ts';
 
 export const SCENE_TERMS: readonly number[] = [
   ...Array<number>(1266).fill(5),
@@ -12,10 +23,20 @@ export const SCENE_TERMS: readonly number[] = [
 
 export function sceneStatus(): ClusterStatus {
   let status = fakeClusterStatus(5, SCENE_TERMS, 1284);
-  const peers = [fakePeer('n2', 1286), fakePeer('n3', 1284), fakePeer('n4', 1266, { state: 'probe' }), fakePeer('n5', 1281)];
+  const peers = [
+    fakePeer('n2', 1286),
+    fakePeer('n3', 1284),
+    fakePeer('n4', 1266, { state: 'probe' }),
+    fakePeer('n5', 1281),
+  ];
   status = withNode(status, 'n1', {}, { peers });
   status = withNode(status, 'n3', {}, fakeLog(SCENE_TERMS.slice(0, 1285), 1280));
-  status = withNode(status, 'n4', { state: 'down' }, { ...fakeLog([...SCENE_TERMS.slice(0, 1266), 6, 6], 1266) });
+  status = withNode(
+    status,
+    'n4',
+    { state: 'down' },
+    { ...fakeLog([...SCENE_TERMS.slice(0, 1266), 6, 6], 1266) },
+  );
   status = withNode(
     status,
     'n5',
@@ -30,7 +51,10 @@ export function sceneStatus(): ClusterStatus {
   );
   const faults = [
     fakeFault(1, 'kill n4', { since: FAKE_NOW - 14_000 }),
-    fakeFault(2, 'link n3 n2 --delay 80ms..120ms --both', { since: FAKE_NOW - 91_000, owner: 'cli' }),
+    fakeFault(2, 'link n3 n2 --delay 80ms..120ms --both', {
+      since: FAKE_NOW - 91_000,
+      owner: 'cli',
+    }),
     fakeFault(3, 'isolate n5', { since: FAKE_NOW - 3_000, until: FAKE_NOW + 57_000 }),
   ];
   return { ...status, faults };
@@ -55,7 +79,12 @@ export function sceneDriver(): FakeDriver {
     const value =
       i % 3 === 0
         ? `plain value ${i}`
-        : JSON.stringify({ name: `Ann ${i}`, age: i % 90, tags: ['a', 'b'], home: { city: 'Oslo' } });
+        : JSON.stringify({
+            name: `Ann ${i}`,
+            age: i % 90,
+            tags: ['a', 'b'],
+            home: { city: 'Oslo' },
+          });
     driver.kv.set(`user:${String(i).padStart(5, '0')}`, value);
   }
   return driver;

@@ -1,4 +1,11 @@
-import { asLogIndex, asMillis, asNodeId, asTerm, type NodeId, type WallClockTime } from '../../src/base/brand.ts';
+import {
+  asLogIndex,
+  asMillis,
+  asNodeId,
+  asTerm,
+  type NodeId,
+  type WallClockTime,
+} from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
 import { type ActiveFaultRules, NO_ACTIVE_FAULT_RULES } from '../../src/store/fault/plan.ts';
 import type { KvCommand } from '../../src/store/kv/commands.ts';
@@ -16,9 +23,17 @@ import type {
 import type { MembershipChange } from '../../src/store/raft/members/change.ts';
 import type { LeaseRenewalResult } from '../../src/store/replica/lease-keeper.ts';
 import { toProposal } from '../../src/store/replica/proposal.ts';
-import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../../src/store/replica/status.ts';
+import type {
+  LogRow,
+  MemberStatus,
+  NodeEvent,
+  NodeEventTopic,
+} from '../../src/store/replica/status.ts';
 
-/** The real state machine without Raft: a command is applied at once. No time passes, so no lease expires. */
+/**
+ * The real state machine without Raft: a command is applied at once. No time passes, so no lease
+ * expires.
+ */
 export class FakeService implements NodeKvService, NodeAdminService {
   readonly id: NodeId;
   readonly proposed: KvCommand[] = [];
@@ -65,7 +80,13 @@ export class FakeService implements NodeKvService, NodeAdminService {
     if (this.intercept !== null) return this.intercept(command);
     const { reply } = this.apply(command);
     // A replica passes the whole entry, of which clients must see only the index and the term.
-    const entry = { index: asLogIndex(this.index), term: this.term, time: 1, kind: 'command', data: 'secret' };
+    const entry = {
+      index: asLogIndex(this.index),
+      term: this.term,
+      time: 1,
+      kind: 'command',
+      data: 'secret',
+    };
     return { reply, at: entry };
   }
 
@@ -97,13 +118,22 @@ export class FakeService implements NodeKvService, NodeAdminService {
     const found = [...this.machine.leases.keys()]
       .filter((lease) => lease > after)
       .flatMap((lease) => this.#leaseStatus(lease) ?? []);
-    return { leases: found.slice(0, limit), more: found.length > limit, count: this.machine.leases.size };
+    return {
+      leases: found.slice(0, limit),
+      more: found.length > limit,
+      count: this.machine.leases.size,
+    };
   }
 
   #leaseStatus(lease: number): GrantedLeaseStatus | null {
     const found = this.machine.leases.get(lease);
     if (found === undefined) return null;
-    return { lease, ttlMs: asMillis(found.ttlMs), remainingMs: asMillis(found.ttlMs - this.leaseAgeMs), keys: found.keys };
+    return {
+      lease,
+      ttlMs: asMillis(found.ttlMs),
+      remainingMs: asMillis(found.ttlMs - this.leaseAgeMs),
+      keys: found.keys,
+    };
   }
 
   usage = () => ({ keys: 0, rows: [], recentWrites: 0, since: null });
@@ -140,7 +170,16 @@ export class FakeService implements NodeKvService, NodeAdminService {
   onLeader(): void {}
 
   logRows(from: number): readonly LogRow[] {
-    return [{ index: asLogIndex(from), term: asTerm(1), kind: 'noop', time: 1 as WallClockTime, text: '', request: null }];
+    return [
+      {
+        index: asLogIndex(from),
+        term: asTerm(1),
+        kind: 'noop',
+        time: 1 as WallClockTime,
+        text: '',
+        request: null,
+      },
+    ];
   }
 
   subscribe(_topics: readonly NodeEventTopic[], send: (event: NodeEvent) => void): () => void {
@@ -171,7 +210,11 @@ export class FakeService implements NodeKvService, NodeAdminService {
   campaign(): void {}
 
   #mustLead(): void {
-    if (!this.leads) throw new RpcError('NOT_LEADER', { leader: this.known?.id ?? null, url: this.known?.url ?? null });
+    if (!this.leads)
+      throw new RpcError('NOT_LEADER', {
+        leader: this.known?.id ?? null,
+        url: this.known?.url ?? null,
+      });
   }
 
   changes(): ReadonlyRevisionHistory {

@@ -1,6 +1,8 @@
 import { it, onTestFinished, vi } from 'vitest';
 
-/** A test without sockets in which time jumps to the next timer whenever all promises have settled. */
+/**
+ * A test without sockets in which time jumps to the next timer whenever all promises have settled.
+ */
 export function itInFakeTime(name: string, test: () => Promise<void>): void {
   it(name, async ({ signal }) => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });

@@ -10,7 +10,10 @@ import { FRAME_MS, LocalConsole } from './local-console.ts';
 import { RUNS_FULL_SEARCHES } from './search-size.ts';
 import { checkAdvice, checkOverview, checkSettledViews } from './view-rules.ts';
 
-/** An election is over after the first time. A start, a stall and the findings about a disk take the second. */
+/**
+ * An election is over after the first time. A start, a stall and the findings about a disk take the
+ * second.
+ */
 const SETTLE_MS = { long: { usual: 4_400, slow: 5_400 }, short: { usual: 1_200, slow: 4_000 } };
 export const TIMEOUT_MS = 120_000;
 
@@ -39,7 +42,10 @@ export class Play {
   }
 
   find(role: string): NodeId {
-    return this.cluster.status.nodes.find(({ status }) => status?.role === role)?.id ?? expect.fail(`There is no ${role}.`);
+    return (
+      this.cluster.status.nodes.find(({ status }) => status?.role === role)?.id ??
+      expect.fail(`There is no ${role}.`)
+    );
   }
 
   /** The hidden items change the members, and are not faults. */
@@ -72,4 +78,5 @@ export class Play {
   }
 }
 
-export const openPlay = async (seed: number, isLong: boolean): Promise<Play> => new Play(await LocalConsole.open(seed), isLong);
+export const openPlay = async (seed: number, isLong: boolean): Promise<Play> =>
+  new Play(await LocalConsole.open(seed), isLong);

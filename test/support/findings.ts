@@ -5,7 +5,11 @@ import { formatRemedy } from '../../src/ops/commands/remedy.ts';
 import { listFindings } from '../../src/ops/explain/findings.ts';
 import { FAKE_NOW } from './fake-picture.ts';
 
-export const examine = (status: ClusterStatus, events: readonly ClusterEvent[] = [], audit?: ClusterAudit) =>
+export const examine = (
+  status: ClusterStatus,
+  events: readonly ClusterEvent[] = [],
+  audit?: ClusterAudit,
+) =>
   listFindings({ status, events, audit, wall: FAKE_NOW, now: 0 }).map((finding) => ({
     ...finding,
     fix: formatRemedy(finding.remedy, { commands: COMMAND_REGISTRY, status }),

@@ -2,7 +2,10 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
 
-/** Only these goldens hold the header, the tabs and the footer, so a change to those rewrites few files. */
+/**
+ * Only these goldens hold the header, the tabs and the footer, so a change to those rewrites few
+ * files.
+ */
 const WHOLE_FRAMES: ReadonlySet<string> = new Set([
   'overview-80x24',
   'overview-120x40',
@@ -28,7 +31,10 @@ export function expectScreen(screen: string, name: string): void {
   expectGolden(isWholeFrame(name) ? screen : paneOf(screen.split('\n')).join('\n'), name);
 }
 
-/** Compares with a file in test/console/goldens. UPDATE_GOLDENS=1 writes it instead, for a person to read in the diff. */
+/**
+ * Compares with a file in test/console/goldens. UPDATE_GOLDENS=1 writes it instead, for a person to
+ * read in the diff.
+ */
 export function expectGolden(text: string, name: string): void {
   const path = join(import.meta.dirname, '../console/goldens', `${name}.golden.txt`);
   const wanted = `${text.replace(/[ ]+$/gm, '')}\n`;

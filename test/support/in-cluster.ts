@@ -17,23 +17,38 @@ interface World {
   readonly follower: SimNode;
   readonly pause: (ms: number) => Promise<void>;
   /** Restarts a node as one of release 0.4.0, or of the last release that `lacks` a feature. */
-  readonly downgrade: (node: SimNode, options?: { readonly losesDisk?: boolean; readonly lacks?: string }) => Promise<void>;
+  readonly downgrade: (
+    node: SimNode,
+    options?: { readonly losesDisk?: boolean; readonly lacks?: string },
+  ) => Promise<void>;
   /** Sends one call to a node, without retries. */
   readonly callAt: (node: SimNode, method: string, params: object) => Promise<unknown>;
 }
 
 /** Runs `test` in virtual time, on three nodes whose client has its session. */
-export async function inCluster(test: (world: World) => Promise<void>, options: Partial<SimClusterOptions> = {}): Promise<void> {
+export async function inCluster(
+  test: (world: World) => Promise<void>,
+  options: Partial<SimClusterOptions> = {},
+): Promise<void> {
   const random = createSeededRandom(1).fork('cluster');
   const differences: { -readonly [Name in keyof ConfigDifferences]: ConfigDifferences[Name] } = {
     timeouts: 'none',
     wrongList: null,
   };
-  const cluster = simCluster({ random, segmentBytes: 1_048_576, valuesRepeat: true, differences, ...options });
+  const cluster = simCluster({
+    random,
+    segmentBytes: 1_048_576,
+    valuesRepeat: true,
+    differences,
+    ...options,
+  });
   const machine = clientMachine(cluster);
   const kv = machine.connect();
   const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
-  const downgrade: World['downgrade'] = async (node, { losesDisk = false, lacks = BATCH_FEATURE } = {}) => {
+  const downgrade: World['downgrade'] = async (
+    node,
+    { losesDisk = false, lacks = BATCH_FEATURE } = {},
+  ) => {
     differences.older = { node: node.id, lacks };
     if (losesDisk) cluster.replaceDisk(node);
     else node.crash();

@@ -1,6 +1,9 @@
 /** Goes through a lesson by a rule, as quickly as the cluster allows. */
 import type { Lesson } from '../../src/lab/lesson/lesson.ts';
-import { INITIAL_LESSON_PROGRESS, type LessonProgressState } from '../../src/lab/lesson/progress.ts';
+import {
+  INITIAL_LESSON_PROGRESS,
+  type LessonProgressState,
+} from '../../src/lab/lesson/progress.ts';
 import { LessonRun } from '../../src/lab/lesson/run.ts';
 import type { LessonPage, LessonUserInput } from '../../src/lab/lesson/shown.ts';
 import type { LessonLanguage } from '../../src/lab/lesson/text.ts';
@@ -41,13 +44,20 @@ export const choosing =
     }
   };
 
-export async function learn(lesson: Lesson, env: ScenarioEnvironment, learner: Learner): Promise<Learned> {
+export async function learn(
+  lesson: Lesson,
+  env: ScenarioEnvironment,
+  learner: Learner,
+): Promise<Learned> {
   const pages = new Map<number, LessonPage>();
   const progress: LessonProgressState[] = [];
   let answered = '';
   let repeats = learner.repeats ?? 0;
   const leaving = new AbortController();
-  const signal = learner.signal === undefined ? leaving.signal : AbortSignal.any([leaving.signal, learner.signal]);
+  const signal =
+    learner.signal === undefined
+      ? leaving.signal
+      : AbortSignal.any([leaving.signal, learner.signal]);
   const run = new LessonRun({
     lesson,
     env,
@@ -60,7 +70,8 @@ export async function learn(lesson: Lesson, env: ScenarioEnvironment, learner: L
       if (page.kind === 'trouble' && answered !== `${page.page} trouble`) {
         answered = `${page.page} trouble`;
         repeats -= 1;
-        if (repeats < 0) leaving.abort(new Error(`${lesson.name}, step ${page.step}: ${page.text}`));
+        if (repeats < 0)
+          leaving.abort(new Error(`${lesson.name}, step ${page.step}: ${page.text}`));
         else setImmediate(() => run.input({ type: 'repeat' }));
       }
       const turn = `${page.page} ${page.kind}`;

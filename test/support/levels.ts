@@ -1,13 +1,25 @@
 /** Which test files `npm test` runs. search-size.ts says how much of a file each level runs. */
 import { RUNS_FULL_SEARCHES } from './search-size.ts';
 
-/** `npm test` builds first and sets TEST_BUNDLES. A run of chosen files through `npx vitest` leaves out none of them. */
+/**
+ * `npm test` builds first and sets TEST_BUNDLES. A run of chosen files through `npx vitest` leaves
+ * out none of them.
+ */
 export const IS_SHORT_RUN = process.env['TEST_BUNDLES'] === '1' && !RUNS_FULL_SEARCHES;
 
-/** The only files with real processes or terminals that `npm test` runs. There, help-examples only checks its lists. */
-export const SHORT_PASS = ['test/process/{help-examples,readme,short-pass}.test.ts', 'test/screens/tour.test.ts'];
+/**
+ * The only files with real processes or terminals that `npm test` runs. There, help-examples only
+ * checks its lists.
+ */
+export const SHORT_PASS = [
+  'test/process/{help-examples,readme,short-pass}.test.ts',
+  'test/screens/tour.test.ts',
+];
 
-/** Tests of the source that play many seeds or long stories. Each takes as long as dozens of other files. */
+/**
+ * Tests of the source that play many seeds or long stories. Each takes as long as dozens of other
+ * files.
+ */
 export const LONG_SOURCE_TESTS = [
   'test/console/truth.test.ts',
   'test/lab/debug/{exercise,timeline}.test.ts',

@@ -1,6 +1,7 @@
 /**
- * The console on simulated nodes, which it sees as it sees the processes of a local cluster on a slow machine: a start takes three
- * seconds, a stalled process looks like a running one, and a signal from outside is noticed late. The public fields hold what really happened.
+ * The console on simulated nodes, which it sees as it sees the processes of a local cluster on a
+ * slow machine: a start takes three seconds, a stalled process looks like a running one, and a
+ * signal from outside is noticed late. The public fields hold what really happened.
  */
 
 import { vi } from 'vitest';
@@ -24,15 +25,23 @@ import { isClientFaultAction } from '../../src/store/fault/client-faults.ts';
 import { ConsoleSession } from './console-session.ts';
 
 export const FRAME_MS = 200;
-/** The times after a start at which the process exists, a call to it has timed out, it serves, and its peers report that. */
+/**
+ * The times after a start at which the process exists, a call to it has timed out, it serves, and
+ * its peers report that.
+ */
 const START = { spawnedMs: 300, silentMs: 2_400, servesMs: 3_000, dialedMs: 3_500 };
-/** The first processes are taken to have run for this long, so that they do not count as starting. */
+/**
+ * The first processes are taken to have run for this long, so that they do not count as starting.
+ */
 const FIRST_UPTIME_MS = 60_000;
-/** A process that was frozen from outside is looked at after this time, or when an election begins. */
+/**
+ * A process that was frozen from outside is looked at after this time, or when an election begins.
+ */
 const NOTICED_MS = 1_400;
 /** A node reports a stall of its event loop for this long. */
 const STALL_WINDOW_MS = 30_000;
-const EXIT_REASON = '/demo/data/wal/1.log: EIO: i/o error, fdatasync. Check the disk and the permissions.';
+const EXIT_REASON =
+  '/demo/data/wal/1.log: EIO: i/o error, fdatasync. Check the disk and the permissions.';
 
 const { control } = VirtualFaultHost.prototype;
 
@@ -41,7 +50,10 @@ export class LocalConsole {
   readonly session: ConsoleSession;
   /** The events of the nodes. A command in a new process knows no others. */
   readonly events: ClusterEvent[] = [];
-  /** The times at which the commit index was seen to grow. Every frame sends a write, unless the cluster is idle. */
+  /**
+   * The times at which the commit index was seen to grow. Every frame sends a write, unless the
+   * cluster is idle.
+   */
   readonly commits: number[] = [];
   /** The nodes that do not serve yet, with the time of their start. */
   readonly starts = new Map<NodeId, number>();
@@ -66,10 +78,17 @@ export class LocalConsole {
     const words = new EventFormatter();
     this.env = env;
     this.#host = host;
-    this.#statuses = new ClusterStatusStore({ name: 'demo', dir: '/demo', nodes: env.driver.status().nodes });
+    this.#statuses = new ClusterStatusStore({
+      name: 'demo',
+      dir: '/demo',
+      nodes: env.driver.status().nodes,
+    });
     this.status = this.#statuses.status;
     env.driver.onEvent((event) => {
-      const text = event.node && event.raft && words.describe(event.node, event.time, event.raft, env.countVoters(event.node));
+      const text =
+        event.node &&
+        event.raft &&
+        words.describe(event.node, event.time, event.raft, env.countVoters(event.node));
       if (text) this.events.push({ ...event, ...text });
     });
     host.control = async (id, verb) => {
@@ -82,7 +101,10 @@ export class LocalConsole {
       return null;
     };
     // Faults of clients spare the console, so an entry in the ledger is all that it sees of them.
-    const clients = new FaultController(Object.assign(host, { clientFaultSupport: async () => 'selective' as const }), 'console');
+    const clients = new FaultController(
+      Object.assign(host, { clientFaultSupport: async () => 'selective' as const }),
+      'console',
+    );
     const driver: ClusterDriver = {
       ...env.driver,
       actionGroups: [...env.driver.actionGroups, 'client-faults'],
@@ -111,7 +133,9 @@ export class LocalConsole {
       const leader = this.env.driver.leader();
       const route = { deadlineMs: frameMs, retry: false };
       if (leader !== null && !this.isIdle)
-        this.env.driver.kv.call('kv.put', { key: 'key', value: 'x' }, { ...route, node: leader }).catch(() => {});
+        this.env.driver.kv
+          .call('kv.put', { key: 'key', value: 'x' }, { ...route, node: leader })
+          .catch(() => {});
       await this.env.pass(frameMs / 2);
       for (const [id, since] of this.starts) {
         if (this.env.now - since < START.servesMs) continue;
@@ -136,21 +160,34 @@ export class LocalConsole {
     return this.status.nodes.some(({ id, state }) => state === 'up' && this.#frozen.has(id));
   }
 
-  /** For how long after the time `at` the statuses still hide a link to a started node, although the simulator uses it. */
+  /**
+   * For how long after the time `at` the statuses still hide a link to a started node, although the
+   * simulator uses it.
+   */
   hidesLinkMs(at: number): number {
-    const ages = [...this.#pids.values()].map((startedAt) => at - startedAt).filter((age) => age >= START.servesMs);
+    const ages = [...this.#pids.values()]
+      .map((startedAt) => at - startedAt)
+      .filter((age) => age >= START.servesMs);
     return Math.max(0, ...ages.map((age) => START.dialedMs - age));
   }
 
   #thaw(id: NodeId): void {
     const since = this.#frozen.get(id);
-    if (since !== undefined) this.#stalls.set(id, { ms: this.env.now - since, until: this.env.now + STALL_WINDOW_MS });
+    if (since !== undefined)
+      this.#stalls.set(id, { ms: this.env.now - since, until: this.env.now + STALL_WINDOW_MS });
     this.#frozen.delete(id);
   }
 
   /** Returns at once. The new process starts as slowly as any other. */
   addMember(id: NodeId): void {
-    const action = { type: 'add-member', node: id, address: null, out: null, staysLearner: false, force: true } as const;
+    const action = {
+      type: 'add-member',
+      node: id,
+      address: null,
+      out: null,
+      staysLearner: false,
+      force: true,
+    } as const;
     this.env.driver.act(action).catch(() => {});
     void this.#host.control(id, 'kill');
     void this.#host.control(id, 'start');
@@ -170,10 +207,21 @@ export class LocalConsole {
     const cluster = this.#statuses.status;
     if (old.status === null && old.pid === null && !this.starts.has(old.id)) return;
     if (old.pid !== null && next.pid !== old.pid) {
-      const kill = cluster.faults.findLast(({ kind, nodes }) => ['kill', 'power-loss'].includes(kind) && nodes.includes(old.id));
-      this.#report(old.id, 'process', { severity: 'warn', text: `ended (pid ${old.pid})`, time: kill?.since ?? now });
+      const kill = cluster.faults.findLast(
+        ({ kind, nodes }) => ['kill', 'power-loss'].includes(kind) && nodes.includes(old.id),
+      );
+      this.#report(old.id, 'process', {
+        severity: 'warn',
+        text: `ended (pid ${old.pid})`,
+        time: kill?.since ?? now,
+      });
     }
-    const { events, outsidePause } = describeRunChange(old, next, { cluster, events: this.events, wall: now, now });
+    const { events, outsidePause } = describeRunChange(old, next, {
+      cluster,
+      events: this.events,
+      wall: now,
+      now,
+    });
     for (const event of events) this.#report(old.id, 'process', event);
     if (outsidePause !== undefined) this.#statuses.addOutsidePause(outsidePause);
   }
@@ -197,26 +245,39 @@ export class LocalConsole {
     const startMs = now - (this.starts.get(id) ?? now);
     const frozenAt = this.#frozen.get(id) ?? Number.POSITIVE_INFINITY;
     const isNoticed =
-      now - frozenAt > NOTICED_MS || this.events.some(({ raft, time }) => time > frozenAt && raft?.type === 'election');
+      now - frozenAt > NOTICED_MS ||
+      this.events.some(({ raft, time }) => time > frozenAt && raft?.type === 'election');
     const isStalled = real === 'paused' && !isNoticed && own.every(({ type }) => type !== 'pause');
     const state = isStalled || startMs >= START.spawnedMs ? 'up' : real;
     const statuses = this.#statuses;
     const old = statuses.node(id);
     const process = { state, pid: state === 'down' ? null : (this.#pids.get(id) ?? 1) };
     statuses.updateProcess(id, process, false);
-    if (old !== null && (old.state !== state || old.pid !== process.pid)) this.#reportProcess(old, process);
+    if (old !== null && (old.state !== state || old.pid !== process.pid))
+      this.#reportProcess(old, process);
     if (state !== 'down') statuses.updateNode(id, { exitReason: undefined });
     else if (own.some((action) => action.type === 'disk' && action.effect.fail !== null))
       statuses.updateNode(id, { exitReason: EXIT_REASON });
-    if (startMs >= START.silentMs || this.late.has(id)) statuses.updateNode(id, { silence: NO_ANSWER });
+    if (startMs >= START.silentMs || this.late.has(id))
+      statuses.updateNode(id, { silence: NO_ANSWER });
     const status = driver.reportedStatus(id);
     if (status === null || this.late.has(id)) return;
     const stall = this.#stalls.get(id);
-    const loopDelay = stall !== undefined && now < stall.until ? { p99Ms: stall.ms, maxMs: stall.ms } : status.loopDelay;
-    const wallTime = own.reduce((time, action) => time + (action.type === 'clock' ? action.effect.offsetMs : 0), now);
+    const loopDelay =
+      stall !== undefined && now < stall.until
+        ? { p99Ms: stall.ms, maxMs: stall.ms }
+        : status.loopDelay;
+    const wallTime = own.reduce(
+      (time, action) => time + (action.type === 'clock' ? action.effect.offsetMs : 0),
+      now,
+    );
     const uptimeMs = asMillis(status.uptimeMs + (this.#pids.has(id) ? 0 : FIRST_UPTIME_MS));
-    const isDialed = (peer: NodeId): boolean => now - (this.#pids.get(peer) ?? Number.NEGATIVE_INFINITY) > START.dialedMs;
-    const links = status.links.map((link) => ({ ...link, connected: link.connected && isDialed(link.peer) }));
+    const isDialed = (peer: NodeId): boolean =>
+      now - (this.#pids.get(peer) ?? Number.NEGATIVE_INFINITY) > START.dialedMs;
+    const links = status.links.map((link) => ({
+      ...link,
+      connected: link.connected && isDialed(link.peer),
+    }));
     // Only real nodes are told which of their restarts were commands.
     statuses.updateNode(id, {
       status: { ...status, links, loopDelay, uptimeMs, wallTime, restarts: undefined },
@@ -230,20 +291,39 @@ export class LocalConsole {
     const { now } = this.env;
     const truth = this.env.driver.status();
     const statuses = this.#statuses;
-    for (const fault of statuses.status.faults.filter(({ id }) => truth.faults.every((each) => each.id !== id))) {
+    for (const fault of statuses.status.faults.filter(({ id }) =>
+      truth.faults.every((each) => each.id !== id),
+    )) {
       const time = dateHeal(fault, truth.endedFaults ?? [], now);
-      this.#report(null, 'fault', { severity: 'info', text: `healed: ${fault.label}`, fault: fault.id, time });
+      this.#report(null, 'fault', {
+        severity: 'info',
+        text: `healed: ${fault.label}`,
+        fault: fault.id,
+        time,
+      });
     }
     statuses.updateFaults(truth.faults, truth.endedFaults);
     for (const node of truth.nodes) this.#observe(node, truth);
-    for (const node of statuses.status.nodes) statuses.updateNode(node.id, judgeSilentNode(node, statuses.status.nodes, true));
-    const commitIndex = Math.max(this.#commitIndex, ...truth.nodes.map(({ status }) => status?.commitIndex ?? 0));
+    for (const node of statuses.status.nodes)
+      statuses.updateNode(node.id, judgeSilentNode(node, statuses.status.nodes, true));
+    const commitIndex = Math.max(
+      this.#commitIndex,
+      ...truth.nodes.map(({ status }) => status?.commitIndex ?? 0),
+    );
     if (commitIndex > this.#commitIndex) this.commits.push(now);
     this.#commitIndex = commitIndex;
     this.status = statuses.status;
     const events = this.events.slice(this.#sent);
     this.#sent += events.length;
-    this.session.take({ type: 'data', status: this.status, ownsNodes: true, events, dropped: 0, now, wall: now });
+    this.session.take({
+      type: 'data',
+      status: this.status,
+      ownsNodes: true,
+      events,
+      dropped: 0,
+      now,
+      wall: now,
+    });
     this.onFrame();
   }
 }

@@ -1,11 +1,23 @@
-/** A log under a stream of batches, with a model of what it may hold: the entries after any batch from the last acknowledged on. */
-import { asLogIndex, asNodeId, asTerm, asWallClockTime, type NodeId } from '../../src/base/brand.ts';
+/**
+ * A log under a stream of batches, with a model of what it may hold: the entries after any batch
+ * from the last acknowledged on.
+ */
+import {
+  asLogIndex,
+  asNodeId,
+  asTerm,
+  asWallClockTime,
+  type NodeId,
+} from '../../src/base/brand.ts';
 import type { RandomSource } from '../../src/base/random.ts';
 import type { RaftPersistBatch } from '../../src/store/raft/messages.ts';
 import type { HardState, LogEntry } from '../../src/store/raft/stored-state.ts';
 import type { RaftLogStore, RecoveredNodeState } from '../../src/store/replica/ports.ts';
 import type { CrashableMemoryDisk } from '../../src/store/storage/memory/memory-disk.ts';
-import { openRaftLogStore, type RaftLogStoreOptions } from '../../src/store/storage/open-log-store.ts';
+import {
+  openRaftLogStore,
+  type RaftLogStoreOptions,
+} from '../../src/store/storage/open-log-store.ts';
 
 export const CLUSTER = '0123456789abcdef0123456789abcdef';
 export const NODE = asNodeId('n1');
@@ -27,14 +39,23 @@ export interface Opening {
 type Policy = Pick<RaftLogStoreOptions, 'alone' | 'acceptLoss' | 'pause' | 'limits'>;
 
 /** As a node that has others to ask. */
-export const openAmongOthers = (disk: CrashableMemoryDisk): Opening => openOn(disk, NODE, CLUSTER, { alone: false });
+export const openAmongOthers = (disk: CrashableMemoryDisk): Opening =>
+  openOn(disk, NODE, CLUSTER, { alone: false });
 
 /** Opens the log and runs the disk until it is open, refused or crashed. */
-export function openOn(disk: CrashableMemoryDisk, node: NodeId = NODE, clusterId = CLUSTER, policy: Policy = {}): Opening {
+export function openOn(
+  disk: CrashableMemoryDisk,
+  node: NodeId = NODE,
+  clusterId = CLUSTER,
+  policy: Policy = {},
+): Opening {
   let opening: Opening = { error: null, store: null, recovered: null };
-  openRaftLogStore({ disk, dir: DIR, clusterId, nodeId: node, limits: SMALL, ...policy }, (error, value) => {
-    opening = error === null ? { error, ...value } : { error, store: null, recovered: null };
-  });
+  openRaftLogStore(
+    { disk, dir: DIR, clusterId, nodeId: node, limits: SMALL, ...policy },
+    (error, value) => {
+      opening = error === null ? { error, ...value } : { error, store: null, recovered: null };
+    },
+  );
   disk.run();
   return opening;
 }
@@ -46,19 +67,34 @@ export class LogWorld {
   readonly errors: Error[] = [];
   #writes = 0;
 
-  constructor(first: State = { hardState: { term: asTerm(0), votedFor: null, repairFrom: null }, entries: [], commit: 0 }) {
+  constructor(
+    first: State = {
+      hardState: { term: asTerm(0), votedFor: null, repairFrom: null },
+      entries: [],
+      commit: 0,
+    },
+  ) {
     this.states = [first];
     this.acknowledged = 0;
   }
 
   get newest(): State {
-    return this.states.at(-1) ?? { hardState: { term: asTerm(0), votedFor: null, repairFrom: null }, entries: [], commit: 0 };
+    return (
+      this.states.at(-1) ?? {
+        hardState: { term: asTerm(0), votedFor: null, repairFrom: null },
+        entries: [],
+        commit: 0,
+      }
+    );
   }
 
   append(store: RaftLogStore, batch: RaftPersistBatch): void {
     const before = this.newest;
     const first = batch.entries[0];
-    const entries = first === undefined ? before.entries : [...before.entries.slice(0, first.index - 1), ...batch.entries];
+    const entries =
+      first === undefined
+        ? before.entries
+        : [...before.entries.slice(0, first.index - 1), ...batch.entries];
     const commit = Math.max(before.commit, Math.min(batch.commit, entries.length));
     this.states.push({ hardState: batch.hardState ?? before.hardState, entries, commit });
     const place = this.states.length - 1;
@@ -80,11 +116,14 @@ export class LogWorld {
           repairFrom: null,
         }
       : hardState;
-    const current = state.term === 0 ? { term: asTerm(1), votedFor: null, repairFrom: null } : state;
+    const current =
+      state.term === 0 ? { term: asTerm(1), votedFor: null, repairFrom: null } : state;
     const replace = random.next() < 0.2 && entries.length > commit;
     const from = replace ? random.integer(commit + 1, entries.length + 1) : entries.length + 1;
     const count = random.next() < 0.1 && newTerm ? 0 : random.integer(1, 5);
-    const batch = Array.from({ length: count }, (_, i) => this.#entry(random, from + i, current.term));
+    const batch = Array.from({ length: count }, (_, i) =>
+      this.#entry(random, from + i, current.term),
+    );
     const last = count === 0 ? entries.length : from + count - 1;
     return {
       hardState: current === hardState ? null : current,
@@ -114,10 +153,16 @@ export class LogWorld {
       return `term ${now}, vote ${votedFor}, repair from ${repairFrom}`;
     const text = Array.from(entries, (entry) => JSON.stringify(entry));
     // A batch that is not whole leaves the beginning of the log that it made.
-    const wasThere = this.states.some((state) => text.every((entry, i) => entry === JSON.stringify(state.entries[i])));
-    if (!wasThere) return `${entries.length} entries came back that were never the beginning of a log`;
-    const committed = this.newest.entries.slice(0, commitHint).map((entry) => JSON.stringify(entry));
-    if (committed.some((entry, i) => entry !== text[i])) return `commit hint ${commitHint} covers what was never committed`;
+    const wasThere = this.states.some((state) =>
+      text.every((entry, i) => entry === JSON.stringify(state.entries[i])),
+    );
+    if (!wasThere)
+      return `${entries.length} entries came back that were never the beginning of a log`;
+    const committed = this.newest.entries
+      .slice(0, commitHint)
+      .map((entry) => JSON.stringify(entry));
+    if (committed.some((entry, i) => entry !== text[i]))
+      return `commit hint ${commitHint} covers what was never committed`;
     if (damage !== null && damage.firstLost !== entries.length + 1)
       return `lost from ${damage.firstLost} on, of ${entries.length}`;
     return null;
@@ -127,13 +172,18 @@ export class LogWorld {
   objection(recovered: RecoveredNodeState): string | null {
     const allowed = this.states.slice(this.acknowledged);
     const text = JSON.stringify([...recovered.entries]);
-    const match = allowed.find(({ entries }) => entries.length === recovered.entries.length && JSON.stringify(entries) === text);
-    if (match === undefined) return `${recovered.entries.length} entries came back that never followed an acknowledged batch`;
+    const match = allowed.find(
+      ({ entries }) =>
+        entries.length === recovered.entries.length && JSON.stringify(entries) === text,
+    );
+    if (match === undefined)
+      return `${recovered.entries.length} entries came back that never followed an acknowledged batch`;
     const { term: t, votedFor } = recovered.hardState;
     if (!allowed.some(({ hardState }) => hardState.term === t && hardState.votedFor === votedFor))
       return `hard state ${t} ${votedFor}`;
     const commits = Math.max(...this.states.map(({ commit }) => commit));
-    if (recovered.commitHint > Math.min(commits, recovered.entries.length)) return `commit hint ${recovered.commitHint}`;
+    if (recovered.commitHint > Math.min(commits, recovered.entries.length))
+      return `commit hint ${recovered.commitHint}`;
     return null;
   }
 }

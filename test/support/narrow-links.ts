@@ -27,7 +27,10 @@ const REGIONS = [0, 1, 2];
 export const valueFor = (transferMs: number): string => 'x'.repeat(transferMs * BYTES_PER_MS);
 export const lastIndexOf = ({ replica }: SimNode): number => replica?.coreStatus().lastIndex ?? 0;
 
-/** Runs `test` in virtual time, by default on three nodes with round trips of 20 ms. The client's own links are fast. */
+/**
+ * Runs `test` in virtual time, by default on three nodes with round trips of 20 ms. The client's
+ * own links are fast.
+ */
 export async function onLinks(
   bytesPerMs: number | null,
   test: (world: World) => Promise<void>,
@@ -48,7 +51,11 @@ export async function onLinks(
     throw error;
   };
   const connect: World['connect'] = (options) =>
-    machine.connect((_node, send) => (method, params, timeoutMs) => send(method, params, timeoutMs).catch(noteError), options);
+    machine.connect(
+      (_node, send) => (method, params, timeoutMs) =>
+        send(method, params, timeoutMs).catch(noteError),
+      options,
+    );
   const kv = connect();
   const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
   const run = async (): Promise<void> => {
@@ -88,8 +95,15 @@ export async function putSteadily(
   return Promise.all(puts);
 }
 
-/** Sends the puts at once to one node, and repeats none. Resolves with the number that were stored. */
-export async function putBurst({ machine }: World, { id }: SimNode, count: number, valueBytes: number): Promise<number> {
+/**
+ * Sends the puts at once to one node, and repeats none. Resolves with the number that were stored.
+ */
+export async function putBurst(
+  { machine }: World,
+  { id }: SimNode,
+  count: number,
+  valueBytes: number,
+): Promise<number> {
   const connection = await machine.dial({
     url: simUrlOf(id),
     token: SIM_TOKENS.client,
@@ -99,11 +113,16 @@ export async function putBurst({ machine }: World, { id }: SimNode, count: numbe
     onClose: () => {},
   });
   const value = 'x'.repeat(valueBytes);
-  const puts = Array.from({ length: count }, (_, at) => connection.request('kv.put', { key: `k${at}`, value }, 6_000));
+  const puts = Array.from({ length: count }, (_, at) =>
+    connection.request('kv.put', { key: `k${at}`, value }, 6_000),
+  );
   return (await Promise.allSettled(puts)).filter(({ status }) => status === 'fulfilled').length;
 }
 
-/** Keeps `inFlight` puts of 100 ms each on their way. Returns a function that counts the completed ones. */
+/**
+ * Keeps `inFlight` puts of 100 ms each on their way. Returns a function that counts the completed
+ * ones.
+ */
 export function keepWriting(kv: ClusterClient, name: string, inFlight: number): () => number {
   let count = 0;
   const write = async (key: string): Promise<void> => {

@@ -1,6 +1,6 @@
 /**
- * Fails a test file that leaves a timer, socket or process behind. Files share their worker, so a leak would otherwise
- * fail some later file.
+ * Fails a test file that leaves a timer, socket or process behind. Files share their worker, so a
+ * leak would otherwise fail some later file.
  */
 import { createHook } from 'node:async_hooks';
 import { randomUUID } from 'node:crypto';
@@ -50,8 +50,10 @@ function markedProcesses(): string[] {
 function describe({ message: kind, stack = '' }: Pick<Error, 'message' | 'stack'>): string[] {
   const frames = stack.split('\n').slice(2);
   const caller = frames.find((frame) => !/node:|node_modules|<anonymous>\)/.test(frame));
-  // Vitest and this check have timers of their own, and that of `AbortSignal.timeout` cannot be cancelled.
-  const isForeign = caller === undefined || frames.some((frame) => /no-leaks\.ts|AbortSignal\.timeout/.test(frame));
+  // Vitest and this check have timers of their own, and that of `AbortSignal.timeout` cannot be
+  // cancelled.
+  const isForeign =
+    caller === undefined || frames.some((frame) => /no-leaks\.ts|AbortSignal\.timeout/.test(frame));
   return kind === 'timer' && isForeign ? [] : [`${kind} ${caller?.trim() ?? ''}`];
 }
 
@@ -61,7 +63,10 @@ afterAll(async () => {
   vi.useRealTimers();
   // Node reports the end of a resource in the next turn.
   await nextTurn();
-  const findLeaks = () => [...[...open.values()].flatMap(describe), ...(hasSpawned ? markedProcesses() : [])];
+  const findLeaks = () => [
+    ...[...open.values()].flatMap(describe),
+    ...(hasSpawned ? markedProcesses() : []),
+  ];
   const deadline = performance.now() + GRACE_MS;
   let found = findLeaks();
   while (found.length > 0 && performance.now() < deadline) {

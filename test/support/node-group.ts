@@ -19,21 +19,36 @@ interface NodeFiles {
 }
 
 function logTo(file: string): Pick<NodeHost, 'createLogger'> {
-  const log = new Writable({ write: (line, _encoding, done) => done(void appendFileSync(file, line, { mode: 0o600 })) });
+  const log = new Writable({
+    write: (line, _encoding, done) => done(void appendFileSync(file, line, { mode: 0o600 })),
+  });
   return { createLogger: (node) => createNodeLogger(node, log) };
 }
 
-/** The caller stops the node. Without a file, it logs to the standard error. A fatal error of the node fails the test run. */
+/**
+ * The caller stops the node. Without a file, it logs to the standard error. A fatal error of the
+ * node fails the test run.
+ */
 export async function startEmbeddedNode(
   configFile: string,
   logFile?: string,
   { host: replaced, ...confirmed }: StartOptions = {},
 ): Promise<RunningNode> {
-  const host = { ...createRealHost(), ...(logFile === undefined ? {} : logTo(logFile)), ...replaced };
-  return startNode(host, await loadNodeConfig(configFile), { ...confirmed, onFatal: (error) => void Promise.reject(error) });
+  const host = {
+    ...createRealHost(),
+    ...(logFile === undefined ? {} : logTo(logFile)),
+    ...replaced,
+  };
+  return startNode(host, await loadNodeConfig(configFile), {
+    ...confirmed,
+    onFatal: (error) => void Promise.reject(error),
+  });
 }
 
-/** Starts and stops nodes by name. `EmbeddedCluster` and `ConfiguredNodes` extend it, and write the nodes' files. */
+/**
+ * Starts and stops nodes by name. `EmbeddedCluster` and `ConfiguredNodes` extend it, and write the
+ * nodes' files.
+ */
 export class NodeGroup {
   readonly #files: NodeFiles;
   readonly #running = new Map<string, RunningNode>();
@@ -51,7 +66,10 @@ export class NodeGroup {
   }
 
   async startNode(id: string, options: StartOptions = {}): Promise<void> {
-    this.#running.set(id, await startEmbeddedNode(this.configFile(id), this.#files.log?.(id), options));
+    this.#running.set(
+      id,
+      await startEmbeddedNode(this.configFile(id), this.#files.log?.(id), options),
+    );
   }
 
   /** Makes the node read its tokens and certificates again. */
@@ -59,7 +77,10 @@ export class NodeGroup {
     this.#running.get(id)?.replaceCredentials(await loadNodeConfig(this.configFile(id)));
   }
 
-  /** Closes the node's connections and files without handing over the leadership. To its peers, that looks like a crash. */
+  /**
+   * Closes the node's connections and files without handing over the leadership. To its peers, that
+   * looks like a crash.
+   */
   async stopNode(id: string): Promise<void> {
     const node = this.#running.get(id);
     this.#running.delete(id);

@@ -1,4 +1,7 @@
-/** The real client, handlers and state machine under fake timers, with a network that a test controls. */
+/**
+ * The real client, handlers and state machine under fake timers, with a network that a test
+ * controls.
+ */
 import { onTestFinished, vi } from 'vitest';
 import { asNodeId } from '../../src/base/brand.ts';
 import { realClock } from '../../src/base/clock.ts';
@@ -12,7 +15,10 @@ import type { RpcCallContext } from '../../src/store/net/rpc/rpc-handler.ts';
 import { FakeService } from './fake-service.ts';
 
 /** What happens to one attempt of a write. */
-export type Network = (serve: () => Promise<unknown>, params: Readonly<Record<string, unknown>>) => Promise<unknown>;
+export type Network = (
+  serve: () => Promise<unknown>,
+  params: Readonly<Record<string, unknown>>,
+) => Promise<unknown>;
 
 class LoggingStore extends FakeService {
   /** The numbers in the values `#N`, in the order in which their writes changed the store. */
@@ -24,12 +30,16 @@ class LoggingStore extends FakeService {
       throw new RpcError('OVERLOADED');
     const before = this.machine.revision;
     const reply = super.propose(command);
-    if (this.machine.revision > before) this.applied.push(Number(/#(\d+)/.exec(JSON.stringify(command))?.[1]));
+    if (this.machine.revision > before)
+      this.applied.push(Number(/#(\d+)/.exec(JSON.stringify(command))?.[1]));
     return reply;
   }
 }
 
-export function connect(network: Network): { readonly kv: ClusterClient; readonly store: LoggingStore } {
+export function connect(network: Network): {
+  readonly kv: ClusterClient;
+  readonly store: LoggingStore;
+} {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] });
   const self = asNodeId('n1');
   const store = new LoggingStore(self);
@@ -52,7 +62,11 @@ export function connect(network: Network): { readonly kv: ClusterClient; readonl
     request: (method: string, params: object) => request(method, { ...params }),
     close: () => {},
   });
-  const kv = new ClusterClient({ endpoints: [{ id: self, url: 'ws://127.0.0.1/n1' }], token: 'secret', dial });
+  const kv = new ClusterClient({
+    endpoints: [{ id: self, url: 'ws://127.0.0.1/n1' }],
+    token: 'secret',
+    dial,
+  });
   onTestFinished(() => {
     kv.close();
     vi.useRealTimers();

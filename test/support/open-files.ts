@@ -1,6 +1,9 @@
 import { fstatSync, readdirSync } from 'node:fs';
 
-/** The inode numbers of the files that this process has open. Linux and macOS both list its descriptors in /dev/fd. */
+/**
+ * The inode numbers of the files that this process has open. Linux and macOS both list its
+ * descriptors in /dev/fd.
+ */
 export function listOpenInodes(): number[] {
   return readdirSync('/dev/fd').flatMap((descriptor) => {
     try {

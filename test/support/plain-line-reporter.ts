@@ -1,8 +1,9 @@
 import type { Reporter, TestCase, TestModule, TestSuite } from 'vitest/node';
 
 /**
- * Ends a run with the plain lines that continuous integration reads: `SKIPPED …` for each test or suite that lacks a program or
- * root, `FAILED …` for each failure, then `N passed, N failed`. A note, if one is given, comes before them.
+ * Ends a run with the plain lines that continuous integration reads: `SKIPPED …` for each test or
+ * suite that lacks a program or root, `FAILED …` for each failure, then `N passed, N failed`. A
+ * note, if one is given, comes before them.
  */
 export default class PlainLineReporter implements Reporter {
   readonly #note: string;
@@ -11,7 +12,10 @@ export default class PlainLineReporter implements Reporter {
     this.#note = note;
   }
 
-  onTestRunEnd(modules: readonly TestModule[], unhandledErrors: readonly { readonly message: string }[]): void {
+  onTestRunEnd(
+    modules: readonly TestModule[],
+    unhandledErrors: readonly { readonly message: string }[],
+  ): void {
     let passed = 0;
     const failures = unhandledErrors.map(({ message }) => `outside of a test: ${message}`);
     for (const module of modules) {
@@ -30,7 +34,9 @@ export default class PlainLineReporter implements Reporter {
     if (unmet.some((each) => each.meta().missingPrograms !== undefined))
       skipped.push('On Debian and Ubuntu, .ci/install-programs installs the missing programs.\n');
     const lines = failures.map((failure) => `FAILED ${failure.split('\n')[0]}\n`);
-    process.stdout.write(`\n${[this.#note, ...skipped, ...lines].join('')}${passed} passed, ${failures.length} failed\n`);
+    process.stdout.write(
+      `\n${[this.#note, ...skipped, ...lines].join('')}${passed} passed, ${failures.length} failed\n`,
+    );
   }
 }
 

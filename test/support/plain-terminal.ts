@@ -1,4 +1,7 @@
-/** A second terminal beside xterm, with a width table of the test's choice: real ones disagree about Hindi, Thai and emoji. */
+/**
+ * A second terminal beside xterm, with a width table of the test's choice: real ones disagree about
+ * Hindi, Thai and emoji.
+ */
 
 /** Cells that a code point takes. */
 export type WidthTable = (codePoint: number) => number;
@@ -6,9 +9,11 @@ export type WidthTable = (codePoint: number) => number;
 const MARK = /\p{M}|\p{Cf}|\p{Emoji_Modifier}/u;
 
 /** Marks and emoji modifiers have no cell of their own, all else has one. */
-export const NARROW: WidthTable = (codePoint) => (MARK.test(String.fromCodePoint(codePoint)) ? 0 : 1);
+export const NARROW: WidthTable = (codePoint) =>
+  MARK.test(String.fromCodePoint(codePoint)) ? 0 : 1;
 /** Whatever is not of Latin script or ours takes two cells, marks included. */
-export const WIDE: WidthTable = (codePoint) => (codePoint < 0x900 || (codePoint >= 0x2000 && codePoint < 0x2e80) ? 1 : 2);
+export const WIDE: WidthTable = (codePoint) =>
+  codePoint < 0x900 || (codePoint >= 0x2000 && codePoint < 0x2e80) ? 1 : 2;
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences are what it looks for
 const PIECES = /\x1b\[([?0-9;]*)([@-~])|\x1b\][^\x1b\x07]*(?:\x07|\x1b\\)|[\s\S]/gu;
@@ -55,10 +60,13 @@ export class PlainTerminal {
       this.#x = Number(parameters.split(';')[1] || 1) - 1;
       this.#y = count - 1;
     } else if (final === 'K') this.#erase(this.#y, parameters === '2' ? 0 : this.#x);
-    else if (final === 'J') for (let y = this.#y; y <= last; y += 1) this.#erase(y, y === this.#y ? this.#x : 0);
+    else if (final === 'J')
+      for (let y = this.#y; y <= last; y += 1) this.#erase(y, y === this.#y ? this.#x : 0);
     else if (parameters === '?7') this.#wraps = final === 'h';
-    else if (parameters === '?1049' && final === 'h') for (let y = 0; y <= last; y += 1) this.#erase(y, 0);
-    else if (!parameters.startsWith('?')) throw new Error(`this terminal does not know CSI ${parameters} ${final}`);
+    else if (parameters === '?1049' && final === 'h')
+      for (let y = 0; y <= last; y += 1) this.#erase(y, 0);
+    else if (!parameters.startsWith('?'))
+      throw new Error(`this terminal does not know CSI ${parameters} ${final}`);
   }
 
   get #row(): string[] {

@@ -35,6 +35,8 @@ export default class ProgressReporter implements Reporter {
     const failed = this.#failed === 0 ? '' : styleText('red', `, ${this.#failed} failed`);
     const line = `[${bar}] ${this.#done} of ${this.#files} test files in ${seconds} s${failed}`;
     // The cursor returns to the start of the line, so that the report of a failure overwrites it.
-    process.stdout.write(process.stdout.isTTY && this.#done < this.#files ? `\x1b[K${line}\r` : `${line}\n`);
+    process.stdout.write(
+      process.stdout.isTTY && this.#done < this.#files ? `\x1b[K${line}\r` : `${line}\n`,
+    );
   }
 }

@@ -19,10 +19,27 @@ export class PtyScreen {
   #written = '';
 
   /** Runs the built program with these arguments, through the command `via` if one is given. */
-  constructor(args: readonly string[], home: string, columns = 80, rows = 24, via: readonly string[] = []) {
-    // Without rows to scroll back to, the parser never wraps lines anew: that has failed when a resize met a half-drawn screen.
-    this.#terminal = new xterm.Terminal({ cols: columns, rows, allowProposedApi: true, scrollback: 0 });
-    const [program = '', ...words] = [...via, process.execPath, resolve(ROOT, 'bin/raftkv-tui.js'), ...args];
+  constructor(
+    args: readonly string[],
+    home: string,
+    columns = 80,
+    rows = 24,
+    via: readonly string[] = [],
+  ) {
+    // Without rows to scroll back to, the parser never wraps lines anew: that has failed when a
+    // resize met a half-drawn screen.
+    this.#terminal = new xterm.Terminal({
+      cols: columns,
+      rows,
+      allowProposedApi: true,
+      scrollback: 0,
+    });
+    const [program = '', ...words] = [
+      ...via,
+      process.execPath,
+      resolve(ROOT, 'bin/raftkv-tui.js'),
+      ...args,
+    ];
     this.#pty = spawn(program, words, {
       name: 'xterm-256color',
       cols: columns,
@@ -68,7 +85,10 @@ export class PtyScreen {
 
   lines(): readonly string[] {
     const { active } = this.#terminal.buffer;
-    return Array.from({ length: this.#terminal.rows }, (_, y) => active.getLine(active.baseY + y)?.translateToString(true) ?? '');
+    return Array.from(
+      { length: this.#terminal.rows },
+      (_, y) => active.getLine(active.baseY + y)?.translateToString(true) ?? '',
+    );
   }
 
   /** The screen with its colours. */
@@ -104,16 +124,23 @@ export class PtyScreen {
     try {
       this.#pty.resize(columns, rows);
     } catch (error) {
-      // The terminal closes before the program's exit is reported, and another file may take its descriptor.
+      // The terminal closes before the program's exit is reported, and another file may take its
+      // descriptor.
       if (!/EBADF|ENOTTY/.test(String(error))) throw error;
     }
   }
 
-  /** Resolves as soon as the screen is as wanted; rejects with the screen when it is not within `patienceMs`. */
+  /**
+   * Resolves as soon as the screen is as wanted; rejects with the screen when it is not within
+   * `patienceMs`.
+   */
   until(wanted: (text: string) => boolean, patienceMs = PATIENCE_MS): Promise<string> {
     if (wanted(this.text)) return Promise.resolve(this.text);
     return new Promise((found, failed) => {
-      const limit = setTimeout(() => failed(new Error(`the screen never was as wanted, but:\n${this.text}`)), patienceMs);
+      const limit = setTimeout(
+        () => failed(new Error(`the screen never was as wanted, but:\n${this.text}`)),
+        patienceMs,
+      );
       const watcher = (): void => {
         if (!wanted(this.text)) return;
         clearTimeout(limit);
@@ -141,7 +168,10 @@ export class PtyScreen {
   }
 }
 
-/** Repeats an answer until it counts, since a new question ignores it. Quicker repeats would be ignored as a held key. */
+/**
+ * Repeats an answer until it counts, since a new question ignores it. Quicker repeats would be
+ * ignored as a held key.
+ */
 export async function answer<T>(screen: PtyScreen, key: string, outcome: Promise<T>): Promise<T> {
   screen.keys(key);
   const again = setInterval(() => screen.keys(key), 2 * QUESTION_DEAD_MS);

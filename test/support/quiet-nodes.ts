@@ -1,4 +1,7 @@
-/** Nodes inside a test's process log to its standard error. `npm test` drops those lines, and a run of single files shows them. */
+/**
+ * Nodes inside a test's process log to its standard error. `npm test` drops those lines, and a run
+ * of single files shows them.
+ */
 import { IS_SHORT_RUN } from './levels.ts';
 
 const NODE_LOG_LINE = /^\{"time":"[^"]+","node":/;

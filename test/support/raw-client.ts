@@ -47,7 +47,8 @@ export class RawClient {
     socket.on('data', (chunk: Buffer) => {
       this.#received = Buffer.concat([this.#received, chunk]);
       for (const observe of this.#waiting) observe();
-      // A goodbye from the server is answered by hanging up, so that no test waits for the server to lose patience.
+      // A goodbye from the server is answered by hanging up, so that no test waits for the server
+      // to lose patience.
       if (this.closeCode !== null) socket.end();
     });
   }
@@ -64,7 +65,10 @@ export class RawClient {
   }
 
   /** An honest handshake, unless headers are replaced: null leaves one out. */
-  static async upgraded(port: number, headers: Readonly<Record<string, string | null>> = {}): Promise<RawClient> {
+  static async upgraded(
+    port: number,
+    headers: Readonly<Record<string, string | null>> = {},
+  ): Promise<RawClient> {
     const client = await RawClient.connect(port);
     client.write(upgradeRequest(port, headers));
     await client.until('\r\n\r\n');
@@ -113,7 +117,8 @@ export class RawClient {
         length = this.#received.readUInt16BE(at + 2);
         head = 4;
       }
-      if (opcode === OPCODE.close) return length >= 2 ? this.#received.readUInt16BE(at + head) : 1005;
+      if (opcode === OPCODE.close)
+        return length >= 2 ? this.#received.readUInt16BE(at + head) : 1005;
       at += head + length;
     }
     return null;
@@ -124,7 +129,11 @@ export class RawClient {
   }
 }
 
-export function upgradeRequest(port: number, headers: Readonly<Record<string, string | null>> = {}, path = '/'): string {
+export function upgradeRequest(
+  port: number,
+  headers: Readonly<Record<string, string | null>> = {},
+  path = '/',
+): string {
   const all: Record<string, string | null> = {
     Host: `127.0.0.1:${port}`,
     Connection: 'Upgrade',
@@ -134,6 +143,8 @@ export function upgradeRequest(port: number, headers: Readonly<Record<string, st
     Authorization: `Bearer ${TOKENS.client}`,
     ...headers,
   };
-  const lines = Object.entries(all).flatMap(([name, value]) => (value === null ? [] : [`${name}: ${value}`]));
+  const lines = Object.entries(all).flatMap(([name, value]) =>
+    value === null ? [] : [`${name}: ${value}`],
+  );
   return `GET ${path} HTTP/1.1\r\n${lines.join('\r\n')}\r\n\r\n`;
 }

@@ -9,13 +9,20 @@ import { connectRpcSocket, type DialHost, dialWebSocket } from '../../src/store/
 import type { RpcSocket } from '../../src/store/net/rpc/rpc-socket.ts';
 import { isSnapshotFileName } from '../../src/store/storage/snapshots/snapshot-format.ts';
 import { parseNotificationParams, parseRpcResult } from '../../src/store/wire/check.ts';
-import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../src/store/wire/methods.ts';
+import type {
+  RpcMethodName,
+  RpcMethodParams,
+  RpcMethodResult,
+} from '../../src/store/wire/methods.ts';
 
 type Nodes = readonly { readonly id: string; readonly url: string }[];
 
 const TIMEOUT_MS = 60_000;
 
-/** Plain JSON-RPC connections to the nodes of a local cluster. Nothing is retried, so a lost connection shows. */
+/**
+ * Plain JSON-RPC connections to the nodes of a local cluster. Nothing is retried, so a lost
+ * connection shows.
+ */
 export class RawCluster implements Disposable {
   /** The place of the leader among the nodes, as of the last `settle`. */
   leader = 0;
@@ -31,13 +38,19 @@ export class RawCluster implements Disposable {
 
   static async open(dir: string, nodes: Nodes): Promise<RawCluster> {
     const cluster = new RawCluster(dir, nodes);
-    for (const node of nodes.keys()) await waitFor('a connection', () => cluster.connect(node).catch(() => null));
+    for (const node of nodes.keys())
+      await waitFor('a connection', () => cluster.connect(node).catch(() => null));
     await cluster.settle();
     return cluster;
   }
 
-  async connect(node: number, onEvents: (notice: RpcMethodParams<'kv.event'>) => void = () => {}): Promise<RpcSocket> {
-    const handlers = new Map([['kv.event', (params: unknown) => onEvents(parseNotificationParams('kv.event', params))]]);
+  async connect(
+    node: number,
+    onEvents: (notice: RpcMethodParams<'kv.event'>) => void = () => {},
+  ): Promise<RpcSocket> {
+    const handlers = new Map([
+      ['kv.event', (params: unknown) => onEvents(parseNotificationParams('kv.event', params))],
+    ]);
     const token = await readAccessToken(this.#dir, 'admin');
     const dial: DialHost['dial'] = (options, take) =>
       dialWebSocket(options, (webSocket) => {
@@ -45,12 +58,20 @@ export class RawCluster implements Disposable {
         return take(webSocket);
       });
     const url = this.#nodes[node]?.url ?? '';
-    const socket = await connectRpcSocket({ url, token }, { handlers, log: () => {} }, { clock: realClock, dial });
+    const socket = await connectRpcSocket(
+      { url, token },
+      { handlers, log: () => {} },
+      { clock: realClock, dial },
+    );
     this.#sockets.push(socket);
     return socket;
   }
 
-  async call<M extends RpcMethodName>(method: M, params: object, node: number = this.leader): Promise<RpcMethodResult<M>> {
+  async call<M extends RpcMethodName>(
+    method: M,
+    params: object,
+    node: number = this.leader,
+  ): Promise<RpcMethodResult<M>> {
     return parseRpcResult(method, await this.#sockets[node]?.request(method, params, TIMEOUT_MS));
   }
 
@@ -64,7 +85,9 @@ export class RawCluster implements Disposable {
   /** Waits until all nodes have applied the leader's whole log. */
   settle(): Promise<RpcMethodResult<'node.status'>[]> {
     return waitFor('all nodes to apply the log', async () => {
-      const all = await Promise.all(this.#nodes.map((_, node) => this.call('node.status', {}, node)));
+      const all = await Promise.all(
+        this.#nodes.map((_, node) => this.call('node.status', {}, node)),
+      );
       this.leader = all.findIndex(({ role }) => role === 'leader');
       return all.every(({ appliedIndex }) => appliedIndex === all[this.leader]?.lastIndex) && all;
     });
@@ -73,10 +96,13 @@ export class RawCluster implements Disposable {
   /** Appends entries that change nothing, until each node has a snapshot of the present state. */
   async snapshot(): Promise<void> {
     const { lastIndex } = await this.call('node.status', {});
-    const isNew = (name: string): boolean => isSnapshotFileName(name) && Number.parseInt(name, 10) >= lastIndex;
+    const isNew = (name: string): boolean =>
+      isSnapshotFileName(name) && Number.parseInt(name, 10) >= lastIndex;
     await waitFor('a snapshot on each node', async () => {
       await this.call('kv.cas', { key: 'absent', expect: 'x'.repeat(200_000), value: '' });
-      return this.#nodes.every(({ id }) => readdirSync(join(this.#dir, id, 'data', 'snap')).some(isNew));
+      return this.#nodes.every(({ id }) =>
+        readdirSync(join(this.#dir, id, 'data', 'snap')).some(isNew),
+      );
     });
   }
 

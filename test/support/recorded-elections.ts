@@ -1,6 +1,7 @@
 /**
- * A recording that release 0.9.0 saved on five real nodes. It has the first election, a killed leader with two candidates, an
- * isolated leader, a transfer, and a minority that still asks for pre-votes.
+ * A recording that release 0.9.0 saved on five real nodes. It has the first election, a killed
+ * leader with two candidates, an isolated leader, a transfer, and a minority that still asks for
+ * pre-votes.
  */
 
 import { readFileSync } from 'node:fs';
@@ -10,7 +11,9 @@ import type { State } from '../../src/console/state/state.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
 import { ConsoleSession } from './console-session.ts';
 
-const [, ...LINES] = brotliDecompressSync(readFileSync(join(import.meta.dirname, '../console/scenes/elections-0.9.0.ndjson.br')))
+const [, ...LINES] = brotliDecompressSync(
+  readFileSync(join(import.meta.dirname, '../console/scenes/elections-0.9.0.ndjson.br')),
+)
   .toString()
   .trim()
   .split('\n');
@@ -23,7 +26,9 @@ export function loadElections(): ClusterRecording {
 
 const MESSAGES = loadElections().messages;
 
-/** A console that has watched the cluster until it listed an event with `text`, or else to the end. */
+/**
+ * A console that has watched the cluster until it listed an event with `text`, or else to the end.
+ */
 export function watchElections(changes: Partial<State> = {}, text?: string): ConsoleSession {
   const recording = new ClusterRecording();
   const session = new ConsoleSession(changes, undefined, recording);
@@ -34,7 +39,15 @@ export function watchElections(changes: Partial<State> = {}, text?: string): Con
     const events = recording.newestEvents;
     // The console writes its notes itself.
     const reported = events.filter(({ kind }) => kind !== 'note');
-    session.take({ type: 'data', status, ownsNodes: true, events: reported, dropped: 0, now: wall, wall });
+    session.take({
+      type: 'data',
+      status,
+      ownsNodes: true,
+      events: reported,
+      dropped: 0,
+      now: wall,
+      wall,
+    });
     if (text !== undefined && events.some((event) => event.text.includes(text))) break;
   }
   session.take({ type: 'trace', trace: MESSAGES });

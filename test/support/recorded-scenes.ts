@@ -1,6 +1,7 @@
 /**
- * The scenes of the golden screens and of the manual. They are recordings of simulated runs, so the screens show only states that
- * nodes have really reached, and do not change with the simulator. `test/console/record-scenes.ts` records them.
+ * The scenes of the golden screens and of the manual. They are recordings of simulated runs, so the
+ * screens show only states that nodes have really reached, and do not change with the simulator.
+ * `test/console/record-scenes.ts` records them.
  */
 
 import { readFileSync } from 'node:fs';
@@ -39,7 +40,9 @@ export interface Scene {
   /** The versions of one key, and what each running node has of it. */
   readonly key?: {
     readonly versions: readonly KeyVersion[];
-    readonly copies: Readonly<Record<string, { readonly kv: KeyValue | null; readonly revision: number }>>;
+    readonly copies: Readonly<
+      Record<string, { readonly kv: KeyValue | null; readonly revision: number }>
+    >;
   };
   readonly lesson?: { readonly page: LessonPage; readonly messages: readonly TraceRow[] };
 }
@@ -49,14 +52,22 @@ export interface SceneFile {
   readonly scenes: Readonly<Record<string, Scene>>;
 }
 
-const file = lazyValue((): SceneFile => JSON.parse(brotliDecompressSync(readFileSync(SCENES_FILE)).toString()));
+const file = lazyValue(
+  (): SceneFile => JSON.parse(brotliDecompressSync(readFileSync(SCENES_FILE)).toString()),
+);
 const WALL_TIMES = new Set(['time', 'since', 'until', 'lastAt', 'wallTime']);
 
-export type LoadedScene = Omit<Scene, 'frames'> & { readonly frames: readonly SceneFrame[]; readonly status: ClusterStatus };
+export type LoadedScene = Omit<Scene, 'frames'> & {
+  readonly frames: readonly SceneFrame[];
+  readonly status: ClusterStatus;
+};
 
 const sceneTexts = new Map<string, string>();
 
-/** The scene happens at `FAKE_NOW`, which is 0 on the monotonic clock. Each caller gets a copy of its own. */
+/**
+ * The scene happens at `FAKE_NOW`, which is 0 on the monotonic clock. Each caller gets a copy of
+ * its own.
+ */
 export function loadScene(name: string): LoadedScene {
   const text = sceneTexts.get(name) ?? serializeScene(name);
   sceneTexts.set(name, text);
@@ -107,7 +118,16 @@ export async function playScene(name: string, size: Size): Promise<ConsoleSessio
   }
   for (const { time, status, events } of frames) {
     session.cluster.setClusterStatus(status);
-    session.take({ type: 'data', status, ownsNodes: true, checks, events, dropped: 0, now: time - FAKE_NOW, wall: time });
+    session.take({
+      type: 'data',
+      status,
+      ownsNodes: true,
+      checks,
+      events,
+      dropped: 0,
+      now: time - FAKE_NOW,
+      wall: time,
+    });
     await new Promise((resolve) => setImmediate(resolve));
   }
   await session.send({ type: 'clock', now: 0, wall: FAKE_NOW });

@@ -1,6 +1,7 @@
 /**
- * Measures in virtual time how a follower catches up, and what that costs the leader's clients. To keep it quick, sizes and
- * capacities are divided by SCALE inside, which leaves all times as they are.
+ * Measures in virtual time how a follower catches up, and what that costs the leader's clients. To
+ * keep it quick, sizes and capacities are divided by SCALE inside, which leaves all times as they
+ * are.
  */
 import { assert } from '../../src/base/assert.ts';
 import { sleep } from '../../src/base/clock.ts';
@@ -33,13 +34,18 @@ export interface ReturnFigures {
   readonly ms: number;
   readonly meanWriteMs: number;
   readonly elections: number;
-  /** On an unlimited link, these are counted until the follower also has what was written in the meantime. */
+  /**
+   * On an unlimited link, these are counted until the follower also has what was written in the
+   * meantime.
+   */
   readonly snapshots: number;
 }
 
 function payloadBytesOf(message: RaftMessage): number {
   if (message.type === 'install-snapshot') return message.data.length;
-  return message.type === 'append-request' ? message.entries.reduce((sum, { data }) => sum + data.length, 0) : 0;
+  return message.type === 'append-request'
+    ? message.entries.reduce((sum, { data }) => sum + data.length, 0)
+    : 0;
 }
 
 function shareUplink({ network, queue }: SimCluster, { id }: SimNode, mbits: number): void {
@@ -53,24 +59,45 @@ function shareUplink({ network, queue }: SimCluster, { id }: SimNode, mbits: num
 }
 
 function createCluster({ from, isFixed, limits, megabytes }: ReturnOptions): SimCluster {
-  const sizes = ['snapshotPieceBytes', 'catchUpBytes', 'firstCatchUpBytes', 'inflightCatchUpBytes', 'inflightBytes'] as const;
+  const sizes = [
+    'snapshotPieceBytes',
+    'catchUpBytes',
+    'firstCatchUpBytes',
+    'inflightCatchUpBytes',
+    'inflightBytes',
+  ] as const;
   const scaled = Object.fromEntries(sizes.map((name) => [name, LIMITS[name] / SCALE]));
-  const fixed = from === 'log' ? { inflightBytes: LIMITS.inflightCatchUpBytes / SCALE } : { maxInflightPieces: 0 };
+  const fixed =
+    from === 'log'
+      ? { inflightBytes: LIMITS.inflightCatchUpBytes / SCALE }
+      : { maxInflightPieces: 0 };
   return simCluster({
     valuesRepeat: true,
-    replicaSettings: { limits: { ...scaled, uncommittedEntries: 32, ...(isFixed && fixed), ...limits } },
-    ...(from === 'snapshot' && { snapshotPolicy: { tailEntries: 0, logBytes: (megabytes * 1e6) / SCALE / 4 } }),
+    replicaSettings: {
+      limits: { ...scaled, uncommittedEntries: 32, ...(isFixed && fixed), ...limits },
+    },
+    ...(from === 'snapshot' && {
+      snapshotPolicy: { tailEntries: 0, logBytes: (megabytes * 1e6) / SCALE / 4 },
+    }),
   });
 }
 
 export async function measureReturn(options: ReturnOptions): Promise<ReturnFigures> {
-  const { from, load, megabytes, roundTripMs, otherRoundTripMs = roundTripMs, uplinkMbits } = options;
+  const {
+    from,
+    load,
+    megabytes,
+    roundTripMs,
+    otherRoundTripMs = roundTripMs,
+    uplinkMbits,
+  } = options;
   const cluster = createCluster(options);
   const { network, queue } = cluster;
   const machine = clientMachine(cluster);
   const kv = machine.connect(undefined, { defaultDeadlineMs: 60_000 });
   const pause = (ms: number): Promise<void> => sleep(machine.runtime.clock, ms);
-  const put = (key: string, bytes: number): Promise<unknown> => kv.put(key, 'x'.repeat(bytes / SCALE));
+  const put = (key: string, bytes: number): Promise<unknown> =>
+    kv.put(key, 'x'.repeat(bytes / SCALE));
   let writes = { count: 0, totalMs: 0 };
   const keepWriting = async (key: string, bytes: number): Promise<never> => {
     for (;;) {
@@ -86,13 +113,17 @@ export async function measureReturn(options: ReturnOptions): Promise<ReturnFigur
     const leader = cluster.leader();
     const [node, other] = cluster.voters.filter((voter) => voter !== leader);
     const replica = leader?.replica;
-    assert(leader !== null && replica != null && node !== undefined && other !== undefined, 'three nodes run');
+    assert(
+      leader !== null && replica != null && node !== undefined && other !== undefined,
+      'three nodes run',
+    );
     const reach = async (index: number): Promise<void> => {
       while ((node.replica?.appliedIndex ?? 0) < index) await pause(10);
     };
     node.crash();
     await pause(1_500);
-    for (let key = 0; key < (megabytes * 1e6) / ENTRY_BYTES; key += 1) await put(`key${key}`, ENTRY_BYTES);
+    for (let key = 0; key < (megabytes * 1e6) / ENTRY_BYTES; key += 1)
+      await put(`key${key}`, ENTRY_BYTES);
     const missedIndex = replica.appliedIndex;
     if (from === 'snapshot') replica.requestSnapshot();
     network.delay(leader.id, node.id, roundTripMs);

@@ -1,4 +1,6 @@
-/** Starts a node whose store is not true to its log: it keeps another value for the key `canary`. */
+/**
+ * Starts a node whose store is not true to its log: it keeps another value for the key `canary`.
+ */
 import { pathToFileURL } from 'node:url';
 import { spawnNodeProcess } from '../../src/ops/cluster/processes/processes.ts';
 

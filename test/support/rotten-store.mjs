@@ -1,11 +1,15 @@
-/** Loaded into one node of a test: its store keeps another value than the one that was written, for the key `canary`. */
+/**
+ * Loaded into one node of a test: its store keeps another value than the one that was written, for
+ * the key `canary`.
+ */
 import fs from 'node:fs';
 import { registerHooks } from 'node:module';
 
 /** Without this place no node would diverge, and the test would say so. */
 const PLACE = 'this.versions.put(key, value,';
 
-const withBug = (source) => String(source).replace(PLACE, "this.versions.put(key, key === 'canary' ? value + '!' : value,");
+const withBug = (source) =>
+  String(source).replace(PLACE, "this.versions.put(key, key === 'canary' ? value + '!' : value,");
 
 // Node's loader reads the source.
 registerHooks({

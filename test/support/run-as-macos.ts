@@ -1,6 +1,7 @@
 /**
- * `node test/support/run-as-macos.ts COMMAND...` runs a command on Linux in surroundings like those of a Mac: with as-macos.mjs,
- * without Linux's own programs, and with a temporary folder that has a long path and lies behind a link.
+ * `node test/support/run-as-macos.ts COMMAND...` runs a command on Linux in surroundings like those
+ * of a Mac: with as-macos.mjs, without Linux's own programs, and with a temporary folder that has a
+ * long path and lies behind a link.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:fs';
@@ -15,7 +16,9 @@ const MAC_TMPDIR = 'folders/zz/zyxvpxvq6csfxvn_n0000000000000/T';
 function linkPrograms(folder: string): void {
   mkdirSync(folder);
   const linked = new Set<string>();
-  for (const source of (process.env['PATH'] ?? '').split(delimiter).filter((each) => existsSync(each)))
+  for (const source of (process.env['PATH'] ?? '')
+    .split(delimiter)
+    .filter((each) => existsSync(each)))
     for (const name of readdirSync(source)) {
       if (LINUX_PROGRAMS.test(name) || linked.has(name)) continue;
       symlinkSync(resolve(source, name), join(folder, name));

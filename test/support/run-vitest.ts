@@ -4,11 +4,15 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { onTestFinished } from 'vitest';
 
-/** Runs test files, given by name and source, with this project's reporter and leak check. Returns the lines of the report. */
+/**
+ * Runs test files, given by name and source, with this project's reporter and leak check. Returns
+ * the lines of the report.
+ */
 export function runVitest(files: Record<string, string>): string[] {
   const root = mkdtempSync(join(tmpdir(), 'raftkv-vitest-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
-  for (const [name, source] of Object.entries(files)) writeFileSync(join(root, `${name}.test.js`), source);
+  for (const [name, source] of Object.entries(files))
+    writeFileSync(join(root, `${name}.test.js`), source);
   const test = {
     globals: true,
     setupFiles: [join(import.meta.dirname, 'no-leaks.ts')],
@@ -17,5 +21,7 @@ export function runVitest(files: Record<string, string>): string[] {
   };
   writeFileSync(join(root, 'vitest.config.mjs'), `export default ${JSON.stringify({ test })}`);
   const vitest = resolve(import.meta.dirname, '../../node_modules/.bin/vitest');
-  return spawnSync(process.execPath, [vitest, 'run'], { cwd: root, encoding: 'utf8' }).stdout.trim().split('\n');
+  return spawnSync(process.execPath, [vitest, 'run'], { cwd: root, encoding: 'utf8' })
+    .stdout.trim()
+    .split('\n');
 }

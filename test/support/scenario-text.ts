@@ -6,7 +6,8 @@ import type { LogEntry, LogEntryId } from '../../src/store/raft/stored-state.ts'
 import type { CoreCluster } from './core-cluster.ts';
 
 /** `a@2` is command a of term 2, `-@2` a leader's first entry. */
-export const entryText = ({ kind, data, term }: LogEntry): string => `${kind === 'noop' ? '-' : data}@${term}`;
+export const entryText = ({ kind, data, term }: LogEntry): string =>
+  `${kind === 'noop' ? '-' : data}@${term}`;
 const positionText = ({ index, term }: LogEntryId): string => `${index}@${term}`;
 
 export function messageText(message: RaftMessage): string {
@@ -23,12 +24,15 @@ function bodyText(message: RaftMessage): string {
     case 'vote-reply':
       return `${message.preVote ? 'pre-vote' : 'vote'} ${message.granted ? 'granted' : `refused, ${message.refusal}`}`;
     case 'append-request': {
-      const what = message.entries.length === 0 ? 'nothing new' : message.entries.map(entryText).join(' ');
+      const what =
+        message.entries.length === 0 ? 'nothing new' : message.entries.map(entryText).join(' ');
       const round = message.readRound > 0 ? `, read round ${message.readRound}` : '';
       return `after ${positionText(message.previous)}: ${what}, commit ${message.commit}${round}`;
     }
     case 'append-reply':
-      return message.matched === null ? `no match, try ${positionText(message.hint)}` : `matched ${message.matched}`;
+      return message.matched === null
+        ? `no match, try ${positionText(message.hint)}`
+        : `matched ${message.matched}`;
     case 'state-hash':
       return `state ${message.hash} after ${positionText({ index: message.index, term: message.term })}`;
     case 'lease-promise':
@@ -38,7 +42,9 @@ function bodyText(message: RaftMessage): string {
     case 'read-index-request':
       return 'which index may a read be answered at?';
     case 'read-index-reply':
-      return message.index === null ? 'no index for reads' : `reads may be answered at ${message.index}`;
+      return message.index === null
+        ? 'no index for reads'
+        : `reads may be answered at ${message.index}`;
     case 'install-snapshot':
       return `snapshot of ${positionText(message.snapshot.last)}, bytes from ${message.offset} on`;
     case 'install-snapshot-reply':
@@ -89,7 +95,9 @@ export function logLines(cluster: CoreCluster): string[] {
 export function statusLines(cluster: CoreCluster): string[] {
   return [...cluster.nodes.values()].map(({ id, core }) => {
     if (core === null) return `${id} down`;
-    const { role, term, leader, commitIndex, lastIndex, durableIndex, repairing } = core.status(cluster.now);
+    const { role, term, leader, commitIndex, lastIndex, durableIndex, repairing } = core.status(
+      cluster.now,
+    );
     const lag = durableIndex < lastIndex ? `, on disk ${durableIndex}` : '';
     const repair = repairing ? ', repairing' : '';
     return `${id} ${role} in term ${term}, leader ${leader ?? 'unknown'}, committed ${commitIndex} of ${lastIndex}${lag}${repair}`;
@@ -109,7 +117,9 @@ export function progressLines(cluster: CoreCluster): string[] {
 
 export function committedText(cluster: CoreCluster): string {
   const last = cluster.checker.commitIndex;
-  const holder = [...cluster.nodes.values()].find(({ core }) => core !== null && core.status(cluster.now).commitIndex === last);
+  const holder = [...cluster.nodes.values()].find(
+    ({ core }) => core !== null && core.status(cluster.now).commitIndex === last,
+  );
   if (last === 0 || holder?.core == null) return 'nothing';
   return holder.core
     .entries(logIndexAfter(asLogIndex(0)), last)

@@ -1,12 +1,25 @@
 /**
- * Raft scenarios in prose: sentences, then `----`, then what must come out. Nothing moves that a sentence does not
- * move. test/store/raft/scenarios/README.txt lists the sentences.
+ * Raft scenarios in prose: sentences, then `----`, then what must come out. Nothing moves that a
+ * sentence does not move. test/store/raft/scenarios/README.txt lists the sentences.
  */
-import { asLogIndex, asNodeId, asTerm, asWallClockTime, type NodeId } from '../../src/base/brand.ts';
+import {
+  asLogIndex,
+  asNodeId,
+  asTerm,
+  asWallClockTime,
+  type NodeId,
+} from '../../src/base/brand.ts';
 import type { LinearizableReadMode, RaftMessage } from '../../src/store/raft/messages.ts';
 import type { LogEntryId } from '../../src/store/raft/stored-state.ts';
 import { CoreCluster, ELECTION_MS } from './core-cluster.ts';
-import { committedText, eventText, logLines, messageText, progressLines, statusLines } from './scenario-text.ts';
+import {
+  committedText,
+  eventText,
+  logLines,
+  messageText,
+  progressLines,
+  statusLines,
+} from './scenario-text.ts';
 
 const LEASE_MS = 300;
 
@@ -27,7 +40,10 @@ interface Block {
   readonly expectsOutput: boolean;
 }
 
-/** Blocks are parted by empty lines; what follows `----` is output and replaced. A block without it must print nothing. */
+/**
+ * Blocks are parted by empty lines; what follows `----` is output and replaced. A block without it
+ * must print nothing.
+ */
 function blocksOf(text: string): Block[] {
   return text
     .trim()
@@ -79,17 +95,23 @@ class Scenario {
     campaign: ([id = '']) => this.#in.step(asNodeId(id), { type: 'campaign' }),
     propose: ([id = '', ...data]) => this.#propose(asNodeId(id), data),
     read: ([id = '', path]) => this.#read(asNodeId(id), path === 'lease' ? 'lease' : 'leader'),
-    transfer: ([from = '', to = '']) => this.#in.step(asNodeId(from), { type: 'transfer-leadership', to: asNodeId(to) }),
+    transfer: ([from = '', to = '']) =>
+      this.#in.step(asNodeId(from), { type: 'transfer-leadership', to: asNodeId(to) }),
     deliver: (links) =>
-      links.length === 0 ? this.#flow(() => true) : this.#onLinks(links, (message) => this.#hand(message, true)),
+      links.length === 0
+        ? this.#flow(() => true)
+        : this.#onLinks(links, (message) => this.#hand(message, true)),
     settle: () => this.#settle(),
     exchange: (ids) => this.#flow(({ from, to }) => ids.includes(from) && ids.includes(to)),
-    drop: (links) => this.#onLinks(links.length === 0 ? ['*'] : links, (message) => this.#in.drop(message)),
+    drop: (links) =>
+      this.#onLinks(links.length === 0 ? ['*'] : links, (message) => this.#in.drop(message)),
     repeat: (links) => this.#onLinks(links, (message) => this.#hand(message, false)),
     reverse: (links) => this.#reverse(links),
     cut: (links) => this.#cutLinks(links),
     isolate: ([id = '']) =>
-      this.#cutLinks([...this.#in.nodes.keys()].filter((other) => other !== id).map((other) => `${id}-${other}`)),
+      this.#cutLinks(
+        [...this.#in.nodes.keys()].filter((other) => other !== id).map((other) => `${id}-${other}`),
+      ),
     heal: () => this.#cut.clear(),
     crash: (ids) => ids.forEach((id) => void this.#in.crash(asNodeId(id))),
     damage: ([id = '', from = '1']) => {
@@ -119,10 +141,18 @@ class Scenario {
     const patient = patientFrom < 0 ? [] : words.splice(patientFrom);
     const electionMsOf = (id: NodeId): number => (patient.includes(id) ? 3 : 1) * ELECTION_MS;
     const ids = words.filter((word) => /^n\d$/.test(word));
-    const learners = learnersFrom < 0 ? [] : words.slice(learnersFrom).filter((word) => /^n\d$/.test(word));
+    const learners =
+      learnersFrom < 0 ? [] : words.slice(learnersFrom).filter((word) => /^n\d$/.test(word));
     const limits = words.includes('single-entry') ? { appendEntries: 1 } : {};
     const leases = words.includes('leases') ? { leaseMs: LEASE_MS } : {};
-    const cluster = new CoreCluster({ ids, learners, quickDisks: !words.includes('slow'), limits, electionMsOf, ...leases });
+    const cluster = new CoreCluster({
+      ids,
+      learners,
+      quickDisks: !words.includes('slow'),
+      limits,
+      electionMsOf,
+      ...leases,
+    });
     cluster.accepts = (message) => !this.#cut.has(`${message.from}>${message.to}`);
     cluster.onEvent = (id, event) => {
       const text = this.#narrates.events ? eventText(event) : null;
@@ -144,27 +174,42 @@ class Scenario {
     }));
   }
 
-  /** Enough silence that no vote is bound to an old leader, then votes and nothing but votes travel. */
+  /**
+   * Enough silence that no vote is bound to an old leader, then votes and nothing but votes travel.
+   */
   #elect(candidate: NodeId, voters: string[]): void {
     const cluster = this.#in;
-    const isPresent = (id: string) => voters.length === 0 || voters.includes(id) || id === candidate;
+    const isPresent = (id: string) =>
+      voters.length === 0 || voters.includes(id) || id === candidate;
     cluster.advance(ELECTION_MS);
     // A candidate that is behind learns of the newer term by its first attempt and wins the second.
-    for (let attempts = 0; attempts < 2 && cluster.status(candidate).role !== 'leader'; attempts += 1) {
+    for (
+      let attempts = 0;
+      attempts < 2 && cluster.status(candidate).role !== 'leader';
+      attempts += 1
+    ) {
       cluster.step(candidate, { type: 'campaign' });
-      this.#flow(({ type, from, to }) => type.startsWith('vote') && isPresent(from) && isPresent(to));
-      for (const message of cluster.wire.filter(({ type }) => type.startsWith('vote'))) cluster.drop(message);
+      this.#flow(
+        ({ type, from, to }) => type.startsWith('vote') && isPresent(from) && isPresent(to),
+      );
+      for (const message of cluster.wire.filter(({ type }) => type.startsWith('vote')))
+        cluster.drop(message);
     }
     const { role, term: reached } = cluster.status(candidate);
     this.#output.push(
-      role === 'leader' ? `${candidate} leads term ${reached}` : `${candidate} is not elected: ${role} in term ${reached}`,
+      role === 'leader'
+        ? `${candidate} leads term ${reached}`
+        : `${candidate} is not elected: ${role} in term ${reached}`,
     );
   }
 
   #propose(id: NodeId, data: string[]): void {
     for (const each of data) {
       const result = this.#in.propose(id, each);
-      if (!result.ok) this.#output.push(`${id} refuses ${each}: ${result.reason}, leader ${result.leader ?? 'unknown'}`);
+      if (!result.ok)
+        this.#output.push(
+          `${id} refuses ${each}: ${result.reason}, leader ${result.leader ?? 'unknown'}`,
+        );
     }
   }
 
@@ -174,9 +219,15 @@ class Scenario {
     else this.#reads.push(name);
   }
 
-  /** Everything in flight that `may` move arrives in order, and what it causes, until nothing moves. */
+  /**
+   * Everything in flight that `may` move arrives in order, and what it causes, until nothing moves.
+   */
   #flow(may: (message: RaftMessage) => boolean): void {
-    for (let message = this.#in.wire.find(may); message !== undefined; message = this.#in.wire.find(may))
+    for (
+      let message = this.#in.wire.find(may);
+      message !== undefined;
+      message = this.#in.wire.find(may)
+    )
       this.#hand(message, true);
   }
 
@@ -191,7 +242,9 @@ class Scenario {
 
   /** What is in flight on these links now, but not what it causes. */
   #onLinks(links: string[], act: (message: RaftMessage) => void): void {
-    const chosen = this.#in.wire.filter(({ from, to }) => links.includes('*') || links.includes(`${from}>${to}`));
+    const chosen = this.#in.wire.filter(
+      ({ from, to }) => links.includes('*') || links.includes(`${from}>${to}`),
+    );
     for (const message of chosen) act(message);
   }
 
@@ -234,7 +287,8 @@ class Scenario {
 
   #persist(id: NodeId, count: string): void {
     const { unsynced } = this.#in.node(id);
-    for (let left = count === 'all' ? unsynced.length : Number(count); left > 0; left -= 1) this.#in.persist(id);
+    for (let left = count === 'all' ? unsynced.length : Number(count); left > 0; left -= 1)
+      this.#in.persist(id);
   }
 
   #show(what: string): void {
@@ -244,9 +298,13 @@ class Scenario {
       status: () => statusLines(cluster),
       progress: () => progressLines(cluster),
       committed: () => [committedText(cluster)],
-      wire: () => (cluster.wire.length === 0 ? ['nothing in flight'] : cluster.wire.map(messageText)),
+      wire: () =>
+        cluster.wire.length === 0 ? ['nothing in flight'] : cluster.wire.map(messageText),
       reads: () => this.#reads.map((name, place) => `read ${place + 1}: ${this.#readText(name)}`),
-      lost: () => (cluster.proposalDropped.length === 0 ? ['nothing is certain'] : cluster.proposalDropped.map(lostText)),
+      lost: () =>
+        cluster.proposalDropped.length === 0
+          ? ['nothing is certain']
+          : cluster.proposalDropped.map(lostText),
     };
     const lines = shown[what];
     if (lines === undefined) throw new Error(`cannot show ${what}`);

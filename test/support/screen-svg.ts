@@ -6,7 +6,8 @@ const ROW_HEIGHT = 17;
 const MARGIN = 12;
 /** Distance from the top of a row to the line on which its letters stand, in pixels. */
 const BASELINE = 13;
-const FONTS = "ui-monospace,'SF Mono',Menlo,Consolas,'DejaVu Sans Mono','Liberation Mono',monospace";
+const FONTS =
+  "ui-monospace,'SF Mono',Menlo,Consolas,'DejaVu Sans Mono','Liberation Mono',monospace";
 
 /** The picture brings its own background, so it reads the same on a light and on a dark page. */
 const BACKGROUND = '#161b22';
@@ -38,11 +39,19 @@ export interface SvgFrame {
 }
 
 export function screenElements(terminal: Terminal): readonly string[] {
-  return Array.from({ length: terminal.rows }, (_, row) => rowRuns(terminal, row).map((run) => runSvg(run, row))).flat();
+  return Array.from({ length: terminal.rows }, (_, row) =>
+    rowRuns(terminal, row).map((run) => runSvg(run, row)),
+  ).flat();
 }
 
 export function captionElement(text: string, row: number): string {
-  const style = { color: SIXTEEN[11] ?? FOREGROUND, background: BACKGROUND, bold: true, dim: false, underline: false };
+  const style = {
+    color: SIXTEEN[11] ?? FOREGROUND,
+    background: BACKGROUND,
+    bold: true,
+    dim: false,
+    underline: false,
+  };
   return runSvg({ column: 1, style, text, width: text.length }, row);
 }
 
@@ -51,27 +60,44 @@ export function screenSvg(terminal: Terminal, title: string): string {
 }
 
 /**
- * Plays `frames` in a loop of `durationMs`, by CSS alone, which GitHub allows in images. Each element is written once, with the
- * times at which it shows. A viewer without animation, or with reduced motion, shows the frame `still`.
+ * Plays `frames` in a loop of `durationMs`, by CSS alone, which GitHub allows in images. Each
+ * element is written once, with the times at which it shows. A viewer without animation, or with
+ * reduced motion, shows the frame `still`.
  */
-export function animationSvg(size: Size, title: string, frames: readonly SvgFrame[], durationMs: number, still: number): string {
+export function animationSvg(
+  size: Size,
+  title: string,
+  frames: readonly SvgFrame[],
+  durationMs: number,
+  still: number,
+): string {
   const shown = frames.map(({ elements }) => new Set(elements));
   const all = new Set(frames.flatMap(({ elements }) => elements));
-  const groups = [...Map.groupBy(all, (element) => shown.map((each) => Number(each.has(element))).join(''))];
+  const groups = [
+    ...Map.groupBy(all, (element) => shown.map((each) => Number(each.has(element))).join('')),
+  ];
   const keyframes = groups.map(([pattern], id) => {
     const changes = frames.flatMap(({ atMs }, at) =>
-      pattern[at] === pattern[at - 1] ? [] : { time: `${Number(((100 * atMs) / durationMs).toFixed(1))}%`, opacity: pattern[at] },
+      pattern[at] === pattern[at - 1]
+        ? []
+        : { time: `${Number(((100 * atMs) / durationMs).toFixed(1))}%`, opacity: pattern[at] },
     );
-    const steps = [...Map.groupBy([...changes, { time: 'to', opacity: pattern.at(-1) }], ({ opacity }) => opacity)].map(
-      ([opacity, own]) => `${own.map(({ time }) => time).join()}{opacity:${opacity}}`,
-    );
+    const steps = [
+      ...Map.groupBy(
+        [...changes, { time: 'to', opacity: pattern.at(-1) }],
+        ({ opacity }) => opacity,
+      ),
+    ].map(([opacity, own]) => `${own.map(({ time }) => time).join()}{opacity:${opacity}}`);
     return `#g${id}{animation-name:g${id}}@keyframes g${id}{${steps.join('')}}`;
   });
   return documentSvg(size, title, [
     `<style>@media (prefers-reduced-motion:no-preference){g g{animation:${durationMs}ms step-end infinite}`,
     ...keyframes,
     '}</style>',
-    ...groups.map(([pattern, elements], id) => `<g id="g${id}" opacity="${pattern[still]}">${elements.join('')}</g>`),
+    ...groups.map(
+      ([pattern, elements], id) =>
+        `<g id="g${id}" opacity="${pattern[still]}">${elements.join('')}</g>`,
+    ),
   ]);
 }
 
@@ -94,7 +120,10 @@ function documentSvg({ cols, rows }: Size, title: string, content: readonly stri
   ].join('\n');
 }
 
-/** The pieces of one row that share a style. Two blanks end a piece, so columns stay in place in every font. */
+/**
+ * The pieces of one row that share a style. Two blanks end a piece, so columns stay in place in
+ * every font.
+ */
 function rowRuns(terminal: Terminal, row: number): readonly StyledRun[] {
   const { active } = terminal.buffer;
   const line = active.getLine(active.baseY + row);
@@ -105,7 +134,12 @@ function rowRuns(terminal: Terminal, row: number): readonly StyledRun[] {
     const text = cell.getChars() || ' ';
     const style = styleOf(cell);
     const last = runs.at(-1);
-    if (last !== undefined && last.column + last.width === column && sameStyle(last.style, style) && !endsPiece(last, text)) {
+    if (
+      last !== undefined &&
+      last.column + last.width === column &&
+      sameStyle(last.style, style) &&
+      !endsPiece(last, text)
+    ) {
       last.text += text;
       last.width += cell.getWidth();
     } else if (text !== ' ' || showsBlanks(style)) {
@@ -126,7 +160,9 @@ function withoutLastBlanks(run: StyledRun): StyledRun {
 
 function styleOf(cell: IBufferCell): CellStyle {
   const color = cell.isFgDefault() ? FOREGROUND : paletteColor(cell.getFgColor(), cell.isFgRGB());
-  const background = cell.isBgDefault() ? BACKGROUND : paletteColor(cell.getBgColor(), cell.isBgRGB());
+  const background = cell.isBgDefault()
+    ? BACKGROUND
+    : paletteColor(cell.getBgColor(), cell.isBgRGB());
   const inverse = cell.isInverse() !== 0;
   return {
     color: inverse ? background : color,
@@ -137,7 +173,10 @@ function styleOf(cell: IBufferCell): CellStyle {
   };
 }
 
-/** `#rrggbb` of a 24-bit colour, or of one of the 256 that xterm numbers: 16 named ones, a cube of 6 x 6 x 6, 24 greys. */
+/**
+ * `#rrggbb` of a 24-bit colour, or of one of the 256 that xterm numbers: 16 named ones, a cube of 6
+ * x 6 x 6, 24 greys.
+ */
 function paletteColor(color: number, rgb: boolean): string {
   if (rgb) return `#${color.toString(16).padStart(6, '0')}`;
   const named = SIXTEEN[color];
@@ -145,7 +184,9 @@ function paletteColor(color: number, rgb: boolean): string {
   const levels =
     color >= 232
       ? Array.from({ length: 3 }, () => 8 + (color - 232) * 10)
-      : [36, 6, 1].map((step) => Math.floor((color - 16) / step) % 6).map((level) => (level === 0 ? 0 : 55 + level * 40));
+      : [36, 6, 1]
+          .map((step) => Math.floor((color - 16) / step) % 6)
+          .map((level) => (level === 0 ? 0 : 55 + level * 40));
   return `#${levels.map((level) => level.toString(16).padStart(2, '0')).join('')}`;
 }
 

@@ -1,4 +1,7 @@
-/** A terminal without a window: what the console writes goes through a real terminal parser, keys go in as bytes. */
+/**
+ * A terminal without a window: what the console writes goes through a real terminal parser, keys go
+ * in as bytes.
+ */
 import { PassThrough, Writable } from 'node:stream';
 import xterm from '@xterm/headless';
 
@@ -39,9 +42,20 @@ type TerminalCell = NonNullable<ReturnType<NonNullable<TerminalLine>['getCell']>
 
 /** Empty for plain text. Colours are numbers of the palette of 256. */
 function styleOf(cell: TerminalCell): string {
-  const marks = [cell.isBold() && 'b', cell.isDim() && 'd', cell.isUnderline() && 'u', cell.isInverse() && 'i'];
-  const colours = [cell.isFgDefault() ? '' : String(cell.getFgColor()), cell.isBgDefault() ? '' : `on ${cell.getBgColor()}`];
-  return [...marks.filter((mark) => typeof mark === 'string'), ...colours.filter((colour) => colour !== '')].join(' ');
+  const marks = [
+    cell.isBold() && 'b',
+    cell.isDim() && 'd',
+    cell.isUnderline() && 'u',
+    cell.isInverse() && 'i',
+  ];
+  const colours = [
+    cell.isFgDefault() ? '' : String(cell.getFgColor()),
+    cell.isBgDefault() ? '' : `on ${cell.getBgColor()}`,
+  ];
+  return [
+    ...marks.filter((mark) => typeof mark === 'string'),
+    ...colours.filter((colour) => colour !== ''),
+  ].join(' ');
 }
 
 export class FakeOutput extends Writable {
@@ -57,7 +71,13 @@ export class FakeOutput extends Writable {
     super();
     this.columns = columns;
     this.rows = rows;
-    this.#terminal = new xterm.Terminal({ cols: columns, rows, allowProposedApi: true, scrollback: 100, convertEol: true });
+    this.#terminal = new xterm.Terminal({
+      cols: columns,
+      rows,
+      allowProposedApi: true,
+      scrollback: 100,
+      convertEol: true,
+    });
   }
 
   override _write(chunk: Buffer | string, _encoding: string, done: () => void): void {
@@ -79,7 +99,10 @@ export class FakeOutput extends Writable {
   /** The rows of the screen without trailing spaces. */
   lines(): readonly string[] {
     const { active } = this.#terminal.buffer;
-    return Array.from({ length: this.rows }, (_, y) => active.getLine(active.baseY + y)?.translateToString(true) ?? '');
+    return Array.from(
+      { length: this.rows },
+      (_, y) => active.getLine(active.baseY + y)?.translateToString(true) ?? '',
+    );
   }
 
   /** One string for each cell of each row, as in `PlainTerminal`. */
@@ -91,10 +114,15 @@ export class FakeOutput extends Writable {
     });
   }
 
-  /** The rows with their styles, for people to read in a golden file: `⟦b 2:n1 leads⟧` is bold in colour 2, `on 6` a background. */
+  /**
+   * The rows with their styles, for people to read in a golden file: `⟦b 2:n1 leads⟧` is bold in
+   * colour 2, `on 6` a background.
+   */
   get styled(): string {
     const { active } = this.#terminal.buffer;
-    return Array.from({ length: this.rows }, (_, y) => styledRow(active.getLine(active.baseY + y))).join('\n');
+    return Array.from({ length: this.rows }, (_, y) =>
+      styledRow(active.getLine(active.baseY + y)),
+    ).join('\n');
   }
 
   get text(): string {

@@ -14,9 +14,13 @@ import { clientMachine, runTest, simCluster } from './sim-cluster.ts';
 export const BUSY_KEY = 'busy';
 
 /** What `/readyz` answers. */
-export const isReady = ({ parts }: SimNode): boolean => parts !== null && describeNodeUnreadiness(parts.status()) === null;
+export const isReady = ({ parts }: SimNode): boolean =>
+  parts !== null && describeNodeUnreadiness(parts.status()) === null;
 
-/** Three simulated nodes that serve both ports, and their clients. Calls make progress only inside `ServedCluster.run`. */
+/**
+ * Three simulated nodes that serve both ports, and their clients. Calls make progress only inside
+ * `ServedCluster.run`.
+ */
 export class ServedCluster {
   readonly cluster: SimCluster;
   readonly machine: ClientMachine;
@@ -24,12 +28,19 @@ export class ServedCluster {
   readonly #ports = new SimEtcdPorts();
 
   constructor(options: Partial<SimClusterOptions>) {
-    this.cluster = simCluster({ valuesRepeat: true, etcdApiOf: (owner) => this.#ports.hostOf(owner), ...options });
+    this.cluster = simCluster({
+      valuesRepeat: true,
+      etcdApiOf: (owner) => this.#ports.hostOf(owner),
+      ...options,
+    });
     this.machine = clientMachine(this.cluster);
     this.kv = this.machine.connect(undefined, { defaultDeadlineMs: 10_000 });
   }
 
-  static async run(test: (world: ServedCluster) => Promise<void>, options: Partial<SimClusterOptions> = {}): Promise<void> {
+  static async run(
+    test: (world: ServedCluster) => Promise<void>,
+    options: Partial<SimClusterOptions> = {},
+  ): Promise<void> {
     const world = new ServedCluster(options);
     const start = async (): Promise<void> => {
       await world.kv.put(BUSY_KEY, '');
@@ -50,7 +61,12 @@ export class ServedCluster {
 
   /** A client of etcd's API that knows only this node. */
   etcd({ id }: SimNode, needsLeader = false): SimEtcdClient {
-    const client = new SimEtcdClient(this.cluster, this.#ports, this.machine, createSeededRandom(1));
+    const client = new SimEtcdClient(
+      this.cluster,
+      this.#ports,
+      this.machine,
+      createSeededRandom(1),
+    );
     client.pinned = { node: id, needsLeader };
     return client;
   }
@@ -59,7 +75,10 @@ export class ServedCluster {
     return sleep(this.machine.runtime.clock, ms);
   }
 
-  /** Writes one value after the other, and returns the last revision. A leader sends a follower 64 of them unacknowledged. */
+  /**
+   * Writes one value after the other, and returns the last revision. A leader sends a follower 64
+   * of them unacknowledged.
+   */
   async keepWriting(forMs: number, pauseMs = 20): Promise<number> {
     const { queue } = this.cluster;
     let revision = 0;

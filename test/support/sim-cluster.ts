@@ -22,12 +22,22 @@ export function clientMachine(cluster: SimCluster): ClientMachine {
 }
 
 /** Lets virtual time pass, and stops at the first event after which `isDone` holds. */
-export async function runUntil({ queue }: SimCluster, what: string, isDone: () => boolean, limitMs: number): Promise<void> {
-  if (!(await queue.advance(queue.now + limitMs, isDone))) expect.fail(`not within ${limitMs} virtual ms: ${what}`);
+export async function runUntil(
+  { queue }: SimCluster,
+  what: string,
+  isDone: () => boolean,
+  limitMs: number,
+): Promise<void> {
+  if (!(await queue.advance(queue.now + limitMs, isDone)))
+    expect.fail(`not within ${limitMs} virtual ms: ${what}`);
 }
 
 /** Starts the nodes, and lets virtual time pass until `test` has ended. */
-export async function runTest(cluster: SimCluster, test: () => Promise<void>, limitMs = 120_000): Promise<void> {
+export async function runTest(
+  cluster: SimCluster,
+  test: () => Promise<void>,
+  limitMs = 120_000,
+): Promise<void> {
   let hasEnded = false;
   cluster.start();
   const ended = test();

@@ -14,18 +14,24 @@ function createResolver(clock: Clock, delays: Delays): Resolve {
   const freeAt = [0, 0];
   return async (host) => {
     const delay = delays[host] ?? 0;
-    const endsAt = Math.max(clock.now(), Math.min(...freeAt)) + (delay === 'never' ? RESOLVER_TIMEOUT_MS : delay);
+    const endsAt =
+      Math.max(clock.now(), Math.min(...freeAt)) +
+      (delay === 'never' ? RESOLVER_TIMEOUT_MS : delay);
     freeAt[freeAt.indexOf(Math.min(...freeAt))] = endsAt;
     await sleep(clock, endsAt - clock.now());
     if (delay === 'never') throw new Error('EAI_AGAIN');
   };
 }
 
-/** From now on, each simulated node and client resolves a name before it connects, with the code of the real ones. */
+/**
+ * From now on, each simulated node and client resolves a name before it connects, with the code of
+ * the real ones.
+ */
 export function delayNames({ network }: SimCluster, delays: Delays): void {
   const resolvers = new WeakMap<object, Resolve>();
   network.ports.resolveName = (owner, host, done) => {
-    const resolve = resolvers.get(owner) ?? shareLookups(owner.clock, createResolver(owner.clock, delays));
+    const resolve =
+      resolvers.get(owner) ?? shareLookups(owner.clock, createResolver(owner.clock, delays));
     resolvers.set(owner, resolve);
     resolve(host).then(done, () => {});
   };

@@ -5,9 +5,16 @@ import type { SimCluster, SimClusterOptions } from '../../src/lab/sim/machine/cl
 import { type SimNode, simDeadlineFromNow } from '../../src/lab/sim/machine/node.ts';
 import type { LinkFault } from '../../src/store/fault/plan.ts';
 import { createNodeIsolationFaults } from '../../src/store/fault/presets.ts';
-import type { LinearizableReadMode, RaftEvent, RaftMessage } from '../../src/store/raft/messages.ts';
+import type {
+  LinearizableReadMode,
+  RaftEvent,
+  RaftMessage,
+} from '../../src/store/raft/messages.ts';
 import type { ProposalAdmissionTraits } from '../../src/store/replica/options.ts';
-import type { LinearizableReadOutcome, ProposalOutcome } from '../../src/store/replica/pending-replies.ts';
+import type {
+  LinearizableReadOutcome,
+  ProposalOutcome,
+} from '../../src/store/replica/pending-replies.ts';
 import type { Replica } from '../../src/store/replica/replica.ts';
 import { runUntil, simCluster } from './sim-cluster.ts';
 
@@ -16,7 +23,10 @@ interface Answer<Outcome> {
   outcome: Outcome | null;
 }
 
-/** A simulated cluster whose replicas a test calls directly, without a client. Time passes only in `run`, `until` and `elect`. */
+/**
+ * A simulated cluster whose replicas a test calls directly, without a client. Time passes only in
+ * `run`, `until` and `elect`.
+ */
 export class SimReplicas {
   readonly cluster: SimCluster;
   readonly events: { readonly id: NodeId; readonly event: RaftEvent }[] = [];
@@ -34,7 +44,8 @@ export class SimReplicas {
       syncMs: this.#syncMs,
       valuesRepeat: true,
       note: (_, what) => {
-        if (typeof what !== 'string') this.delivered.set(what.type, (this.delivered.get(what.type) ?? 0) + 1);
+        if (typeof what !== 'string')
+          this.delivered.set(what.type, (this.delivered.get(what.type) ?? 0) + 1);
       },
       onEvent: (id, event) => this.events.push({ id, event }),
       ...options,
@@ -106,11 +117,22 @@ export class SimReplicas {
     return this.leader() ?? expect.fail('there is no leader');
   }
 
-  propose(id: NodeId, data: string, deadlineMs = 5_000, traits: ProposalAdmissionTraits = {}): Answer<ProposalOutcome> {
-    return answerOf((done) => this.replica(id).propose(data, this.deadline(id, deadlineMs), done, traits));
+  propose(
+    id: NodeId,
+    data: string,
+    deadlineMs = 5_000,
+    traits: ProposalAdmissionTraits = {},
+  ): Answer<ProposalOutcome> {
+    return answerOf((done) =>
+      this.replica(id).propose(data, this.deadline(id, deadlineMs), done, traits),
+    );
   }
 
-  read(id: NodeId, deadlineMs = 5_000, path?: LinearizableReadMode): Answer<LinearizableReadOutcome> {
+  read(
+    id: NodeId,
+    deadlineMs = 5_000,
+    path?: LinearizableReadMode,
+  ): Answer<LinearizableReadOutcome> {
     return answerOf((done) => this.replica(id).read(this.deadline(id, deadlineMs), done, path));
   }
 }

@@ -1,4 +1,7 @@
-/** The console on simulated nodes. Time passes only when a test lets it, and the console shows it as it shows real time. */
+/**
+ * The console on simulated nodes. Time passes only when a test lets it, and the console shows it as
+ * it shows real time.
+ */
 
 import type { NodeId } from '../../src/base/brand.ts';
 import type { Size } from '../../src/console/drawing/layout.ts';
@@ -38,11 +41,18 @@ export class SimulatedConsole {
     });
     env.flights.isCountingOnly = !keepsMessages;
     env.driver.onEvent((event) => {
-      const text = event.node && event.raft && words.describe(event.node, event.time, event.raft, env.countVoters(event.node));
+      const text =
+        event.node &&
+        event.raft &&
+        words.describe(event.node, event.time, event.raft, env.countVoters(event.node));
       if (text) for (const listener of this.#listeners) listener({ ...event, ...text });
     });
     this.env = env;
-    this.#statuses = new ClusterStatusStore({ name: 'demo', dir: null, nodes: env.driver.status().nodes });
+    this.#statuses = new ClusterStatusStore({
+      name: 'demo',
+      dir: null,
+      nodes: env.driver.status().nodes,
+    });
     this.driver = {
       ...env.driver,
       kvAt: (node) => env.driver.kv.wrap(() => env.at(node)),
@@ -58,7 +68,12 @@ export class SimulatedConsole {
   }
 
   /** Without `keepsMessages`, `messages` has only those of elections. */
-  static async open(size: Size, nodes = 5, seed = 1, { keepsMessages = false } = {}): Promise<SimulatedConsole> {
+  static async open(
+    size: Size,
+    nodes = 5,
+    seed = 1,
+    { keepsMessages = false } = {},
+  ): Promise<SimulatedConsole> {
     const opened = new SimulatedConsole(size, nodes, seed, keepsMessages);
     await opened.env.start();
     await opened.pass(1_000);
@@ -69,7 +84,8 @@ export class SimulatedConsole {
   async pass(ms: number, beforeFrame: () => void = () => {}): Promise<string> {
     for (let left = ms; left > 0; left -= FRAME_MS) {
       beforeFrame();
-      // Like real nodes, these report one after the other, so the statuses of a frame have different ages.
+      // Like real nodes, these report one after the other, so the statuses of a frame have
+      // different ages.
       const { nodes } = this.#statuses.status;
       for (const { id } of nodes) {
         if (this.hasTraffic) this.write();
@@ -87,7 +103,10 @@ export class SimulatedConsole {
     this.#draw();
   }
 
-  /** Writes the next value of the traffic. During an outage, a key has only one write in flight, which keeps a test cheap. */
+  /**
+   * Writes the next value of the traffic. During an outage, a key has only one write in flight,
+   * which keeps a test cheap.
+   */
   write(): void {
     this.#writes += 1;
     const key = `traffic/1fce/k${((this.#writes * 5) % 6) + 1}`;
@@ -102,7 +121,8 @@ export class SimulatedConsole {
     const { driver, now } = this.env;
     const status = driver.reportedStatus(id);
     // The console's clock is virtual time, and not the node's wall clock.
-    if (status !== null) this.#statuses.updateNode(id, { status: { ...status, wallTime: now }, seenAt: now });
+    if (status !== null)
+      this.#statuses.updateNode(id, { status: { ...status, wallTime: now }, seenAt: now });
   }
 
   #draw(): void {
@@ -113,7 +133,16 @@ export class SimulatedConsole {
     const { status } = this.#statuses;
     const events = this.#events.slice(this.#sent);
     this.#sent += events.length;
-    this.session.take({ type: 'data', status, ownsNodes: true, checks: fakeChecks(), events, dropped: 0, now, wall: now });
+    this.session.take({
+      type: 'data',
+      status,
+      ownsNodes: true,
+      checks: fakeChecks(),
+      events,
+      dropped: 0,
+      now,
+      wall: now,
+    });
     this.onFrame();
   }
 

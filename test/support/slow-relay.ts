@@ -8,7 +8,10 @@ export interface Relay {
   close(): void;
 }
 
-/** Opens a port in front of `endpoint` that adds `roundTripMs`, until the test ends. Both are written as `host:port`. */
+/**
+ * Opens a port in front of `endpoint` that adds `roundTripMs`, until the test ends. Both are
+ * written as `host:port`.
+ */
 export async function openSlowRelay(endpoint: string, roundTripMs: number): Promise<string> {
   const relay = await startSlowRelay(endpoint, { roundTripMs });
   onTestFinished(relay.close);
@@ -16,7 +19,10 @@ export async function openSlowRelay(endpoint: string, roundTripMs: number): Prom
 }
 
 /** `bytesPerMs` limits each direction of each connection. */
-export async function startSlowRelay(endpoint: string, { roundTripMs = 0, bytesPerMs = 0 }): Promise<Relay> {
+export async function startSlowRelay(
+  endpoint: string,
+  { roundTripMs = 0, bytesPerMs = 0 },
+): Promise<Relay> {
   const { hostname, port } = new URL(`tcp://${endpoint}`);
   const sockets = new Set<Socket>();
   const pass = (from: Socket, to: Socket): void => {

@@ -1,6 +1,9 @@
 /** The lines that every-surface.test.ts runs on each surface. */
 
-/** A line, its exit code, and a part of its JSON. Each row starts from the state that the rows above it leave. */
+/**
+ * A line, its exit code, and a part of its JSON. Each row starts from the state that the rows above
+ * it leave.
+ */
 export const TABLE: readonly (readonly [string, number, string])[] = [
   ['put x older', 0, '"revision":1'],
   ['put x newest', 0, '"revision":2'],

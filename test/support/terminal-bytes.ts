@@ -21,10 +21,21 @@ export const BYTES: readonly string[] = [
     '\x1b[<64;10;5M',
     '\x1b[<65;10;5M',
   ],
-  ...[':why leader\r', ':put a "x y"\r', ':range\r', ':help\r', '8kill n2\r', '\x1b[200~pasted\ntext\x1b[201~', '漢字👩‍👩‍👧'],
+  ...[
+    ':why leader\r',
+    ':put a "x y"\r',
+    ':range\r',
+    ':help\r',
+    '8kill n2\r',
+    '\x1b[200~pasted\ntext\x1b[201~',
+    '漢字👩‍👩‍👧',
+  ],
 ];
 
-/** What Ink and the console write: a copied text (OSC 52), screen switch, wrap, mouse, cursor, erasing, colours, synchronised frames, bracketed paste, and the question for the background. */
+/**
+ * What Ink and the console write: a copied text (OSC 52), screen switch, wrap, mouse, cursor,
+ * erasing, colours, synchronised frames, bracketed paste, and the question for the background.
+ */
 const OURS =
   // biome-ignore lint/suspicious/noControlCharactersInRegex: these are the sequences
   /\x1b\]52;c;[\w+/=]*\x07|\x1b\]11;\?\x1b\\|\x1b\[(?:\?(?:7|1000|1006|1049|25|2004|2026)[hl]|\d*[ABCDEFGJK]|\d*;?\d*H|[0-9;]*m)/g;

@@ -1,4 +1,6 @@
-/** Simulated nodes whose traces are sampled and collected by the same code as those of real nodes. */
+/**
+ * Simulated nodes whose traces are sampled and collected by the same code as those of real nodes.
+ */
 
 import { asMillis, type NodeId } from '../../src/base/brand.ts';
 import { RpcError } from '../../src/base/errors.ts';
@@ -22,7 +24,10 @@ type Listener = Parameters<ClusterClient['trace']>[2];
 interface Options {
   readonly nodes?: number;
   readonly seed?: number;
-  /** The nodes trace like release 0.10.0: without an opening burst, and without saying whether a notification is complete. */
+  /**
+   * The nodes trace like release 0.10.0: without an opening burst, and without saying whether a
+   * notification is complete.
+   */
   readonly isOld?: boolean;
   readonly isForbidden?: boolean;
 }
@@ -54,7 +59,10 @@ export class TracedCluster {
     const { kv, status } = env.driver;
     this.env = env;
     this.#options = options;
-    this.clock = { now: () => env.now, after: (ms, run) => kv.runtime.clock.after(asMillis(ms), run) };
+    this.clock = {
+      now: () => env.now,
+      after: (ms, run) => kv.runtime.clock.after(asMillis(ms), run),
+    };
     this.watch = new TraceWatch(
       { trace: (id, { isDetailed }, listener) => this.#subscribe(id, isDetailed, listener) },
       { status, onStatus: () => () => {} },
@@ -70,7 +78,10 @@ export class TracedCluster {
   }
 
   static async open(options: Options = {}): Promise<TracedCluster> {
-    const env = await VirtualEnvironment.open({ nodes: options.nodes ?? 5, snapshotEntries: null }, options.seed);
+    const env = await VirtualEnvironment.open(
+      { nodes: options.nodes ?? 5, snapshotEntries: null },
+      options.seed,
+    );
     // The first records of a term count as part of its election, and are never sampled.
     await env.pass(1_000);
     return new TracedCluster(env, options);
@@ -87,7 +98,10 @@ export class TracedCluster {
     if (exit !== 0) throw new Error(`${line}: ${lines.join(' ')}`);
   }
 
-  /** Runs a command as the console does, and returns what is known of its journey `waitMs` after its answer. */
+  /**
+   * Runs a command as the console does, and returns what is known of its journey `waitMs` after its
+   * answer.
+   */
   async type(line: string, waitMs = 2 * LIMITS.traceFlushMs): Promise<Journey | NoJourney> {
     const followed = this.#recorder.follow((found) => {
       this.found = found;
@@ -105,9 +119,14 @@ export class TracedCluster {
     this.clock.after(everyMs, () => this.startTraffic(everyMs));
   }
 
-  async #subscribe(id: NodeId, isDetailed: boolean, listener: Listener): Promise<readonly TraceRecord[]> {
+  async #subscribe(
+    id: NodeId,
+    isDetailed: boolean,
+    listener: Listener,
+  ): Promise<readonly TraceRecord[]> {
     if (this.#options.isForbidden) throw new RpcError('FORBIDDEN');
-    if (this.subscribeDelayMs > 0) await new Promise<void>((resolve) => this.clock.after(this.subscribeDelayMs, resolve));
+    if (this.subscribeDelayMs > 0)
+      await new Promise<void>((resolve) => this.clock.after(this.subscribeDelayMs, resolve));
     const node = this.#nodes.get(id) ?? this.#connect(id, listener);
     this.detailed[isDetailed ? 'add' : 'delete'](id);
     return node.publisher.subscribe(node.channel, isDetailed, 0);
@@ -142,7 +161,10 @@ export class TracedCluster {
     const node = this.#nodes.get(id);
     if (node === undefined) return;
     const isSampledOut =
-      this.#options.isOld && !record.isElection && this.detailed.has(id) && !node.oldSample.take(peer, record.time);
+      this.#options.isOld &&
+      !record.isElection &&
+      this.detailed.has(id) &&
+      !node.oldSample.take(peer, record.time);
     if (isSampledOut) node.oldOmitted += Number(isSent);
     else if (record.isElection || node.publisher.wants(peer, isSent)) node.publisher.add(record);
   }

@@ -1,4 +1,7 @@
-/** Vitest runs a setup file again for each test file. What this one imports runs only once in each worker. */
+/**
+ * Vitest runs a setup file again for each test file. What this one imports runs only once in each
+ * worker.
+ */
 import './direct-imports.ts';
 import './quiet-nodes.ts';
 import './seeded-properties.ts';

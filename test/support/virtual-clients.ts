@@ -14,7 +14,12 @@ export class VirtualClients {
   readonly #machine: ClientMachine;
 
   constructor(replicaSettings: ReplicaSettings) {
-    this.#cluster = simCluster({ replicaSettings, random: createSeededRandom(1).fork('cluster'), nodes: 1, valuesRepeat: true });
+    this.#cluster = simCluster({
+      replicaSettings,
+      random: createSeededRandom(1).fork('cluster'),
+      nodes: 1,
+      valuesRepeat: true,
+    });
     this.#machine = clientMachine(this.#cluster);
   }
 
@@ -45,8 +50,12 @@ export class VirtualClients {
     this.#cluster.network.delay(this.#machine.name, 'n1', ms);
   }
 
-  /** The error of a call that has just begun, and the time until it failed, to the nearest 10 ms. */
-  async failureOf(call: Promise<unknown>): Promise<{ readonly error: unknown; readonly afterMs: number }> {
+  /**
+   * The error of a call that has just begun, and the time until it failed, to the nearest 10 ms.
+   */
+  async failureOf(
+    call: Promise<unknown>,
+  ): Promise<{ readonly error: unknown; readonly afterMs: number }> {
     const { queue } = this.#cluster;
     const calledAt = queue.now;
     const error = await call.then(

@@ -1,7 +1,14 @@
-/** A simulated cluster that is recorded as a console records a real one. It also keeps the truth that a console cannot see. */
+/**
+ * A simulated cluster that is recorded as a console records a real one. It also keeps the truth
+ * that a console cannot see.
+ */
 
 import type { NodeId } from '../../src/base/brand.ts';
-import type { Moment, RecordingNavigator, TimeStep } from '../../src/console/state/recording-navigator.ts';
+import type {
+  Moment,
+  RecordingNavigator,
+  TimeStep,
+} from '../../src/console/state/recording-navigator.ts';
 import { VirtualEnvironment } from '../../src/lab/scenario/virtual-environment.ts';
 import type { ClusterEvent, ClusterStatus } from '../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../src/ops/cluster/recording/recording.ts';
@@ -37,7 +44,10 @@ export class WatchedSimulation {
   #lateEvents: ClusterEvent[] = [];
 
   static async open(seed: number, options: WatchOptions): Promise<WatchedSimulation> {
-    const env = await VirtualEnvironment.open({ nodes: options.nodes ?? 5, snapshotEntries: null }, seed);
+    const env = await VirtualEnvironment.open(
+      { nodes: options.nodes ?? 5, snapshotEntries: null },
+      seed,
+    );
     return new WatchedSimulation(env, seed % 2 === 0 ? 100 : 500, options);
   }
 
@@ -52,7 +62,8 @@ export class WatchedSimulation {
       if (node === null || raft === undefined) return;
       this.trace.push({ ...raft, node });
       const description = this.#formatter.describe(node, event.time, raft, ids.length);
-      if (description !== null) this.#report({ ...event, ...description, node, raft, time: this.#clockOf(node) });
+      if (description !== null)
+        this.#report({ ...event, ...description, node, raft, time: this.#clockOf(node) });
     });
   }
 
@@ -65,13 +76,19 @@ export class WatchedSimulation {
 
   /** Waits for a leader of a newer term, and for its followers. */
   async awaitElection(): Promise<void> {
-    const hasWinner = (): boolean => this.trace.some((event) => event.type === 'role' && event.role === 'leader');
+    const hasWinner = (): boolean =>
+      this.trace.some((event) => event.type === 'role' && event.role === 'leader');
     for (let waited = 0; waited < 40 && !hasWinner(); waited += 1) await this.pass(500);
     await this.pass(1_500);
   }
 
-  /** Gives each link between the first followers the flags of the command `link`, if any. Returns the faults' numbers. */
-  async setLinks(flagsOf: (from: NodeId, to: NodeId) => string | null): Promise<readonly (number | null)[]> {
+  /**
+   * Gives each link between the first followers the flags of the command `link`, if any. Returns
+   * the faults' numbers.
+   */
+  async setLinks(
+    flagsOf: (from: NodeId, to: NodeId) => string | null,
+  ): Promise<readonly (number | null)[]> {
     const faults: (number | null)[] = [];
     for (const from of this.firstFollowers) {
       for (const to of this.firstFollowers.filter((id) => id !== from)) {
@@ -91,15 +108,29 @@ export class WatchedSimulation {
     this.#report({ ...warning, node: null, kind: 'fault', text: `${type} ${node}`, fault });
     if (type === 'kill') this.#formatter.forget(node);
     if (type !== 'isolate')
-      this.#report({ ...warning, node, kind: 'process', text: type === 'kill' ? 'killed (pid 1)' : 'paused (pid 1)' });
+      this.#report({
+        ...warning,
+        node,
+        kind: 'process',
+        text: type === 'kill' ? 'killed (pid 1)' : 'paused (pid 1)',
+      });
   }
 
   async heal(fault: number | null): Promise<void> {
     const time = this.env.now;
-    const healed = this.env.driver.status().faults.filter(({ id }) => fault === null || id === fault);
+    const healed = this.env.driver
+      .status()
+      .faults.filter(({ id }) => fault === null || id === fault);
     await this.env.run(this.env.driver.act({ type: 'heal', fault }));
     for (const { id, label } of healed)
-      this.#report({ time, node: null, kind: 'fault', severity: 'info', text: `healed: ${label}`, fault: id });
+      this.#report({
+        time,
+        node: null,
+        kind: 'fault',
+        severity: 'info',
+        text: `healed: ${label}`,
+        fault: id,
+      });
   }
 
   /** A console polls the processes, so it may notice the return only after `noticeMs`. */
@@ -108,7 +139,15 @@ export class WatchedSimulation {
     await this.env.run(this.env.driver.act({ type, nodes: [node] }));
     await this.env.pass(noticeMs);
     const text = type === 'restart' ? 'started (pid 2)' : 'resumed (pid 1)';
-    this.#report({ time, node, kind: 'process', severity: 'info', text, action: type, fault: null });
+    this.#report({
+      time,
+      node,
+      kind: 'process',
+      severity: 'info',
+      text,
+      action: type,
+      fault: null,
+    });
   }
 
   #clockOf(node: NodeId): number {
@@ -125,11 +164,18 @@ export class WatchedSimulation {
     const { driver, now } = this.env;
     const truth = driver.status();
     const nodes = truth.nodes.map((node) => {
-      const status = this.#options.hasLinks ? (driver.reportedStatus(node.id) ?? node.status) : node.status;
+      const status = this.#options.hasLinks
+        ? (driver.reportedStatus(node.id) ?? node.status)
+        : node.status;
       return { ...node, status: status && { ...status, wallTime: this.#clockOf(node.id) } };
     });
     this.truthsByTime.set(now, truth);
-    this.recording.append({ ...truth, nodes }, this.#options.areEventsLate ? this.#lateEvents : this.#newEvents, now, now);
+    this.recording.append(
+      { ...truth, nodes },
+      this.#options.areEventsLate ? this.#lateEvents : this.#newEvents,
+      now,
+      now,
+    );
     this.#lateEvents = this.#newEvents;
     this.#newEvents = [];
   }

@@ -1,7 +1,10 @@
 /** The test that each runner runs, with the libraries as it has loaded them. */
 const assert = require('node:assert/strict');
 
-module.exports = async function failover({ ClusterError, RaftKvClient, RpcError }, { explore, startCluster }) {
+module.exports = async function failover(
+  { ClusterError, RaftKvClient, RpcError },
+  { explore, startCluster },
+) {
   const writesOnce = async (world) => {
     await world.spawn('app', async (client) => {
       assert.ok(client instanceof RaftKvClient);
@@ -27,10 +30,19 @@ module.exports = async function failover({ ClusterError, RaftKvClient, RpcError 
     await kv.put('after', 'failover');
     assert.notEqual(await cluster.leader(), leader);
     await cluster.heal();
-    assert.equal((await kv.get('after', { node: leader, consistency: 'stale' })).kv.value, 'failover');
+    assert.equal(
+      (await kv.get('after', { node: leader, consistency: 'stale' })).kv.value,
+      'failover',
+    );
     assert.deepEqual([...(await kv.getBytes('before'))], [0xff, 0]);
-    await assert.rejects(kv.put('', ''), (error) => error instanceof RpcError && error instanceof Error);
-    await assert.rejects(RaftKvClient.local({ home: cluster.home, cluster: 'missing' }), ClusterError);
+    await assert.rejects(
+      kv.put('', ''),
+      (error) => error instanceof RpcError && error instanceof Error,
+    );
+    await assert.rejects(
+      RaftKvClient.local({ home: cluster.home, cluster: 'missing' }),
+      ClusterError,
+    );
     await cluster.stop();
     await assert.rejects(kv.get('after', { deadlineMs: 100 }), { kind: 'NO_QUORUM' });
   } finally {

@@ -1,6 +1,7 @@
 /**
- * `npm run prove:windows` packs the build, and runs the tour on that package in a new installation of Wine. It fails if a process
- * is left. `--times N` repeats the tour, and `--check` only tests whether Wine and a source of node.exe are there.
+ * `npm run prove:windows` packs the build, and runs the tour on that package in a new installation
+ * of Wine. It fails if a process is left. `--times N` repeats the tour, and `--check` only tests
+ * whether Wine and a source of node.exe are there.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
@@ -21,15 +22,20 @@ function findProgram(...names: readonly string[]): string | undefined {
   return names.flatMap((name) => folders.map((folder) => join(folder, name))).find(existsSync);
 }
 
-const { values } = parseArgs({ options: { check: { type: 'boolean' }, times: { type: 'string', default: '1' } } });
+const { values } = parseArgs({
+  options: { check: { type: 'boolean' }, times: { type: 'string', default: '1' } },
+});
 assert.match(values.times, /^[1-9]\d*$/, '--times needs a positive number.');
 const wine = findProgram('wine64', 'wine');
 const server = findProgram('wineserver');
 const givenNode = process.env['WINDOWS_NODE'];
 const node = resolve(givenNode ?? join(NODE_CACHE, 'node.exe'));
-const canGetNode = existsSync(node) || (givenNode === undefined && findProgram('micromamba') !== undefined);
+const canGetNode =
+  existsSync(node) || (givenNode === undefined && findProgram('micromamba') !== undefined);
 if (wine === undefined || server === undefined || !canGetNode) {
-  console.error('This needs Wine (apt-get install wine64), and either micromamba or the node.exe of Node 22.22 in WINDOWS_NODE.');
+  console.error(
+    'This needs Wine (apt-get install wine64), and either micromamba or the node.exe of Node 22.22 in WINDOWS_NODE.',
+  );
   process.exit(1);
 }
 if (values.check) process.exit(0);
@@ -55,13 +61,19 @@ const env = {
   WINEDEBUG: '-all',
   WINEDLLOVERRIDES: 'mscoree,mshtml,winemenubuilder.exe=',
 };
-const succeeds = (program: string, args: readonly string[], timeout: number = TOUR_TIMEOUT_MS): boolean =>
-  spawnSync(program, args, { env, stdio: 'ignore', timeout }).status === 0;
+const succeeds = (
+  program: string,
+  args: readonly string[],
+  timeout: number = TOUR_TIMEOUT_MS,
+): boolean => spawnSync(program, args, { env, stdio: 'ignore', timeout }).status === 0;
 
 try {
   execFileSync(process.execPath, [join(ROOT, 'build/package.mjs'), folder]);
   execFileSync('tar', ['xzf', ...readdirSync(folder)], { cwd: folder });
-  assert(succeeds(wine, ['wineboot', '-i']) && succeeds(wine, ['winecfg', '-v', 'win10']), 'Wine did not start.');
+  assert(
+    succeeds(wine, ['wineboot', '-i']) && succeeds(wine, ['winecfg', '-v', 'win10']),
+    'Wine did not start.',
+  );
   const out = join(folder, 'out');
   const paths = [
     join(import.meta.dirname, 'wine-capture.mjs'),

@@ -1,6 +1,6 @@
 /**
- * `node test/tour/tour.ts [PACKAGE]` takes a local cluster of the built package through its whole life. It needs nothing but Node,
- * so it also runs on Windows and under Wine.
+ * `node test/tour/tour.ts [PACKAGE]` takes a local cluster of the built package through its whole
+ * life. It needs nothing but Node, so it also runs on Windows and under Wine.
  */
 import assert from 'node:assert/strict';
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
@@ -17,11 +17,19 @@ const PACKAGE = resolve(process.argv[2] ?? join(import.meta.dirname, '../..'));
 const TIMEOUT_MS = 120_000;
 const WRITES_PER_FAULT = 20;
 
-const { RaftKvClient }: typeof Library = await import(pathToFileURL(join(PACKAGE, 'dist/client.js')).href);
+const { RaftKvClient }: typeof Library = await import(
+  pathToFileURL(join(PACKAGE, 'dist/client.js')).href
+);
 const root = mkdtempSync(join(tmpdir(), 'raftkv-tour-'));
 const home = join(root, '我的 clusters');
 const dir = join(home, 'default');
-const env = { ...process.env, RAFTKV_HOME: home, XDG_CONFIG_HOME: root, XDG_STATE_HOME: root, TERM: 'xterm' };
+const env = {
+  ...process.env,
+  RAFTKV_HOME: home,
+  XDG_CONFIG_HOME: root,
+  XDG_STATE_HOME: root,
+  TERM: 'xterm',
+};
 
 interface Program {
   readonly child: ChildProcessWithoutNullStreams;
@@ -31,7 +39,11 @@ interface Program {
 
 interface Status {
   readonly leader: string | null;
-  readonly nodes: readonly { readonly id: string; readonly pid: number | null; readonly state: string }[];
+  readonly nodes: readonly {
+    readonly id: string;
+    readonly pid: number | null;
+    readonly state: string;
+  }[];
 }
 
 const programs: Program[] = [];
@@ -39,16 +51,24 @@ const acknowledged: string[] = [];
 let passed = 0;
 
 function launch(args: readonly string[], nodeFlags: readonly string[] = []): Program {
-  const child = spawn(process.execPath, [...nodeFlags, join(PACKAGE, 'bin/raftkv-tui.js'), ...args], {
-    env,
-    timeout: 2 * TIMEOUT_MS,
-  });
+  const child = spawn(
+    process.execPath,
+    [...nodeFlags, join(PACKAGE, 'bin/raftkv-tui.js'), ...args],
+    {
+      env,
+      timeout: 2 * TIMEOUT_MS,
+    },
+  );
   const output = { out: '', err: '' };
   for (const name of ['out', 'err'] as const)
     child[`std${name}`].setEncoding('utf8').on('data', (text: string) => {
       output[name] += text;
     });
-  const program = { child, output, exited: new Promise<number | null>((done) => child.on('close', done)) };
+  const program = {
+    child,
+    output,
+    exited: new Promise<number | null>((done) => child.on('close', done)),
+  };
   programs.push(program);
   return program;
 }
@@ -59,8 +79,13 @@ async function run(...args: readonly string[]): Promise<string> {
   return output.out;
 }
 
-async function until<T>(what: string, probe: () => T | null | false | Promise<T | null | false>): Promise<T> {
-  return (await poll(probe, { timeoutMs: TIMEOUT_MS })) ?? assert.fail(`Timed out waiting for ${what}.`);
+async function until<T>(
+  what: string,
+  probe: () => T | null | false | Promise<T | null | false>,
+): Promise<T> {
+  return (
+    (await poll(probe, { timeoutMs: TIMEOUT_MS })) ?? assert.fail(`Timed out waiting for ${what}.`)
+  );
 }
 
 async function readStatus(): Promise<Status> {
@@ -70,7 +95,8 @@ async function readStatus(): Promise<Status> {
   return JSON.parse(output.out || assert.fail(output.err));
 }
 
-const findLeader = (): Promise<string> => until('a leader', async () => (await readStatus()).leader);
+const findLeader = (): Promise<string> =>
+  until('a leader', async () => (await readStatus()).leader);
 
 async function step(name: string, work: () => Promise<unknown>): Promise<void> {
   await work();
@@ -98,7 +124,10 @@ async function whileWriting(work: () => Promise<unknown>): Promise<void> {
 }
 
 /** `state` is the one in which the fault must leave the process of the old leader. */
-async function surviveFault(state: string, faultOn: (leader: string) => readonly string[]): Promise<void> {
+async function surviveFault(
+  state: string,
+  faultOn: (leader: string) => readonly string[],
+): Promise<void> {
   const old = await findLeader();
   await run('fault', ...faultOn(old), '--yes');
   const wanted = acknowledged.length + WRITES_PER_FAULT;
@@ -146,13 +175,15 @@ async function removeBesideConsole(): Promise<void> {
       return stripVTControlCharacters(output.out).includes(text);
     });
   await shown('5/5 up');
-  // With its first fault, the console starts a guard, which is one more process that could hold the folder.
+  // With its first fault, the console starts a guard, which is one more process that could hold the
+  // folder.
   child.stdin.write(':pause n5\r');
   await until('n5 to pause', async () => (await readStatus()).nodes.at(-1)?.state === 'paused');
   // A node must be found without this file too.
   rmSync(join(dir, 'n1/pid.json'));
   assert.match(await run('stop'), /stopped n1, n2, n3, n4, n5/);
-  for (const id of ['n1', 'n5']) assert.match(readFileSync(join(dir, id, 'node.log'), 'utf8'), /"stopping"/);
+  for (const id of ['n1', 'n5'])
+    assert.match(readFileSync(join(dir, id, 'node.log'), 'utf8'), /"stopping"/);
   await run('rm', '--yes');
   assert.deepEqual(readdirSync(home), []);
   assert.equal(child.exitCode, null, output.err);
@@ -165,12 +196,18 @@ try {
   await step('five nodes start', () => run('start', '5', '--detach'));
   await step('a second node is refused on the same folder', refuseSecondOwner);
   await whileWriting(async () => {
-    await step('writes continue during a kill', () => surviveFault('down', (leader) => ['kill', leader]));
-    await step('writes continue during a pause', () => surviveFault('paused', (leader) => ['pause', leader]));
+    await step('writes continue during a kill', () =>
+      surviveFault('down', (leader) => ['kill', leader]),
+    );
+    await step('writes continue during a pause', () =>
+      surviveFault('paused', (leader) => ['pause', leader]),
+    );
     await step('writes continue during a partition', () => surviveFault('up', partitionAround));
     await step('all nodes are killed', () => run('fault', 'kill', 'all', '--yes'));
   });
-  await step('the cluster starts again', async () => assert.match(await run('start', '--detach'), /resumed: 5 nodes/));
+  await step('the cluster starts again', async () =>
+    assert.match(await run('start', '--detach'), /resumed: 5 nodes/),
+  );
   await step(`all ${acknowledged.length} acknowledged writes are there`, checkWrites);
   await step('the cluster is removed beside an attached console', removeBesideConsole);
   rmSync(root, { recursive: true, maxRetries: 5 });

@@ -1,4 +1,6 @@
-/** A preload for every process under Wine. It refuses what Wine allows and real Windows does not. */
+/**
+ * A preload for every process under Wine. It refuses what Wine allows and real Windows does not.
+ */
 import childProcess from 'node:child_process';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -40,7 +42,10 @@ function refuseOpenFolder(from) {
 
 const scanned = new Set();
 
-/** A virus scanner opens each new file for a moment. The cache of compiled code is spared, since it does not try again. */
+/**
+ * A virus scanner opens each new file for a moment. The cache of compiled code is spared, since it
+ * does not try again.
+ */
 function refuseFirstRename(from) {
   if (/\bcompiled\b/.test(from) || scanned.has(from)) return;
   scanned.add(from);
@@ -48,7 +53,8 @@ function refuseFirstRename(from) {
 }
 
 function refuseTruncatingWhileAppending() {
-  const appends = (flags) => (typeof flags === 'string' ? flags.includes('a') : (flags & fs.constants.O_APPEND) !== 0);
+  const appends = (flags) =>
+    typeof flags === 'string' ? flags.includes('a') : (flags & fs.constants.O_APPEND) !== 0;
   const refusal = () => systemError('EPERM', 'ftruncate: the file is open for appending');
   const { open } = fs.promises;
   fs.promises.open = async (path, flags, mode) => {
@@ -65,7 +71,8 @@ function refuseUnixPrograms() {
       apply(original, self, args) {
         const [program, , options] = args;
         if (UNIX_PROGRAM.test(program)) throw systemError('ENOENT', `Windows has no ${program}`);
-        if (options?.detached && !options.windowsHide) throw new Error(`${program} would open a window`);
+        if (options?.detached && !options.windowsHide)
+          throw new Error(`${program} would open a window`);
         return original.apply(self, args);
       },
     });
@@ -75,5 +82,6 @@ function refuseUnixPrograms() {
 checkBefore('rename', (from) => refuseFirstRename(from) ?? refuseOpenFolder(from));
 refuseTruncatingWhileAppending();
 refuseUnixPrograms();
-for (const name of ['LANG', 'LC_ALL', 'LC_CTYPE', 'LC_MESSAGES', 'HOME', 'SHELL']) delete process.env[name];
+for (const name of ['LANG', 'LC_ALL', 'LC_CTYPE', 'LC_MESSAGES', 'HOME', 'SHELL'])
+  delete process.env[name];
 syncBuiltinESMExports();

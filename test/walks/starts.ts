@@ -1,4 +1,6 @@
-/** Where walks begin: at each step of each kind of member change, in clusters of each small size. */
+/**
+ * Where walks begin: at each step of each kind of member change, in clusters of each small size.
+ */
 import { assert } from '../../src/base/assert.ts';
 import { asNodeId, type NodeId } from '../../src/base/brand.ts';
 import type { MembershipChange } from '../../src/store/raft/members/change.ts';
@@ -17,17 +19,40 @@ interface Kind {
   readonly hasLearner?: boolean;
   readonly startsNode?: boolean;
   readonly losesHandovers?: boolean;
-  /** A write follows the change at once, and a follower needs more than an election timeout for each write to its disk. */
+  /**
+   * A write follows the change at once, and a follower needs more than an election timeout for each
+   * write to its disk.
+   */
   readonly isSlow?: boolean;
 }
 
-export const add = (id: NodeId): MembershipChange => ({ type: 'add', id, url: `ws://${id}`, staysLearner: false });
+export const add = (id: NodeId): MembershipChange => ({
+  type: 'add',
+  id,
+  url: `ws://${id}`,
+  staysLearner: false,
+});
 
 const KINDS: readonly Kind[] = [
   { name: 'add a node', sizes: [1, 2, 3], change: (_, extra) => add(extra), startsNode: true },
-  { name: 'add a node that does not run', sizes: [2, 3, 4], change: (_, extra) => add(extra), weight: 2 },
-  { name: 'promote a learner', sizes: [1, 2, 3, 4], change: (_, id) => ({ type: 'promote', id }), hasLearner: true },
-  { name: 'remove a learner', sizes: [2, 3], change: (_, id) => ({ type: 'remove', id }), hasLearner: true },
+  {
+    name: 'add a node that does not run',
+    sizes: [2, 3, 4],
+    change: (_, extra) => add(extra),
+    weight: 2,
+  },
+  {
+    name: 'promote a learner',
+    sizes: [1, 2, 3, 4],
+    change: (_, id) => ({ type: 'promote', id }),
+    hasLearner: true,
+  },
+  {
+    name: 'remove a learner',
+    sizes: [2, 3],
+    change: (_, id) => ({ type: 'remove', id }),
+    hasLearner: true,
+  },
   { name: 'remove a follower', sizes: [2, 3, 4, 5], change: (id) => ({ type: 'remove', id }) },
   { name: 'remove the leader', sizes: [2, 3, 4], change: () => ({ type: 'remove', id: LEADER }) },
   {
@@ -51,13 +76,20 @@ const KINDS: readonly Kind[] = [
     hasLearner: true,
     isSlow: true,
   },
-  { name: 'move a follower', sizes: [2, 3], change: (id) => ({ type: 'update', id, url: 'ws://moved' }) },
+  {
+    name: 'move a follower',
+    sizes: [2, 3],
+    change: (id) => ({ type: 'update', id, url: 'ws://moved' }),
+  },
 ];
 
 export interface Start {
   readonly kind: Kind;
   readonly size: number;
-  /** How often a node's term, log, disk or commit index has changed since the leader accepted the change. */
+  /**
+   * How often a node's term, log, disk or commit index has changed since the leader accepted the
+   * change.
+   */
   readonly step: number;
 }
 
@@ -68,7 +100,8 @@ export function listStarts(): readonly (readonly Start[])[] {
       const world = begin({ kind, size, step: 0 }, 1, false);
       let steps = 0;
       // The election after a leader has left is not part of the change.
-      while (world.leaders.length + world.cluster.wire.length > 0 && advance(world, kind)) steps += 1;
+      while (world.leaders.length + world.cluster.wire.length > 0 && advance(world, kind))
+        steps += 1;
       return Array.from({ length: steps + 1 }, (_, step) => ({ kind, size, step }));
     }),
   );
@@ -78,7 +111,12 @@ export function begin({ kind, size, step }: Start, seed: number, hasLeases: bool
   const extra = asNodeId(`n${size + 1}`);
   const voters = Array.from({ length: size }, (_, place) => `n${place + 1}`);
   const learners = kind.hasLearner ? [extra] : [];
-  const world = new World({ ids: [...voters, ...learners], learners, seed, ...(hasLeases ? { leaseMs: ELECTION_MS / 2 } : {}) });
+  const world = new World({
+    ids: [...voters, ...learners],
+    learners,
+    seed,
+    ...(hasLeases ? { leaseMs: ELECTION_MS / 2 } : {}),
+  });
   const { cluster } = world;
   world.losesHandovers = kind.losesHandovers === true;
   world.pass(0);
@@ -93,12 +131,16 @@ export function begin({ kind, size, step }: Start, seed: number, hasLeases: bool
   return world;
 }
 
-/** Runs until a node's state changes. Returns false if none does for longer than an election timeout. */
+/**
+ * Runs until a node's state changes. Returns false if none does for longer than an election
+ * timeout.
+ */
 function advance(world: World, { isSlow }: Kind): boolean {
   const { cluster, hung } = world;
   const state = (): number =>
     world.running.reduce(
-      (sum, { core }) => sum + (core ? core.term + core.lastIndex + core.durableIndex + core.commitIndex : 0),
+      (sum, { core }) =>
+        sum + (core ? core.term + core.lastIndex + core.durableIndex + core.commitIndex : 0),
       0,
     );
   const before = state();

@@ -1,6 +1,6 @@
 /**
- * One short random walk on the real core: a few coarse actions from the middle of a member change, then a check of progress.
- * CoreCluster checks Raft's invariants after every step.
+ * One short random walk on the real core: a few coarse actions from the middle of a member change,
+ * then a check of progress. CoreCluster checks Raft's invariants after every step.
  */
 import { assert } from '../../src/base/assert.ts';
 import { asLogIndex, asNodeId, type NodeId } from '../../src/base/brand.ts';
@@ -11,7 +11,9 @@ import { add, begin, listStarts } from './starts.ts';
 import { TICK_MS, type World } from './world.ts';
 
 export const STARTS = listStarts();
-const WEIGHTED_STARTS = STARTS.flatMap((starts) => Array.from({ length: starts[0]?.kind.weight ?? 1 }, () => starts));
+const WEIGHTED_STARTS = STARTS.flatMap((starts) =>
+  Array.from({ length: starts[0]?.kind.weight ?? 1 }, () => starts),
+);
 const MAX_PHASES = 5;
 const ALL_WAVES = 20;
 const PROGRESS_MS = 40 * ELECTION_MS;
@@ -35,10 +37,14 @@ class Walk {
   readonly #random: RandomSource;
   readonly #world: World;
   readonly #steps: string[];
-  readonly #faults: { readonly name: string; readonly end: () => void; readonly phases: number }[] = [];
+  readonly #faults: { readonly name: string; readonly end: () => void; readonly phases: number }[] =
+    [];
   #recent: readonly NodeId[] = [asNodeId('n1')];
   #lostDisks = 0;
-  /** Until then a leader may trust answers to an unfinished removal. A disk lost meanwhile could be that of the last voter. */
+  /**
+   * Until then a leader may trust answers to an unfinished removal. A disk lost meanwhile could be
+   * that of the last voter.
+   */
   #answersHoldUntil = 0;
 
   constructor(seed: number, steps: string[]) {
@@ -46,14 +52,23 @@ class Walk {
     const start = this.#pick(this.#pick(WEIGHTED_STARTS));
     this.#steps = steps;
     const hasLeases = this.#chance(0.5);
-    steps.push(`${start.kind.name}, ${start.size} voters, step ${start.step}${hasLeases ? ', with leases' : ''}`);
+    steps.push(
+      `${start.kind.name}, ${start.size} voters, step ${start.step}${hasLeases ? ', with leases' : ''}`,
+    );
     this.#world = begin(start, seed, hasLeases);
   }
 
   run(): void {
     const world = this.#world;
-    const groups = [this.#lostDisk(), this.#linkFaults(), this.#stalls(), this.#elections(), this.#requests()];
-    // Each walk draws from two or three groups only, so that a certain sequence of actions is common in some walks.
+    const groups = [
+      this.#lostDisk(),
+      this.#linkFaults(),
+      this.#stalls(),
+      this.#elections(),
+      this.#requests(),
+    ];
+    // Each walk draws from two or three groups only, so that a certain sequence of actions is
+    // common in some walks.
     const drawn = [this.#chance(0.4) ? this.#lostDisk() : this.#pick(groups), this.#pick(groups)];
     if (this.#chance(0.3)) drawn.push(this.#pick(groups));
     const remembersMembers = this.#chance(0.5);
@@ -63,7 +78,9 @@ class Walk {
       do this.#act(...this.#pick(Object.entries(this.#pick(drawn))));
       while (this.#chance(0.25));
       const waves = this.#pick([0, 1, 2, ALL_WAVES]);
-      const ms = this.#pick(left === 1 ? [HEARTBEAT_MS, 2 * ELECTION_MS] : [0, 0, HEARTBEAT_MS, 2 * ELECTION_MS]);
+      const ms = this.#pick(
+        left === 1 ? [HEARTBEAT_MS, 2 * ELECTION_MS] : [0, 0, HEARTBEAT_MS, 2 * ELECTION_MS],
+      );
       this.#steps.push(`${waves} waves, ${ms} ms`);
       for (let wave = 0; wave < waves && world.wave(); wave += 1);
       this.#wait(ms);
@@ -142,7 +159,8 @@ class Walk {
     const world = this.#world;
     return {
       write: () => {
-        for (const leader of world.leaders) world.cluster.propose(leader, `write ${this.#steps.length}`);
+        for (const leader of world.leaders)
+          world.cluster.propose(leader, `write ${this.#steps.length}`);
       },
       'remove A, or add a node': (id) => (this.#chance(0.7) ? this.#remove(id) : this.#add()),
     };
@@ -180,7 +198,8 @@ class Walk {
     for (const leader of world.leaders) cluster.changeMembers(leader, { type: 'remove', id });
     world.flow();
     for (const leader of world.leaders) {
-      if (!cluster.changeMembers(leader, { type: 'remove', id }).ok) this.#answersHoldUntil = cluster.now + 2 * ELECTION_MS;
+      if (!cluster.changeMembers(leader, { type: 'remove', id }).ok)
+        this.#answersHoldUntil = cluster.now + 2 * ELECTION_MS;
     }
   }
 
@@ -191,7 +210,10 @@ class Walk {
     for (const leader of leaders) cluster.changeMembers(leader, add(id));
   }
 
-  /** No node has heard a leader for an election timeout, and this one notices first. A leader steps down. */
+  /**
+   * No node has heard a leader for an election timeout, and this one notices first. A leader steps
+   * down.
+   */
   #timeOut(id: NodeId): void {
     const { cluster, paused } = this.#world;
     if (cluster.node(id).core === null || paused.has(id)) return;
@@ -209,15 +231,18 @@ class Walk {
   }
 
   /**
-   * All members must apply one more entry and have whole disks. An operator starts a node that was down once it is in some log,
-   * and may shut down a removed one. In a part of the walks, a round trip takes longer than a heartbeat.
+   * All members must apply one more entry and have whole disks. An operator starts a node that was
+   * down once it is in some log, and may shut down a removed one. In a part of the walks, a round
+   * trip takes longer than a heartbeat.
    */
   #expectProgress(): void {
     const world = this.#world;
     const { cluster } = world;
     const isDistant = this.#chance(0.2);
     const stopsRemoved = this.#lostDisks <= 1 && this.#chance(0.5);
-    this.#steps.push(`heal${isDistant ? ', at a distance' : ''}${stopsRemoved ? ', stop removed nodes' : ''}`);
+    this.#steps.push(
+      `heal${isDistant ? ', at a distance' : ''}${stopsRemoved ? ', stop removed nodes' : ''}`,
+    );
     let written: { readonly index: number; readonly term: number } | null = null;
     for (const end = cluster.now + PROGRESS_MS; ; ) {
       if (isDistant) world.wave();
@@ -229,8 +254,11 @@ class Walk {
         written = result.ok ? result.at : null;
         if (!isDistant) world.flow();
       }
-      if (leader !== null && written !== null && this.#haveAllApplied(leader, written.index)) return;
-      assert(cluster.now < end, 'a healed cluster makes progress', () => cluster.up().map(({ id }) => this.#describe(id)));
+      if (leader !== null && written !== null && this.#haveAllApplied(leader, written.index))
+        return;
+      assert(cluster.now < end, 'a healed cluster makes progress', () =>
+        cluster.up().map(({ id }) => this.#describe(id)),
+      );
       const next = Math.min(...cluster.up().map(({ core }) => core?.deadline ?? 0)) - cluster.now;
       world.pass(isDistant ? HEARTBEAT_MS : Math.min(Math.max(next, 1), ELECTION_MS));
     }
@@ -241,16 +269,23 @@ class Walk {
     const cores = cluster.up().flatMap(({ core }) => core ?? []);
     const committed = cores.filter((core) => core.areMembersCommitted);
     for (const { core, id } of cluster.nodes.values()) {
-      const isRemoved = stopsRemoved && committed.some(({ configuration }) => configuration.removed?.includes(id));
+      const isRemoved =
+        stopsRemoved && committed.some(({ configuration }) => configuration.removed?.includes(id));
       if (isRemoved && core !== null) this.#world.stop(id);
       if (isRemoved || core !== null) continue;
       // A change that only a deposed leader has is about to be dropped.
       const leader = cluster.leader();
-      const deciding = leader === null ? cores.filter((each) => each.lastIndex > 0) : [cluster.core(leader)];
+      const deciding =
+        leader === null ? cores.filter((each) => each.lastIndex > 0) : [cluster.core(leader)];
       const newest = deciding
-        .toSorted((a, b) => (a.termAt(a.lastIndex) ?? 0) - (b.termAt(b.lastIndex) ?? 0) || a.lastIndex - b.lastIndex)
+        .toSorted(
+          (a, b) =>
+            (a.termAt(a.lastIndex) ?? 0) - (b.termAt(b.lastIndex) ?? 0) ||
+            a.lastIndex - b.lastIndex,
+        )
         .at(-1);
-      if (newest !== undefined && listMemberIds(newest.configuration).includes(id)) cluster.start(id);
+      if (newest !== undefined && listMemberIds(newest.configuration).includes(id))
+        cluster.start(id);
     }
   }
 
@@ -261,11 +296,16 @@ class Walk {
       const { appliedIndex, core } = cluster.node(id);
       return core !== null && appliedIndex >= asLogIndex(index) && !cluster.status(id).repairing;
     };
-    return areMembersCommitted && configuration.outgoing.length === 0 && listMemberIds(configuration).every(hasApplied);
+    return (
+      areMembersCommitted &&
+      configuration.outgoing.length === 0 &&
+      listMemberIds(configuration).every(hasApplied)
+    );
   }
 
   #describe(id: NodeId): string {
-    const { commitIndex, configuration, lastIndex, lastTerm, repairing, role, term, waitsFor } = this.#world.cluster.status(id);
+    const { commitIndex, configuration, lastIndex, lastTerm, repairing, role, term, waitsFor } =
+      this.#world.cluster.status(id);
     const state = waitsFor ?? (repairing ? 'repairing' : 'whole');
     const { outgoing, voters } = configuration;
     return `${id}: ${role} of term ${term}, log ${lastIndex}/${lastTerm}, commit ${commitIndex}, voters ${voters}/${outgoing}, ${state}`;

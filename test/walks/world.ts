@@ -1,8 +1,14 @@
-/** Hand-driven cores with links that can be held, disks that can hang and processes that can stand still. */
+/**
+ * Hand-driven cores with links that can be held, disks that can hang and processes that can stand
+ * still.
+ */
 import { assert } from '../../src/base/assert.ts';
 import type { NodeId } from '../../src/base/brand.ts';
 import { initialMembership } from '../../src/store/node/config/config.ts';
-import { decodeConfiguration, MembershipHistory } from '../../src/store/raft/log/membership-history.ts';
+import {
+  decodeConfiguration,
+  MembershipHistory,
+} from '../../src/store/raft/log/membership-history.ts';
 import type { RaftMessage } from '../../src/store/raft/messages.ts';
 import { containsVoterMajority, listMemberIds } from '../../src/store/raft/quorum.ts';
 import { type ClusterOptions, CoreCluster, type CoreNode } from '../support/core-cluster.ts';
@@ -21,7 +27,12 @@ export class World {
   losesHandovers = false;
 
   constructor(options: ClusterOptions) {
-    this.cluster = new CoreCluster({ ...options, hellos: true, quickDisks: false, sharesMessages: true });
+    this.cluster = new CoreCluster({
+      ...options,
+      hellos: true,
+      quickDisks: false,
+      sharesMessages: true,
+    });
     const { nodes } = this.cluster;
     this.cluster.accepts = ({ from, to, type }) =>
       nodes.get(to)?.core != null &&
@@ -40,7 +51,9 @@ export class World {
 
   /** Deposed leaders that have not noticed it are among them. */
   get leaders(): readonly NodeId[] {
-    return this.running.map(({ id }) => id).filter((id) => this.cluster.status(id).role === 'leader');
+    return this.running
+      .map(({ id }) => id)
+      .filter((id) => this.cluster.status(id).role === 'leader');
   }
 
   /** Completes one write or delivers one message. Returns false if nothing can move. */
@@ -52,7 +65,10 @@ export class World {
     return writer !== undefined || message !== undefined;
   }
 
-  /** Delivers the messages that are in flight now, but not the answers to them. Returns false if there were none. */
+  /**
+   * Delivers the messages that are in flight now, but not the answers to them. Returns false if
+   * there were none.
+   */
   wave(): boolean {
     this.#write();
     const { wire } = this.cluster;
@@ -64,7 +80,8 @@ export class World {
   }
 
   flow(): void {
-    for (let waves = 0; this.wave(); waves += 1) assert(waves < 1_000, 'the exchange of messages ends');
+    for (let waves = 0; this.wave(); waves += 1)
+      assert(waves < 1_000, 'the exchange of messages ends');
   }
 
   pass(ms: number): void {
@@ -112,29 +129,48 @@ export class World {
     const { configuration: first } = this.cluster;
     for (const node of this.running) {
       if (!node.core?.areMembersCommitted || node.core.memberList.since === 0) continue;
-      const members = listMemberIds(node.core.configuration).map((id) => ({ id, url: `ws://${id}` }));
-      node.configuration = initialMembership({ id: node.id, joins: !first.voters.includes(node.id), members });
+      const members = listMemberIds(node.core.configuration).map((id) => ({
+        id,
+        url: `ws://${id}`,
+      }));
+      node.configuration = initialMembership({
+        id: node.id,
+        joins: !first.voters.includes(node.id),
+        members,
+      });
     }
   }
 
-  /** Whether the whole disks would still meet every majority, in each configuration that some node has or is being sent. */
+  /**
+   * Whether the whole disks would still meet every majority, in each configuration that some node
+   * has or is being sent.
+   */
   canLoseDisk(id: NodeId): boolean {
     // A node that starts as the only voter has no one to ask (docs/decisions/0015-identity.md).
-    if ((this.cluster.node(id).configuration ?? this.cluster.configuration).voters.join() === id) return false;
+    if ((this.cluster.node(id).configuration ?? this.cluster.configuration).voters.join() === id)
+      return false;
     const nodes = [...this.cluster.nodes.values()];
-    const isLost = ({ disk }: CoreNode): boolean => disk.hasLostData && (disk.isEmpty || disk.hardState.repairFrom !== null);
+    const isLost = ({ disk }: CoreNode): boolean =>
+      disk.hasLostData && (disk.isEmpty || disk.hardState.repairFrom !== null);
     const lost = new Set([id, ...nodes.filter(isLost).map((node) => node.id)]);
-    const sent = this.cluster.wire.flatMap((message) => (message.type === 'append-request' ? message.entries : []));
-    const coming = sent.flatMap(({ data, kind }) => (kind === 'config' ? (decodeConfiguration(data) ?? []) : []));
+    const sent = this.cluster.wire.flatMap((message) =>
+      message.type === 'append-request' ? message.entries : [],
+    );
+    const coming = sent.flatMap(({ data, kind }) =>
+      kind === 'config' ? (decodeConfiguration(data) ?? []) : [],
+    );
     if (coming.some((configuration) => containsVoterMajority(configuration, lost))) return false;
     return nodes.every(({ core, disk }) => {
       const stored = new MembershipHistory(this.cluster.configuration, disk.entries).current;
-      return [stored, core?.configuration ?? stored].every((configuration) => !containsVoterMajority(configuration, lost));
+      return [stored, core?.configuration ?? stored].every(
+        (configuration) => !containsVoterMajority(configuration, lost),
+      );
     });
   }
 
   #tellEnds(type: 'peer-opened' | 'peer-closed', a: NodeId, b: NodeId): void {
-    for (const { id } of this.running) if (id === a || id === b) this.cluster.step(id, { type, peer: id === a ? b : a });
+    for (const { id } of this.running)
+      if (id === a || id === b) this.cluster.step(id, { type, peer: id === a ? b : a });
   }
 
   #canWrite({ id, unsynced }: CoreNode): boolean {

@@ -9,7 +9,10 @@ const UNIT_BYTES: Readonly<Record<string, number>> = {
   t: 1_024 ** 4,
 };
 
-/** Parses a size in bytes: `512MiB`, `512M`, `1.5 GB` or a plain number. All units are powers of 1,024. Throws UsageError. */
+/**
+ * Parses a size in bytes: `512MiB`, `512M`, `1.5 GB` or a plain number. All units are powers of
+ * 1,024. Throws UsageError.
+ */
 export function parseByteSize(text: string): number {
   const [, amount, unit = ''] = /^(\d+(?:\.\d+)?) ?([bkmgt]?)(?:i?b)?$/i.exec(text) ?? [];
   const bytes = Math.floor(Number(amount) * (UNIT_BYTES[unit.toLowerCase()] ?? Number.NaN));
@@ -22,7 +25,8 @@ export function formatByteSize(bytes: number): string {
   if (bytes < 1_024) return `${bytes} B`;
   let size = bytes / 1_024;
   for (const unit of ['KiB', 'MiB', 'GiB']) {
-    if (size < 1_024 || unit === 'GiB') return `${size < 10 ? size.toFixed(1) : Math.round(size)} ${unit}`;
+    if (size < 1_024 || unit === 'GiB')
+      return `${size < 10 ? size.toFixed(1) : Math.round(size)} ${unit}`;
     size /= 1_024;
   }
   return `${bytes} B`;

@@ -4,8 +4,8 @@ import { lazyValue } from '../once.ts';
 import { escapeForTerminal } from '../safe.ts';
 
 /**
- * Characters that every terminal draws in one cell: ASCII and the glyphs of this program, including Braille. Most text
- * consists of them and needs no costly measuring.
+ * Characters that every terminal draws in one cell: ASCII and the glyphs of this program, including
+ * Braille. Most text consists of them and needs no costly measuring.
  */
 const SINGLES = widthTable(
   [0x20, 0x7e],
@@ -26,14 +26,19 @@ const segmenter = lazyValue(() => new Intl.Segmenter(undefined, { granularity: '
 /** A longer grapheme consists of stacked marks, and is cut. */
 const UNITS_PER_CELL = 16;
 
-/** A table with a 1 for each code unit in the ranges. A loop over it is faster than a regular expression. */
+/**
+ * A table with a 1 for each code unit in the ranges. A loop over it is faster than a regular
+ * expression.
+ */
 function widthTable(...ranges: readonly (readonly [number, number])[]): Uint8Array {
   const table = new Uint8Array(0x2900);
   for (const [first, last] of ranges) table.fill(1, first, last + 1);
   return table;
 }
 
-/** Whether each code unit of the text is a visible character that takes one cell in every terminal. */
+/**
+ * Whether each code unit of the text is a visible character that takes one cell in every terminal.
+ */
 export function isSingleWidthText(text: string): boolean {
   for (let i = 0; i < text.length; i += 1) {
     if (!isSingleWidthCodeUnit(text.charCodeAt(i))) return false;
@@ -41,11 +46,13 @@ export function isSingleWidthText(text: string): boolean {
   return true;
 }
 
-const isSingleWidthCodeUnit = (unit: number): boolean => unit < SINGLES.length && SINGLES[unit] === 1;
+const isSingleWidthCodeUnit = (unit: number): boolean =>
+  unit < SINGLES.length && SINGLES[unit] === 1;
 
 /**
- * Returns the number of cells that a terminal may need for a text. Some terminals draw a Hindi syllable or an emoji
- * with a skin tone as one character, others draw each code point separately. The larger width counts.
+ * Returns the number of cells that a terminal may need for a text. Some terminals draw a Hindi
+ * syllable or an emoji with a skin tone as one character, others draw each code point separately.
+ * The larger width counts.
  */
 export function measureTextWidth(text: string): number {
   if (isSingleWidthText(text)) return text.length;
@@ -71,8 +78,13 @@ function measureCodeUnit(unit: string): number {
   return width;
 }
 
-/** Splits text into parts that have the same width in every terminal, and parts whose width may differ. */
-export function splitByWidthCertainty(text: string): readonly { readonly text: string; readonly isCertain: boolean }[] {
+/**
+ * Splits text into parts that have the same width in every terminal, and parts whose width may
+ * differ.
+ */
+export function splitByWidthCertainty(
+  text: string,
+): readonly { readonly text: string; readonly isCertain: boolean }[] {
   const parts: { text: string; isCertain: boolean }[] = [];
   for (const { segment } of segmenter().segment(text)) {
     const isCertain = isSingleWidthText(segment);
@@ -86,7 +98,8 @@ export function splitByWidthCertainty(text: string): readonly { readonly text: s
 /** Truncates text to `width` cells, marking the cut with a one-cell `ellipsis`. */
 export function truncateTextToWidth(text: string, width: number, ellipsis: string): string {
   if (width <= 0) return '';
-  if (isSingleWidthText(text)) return text.length <= width ? text : text.slice(0, width - 1) + ellipsis;
+  if (isSingleWidthText(text))
+    return text.length <= width ? text : text.slice(0, width - 1) + ellipsis;
   return fits(text, width) ? text : textPrefixOfWidth(text, width - 1) + ellipsis;
 }
 
@@ -94,12 +107,17 @@ function fits(text: string, width: number): boolean {
   return text.length <= width * UNITS_PER_CELL && measureTextWidth(text) <= width;
 }
 
-/** Returns the longest beginning of a text that takes at most `width` terminal cells and ends between two graphemes. */
+/**
+ * Returns the longest beginning of a text that takes at most `width` terminal cells and ends
+ * between two graphemes.
+ */
 export function textPrefixOfWidth(text: string, width: number): string {
   if (isSingleWidthText(text)) return text.slice(0, Math.max(0, width));
   let used = 0;
   let end = 0;
-  for (const { segment, index } of segmenter().segment(text.slice(0, (width + 1) * UNITS_PER_CELL))) {
+  for (const { segment, index } of segmenter().segment(
+    text.slice(0, (width + 1) * UNITS_PER_CELL),
+  )) {
     used += measureGrapheme(segment);
     if (used > width) break;
     end = index + segment.length;
@@ -129,13 +147,20 @@ export function padStartToWidth(text: string, width: number): string {
   return ' '.repeat(Math.max(0, width - measureTextWidth(text))) + text;
 }
 
-/** Escapes text for a line of `width` cells. Reads only as much as may fit, so a large value costs little. */
+/**
+ * Escapes text for a line of `width` cells. Reads only as much as may fit, so a large value costs
+ * little.
+ */
 export function sanitizeUntrustedText(text: string, width: number): string {
   return escapeForTerminal(text.slice(0, (width + 1) * UNITS_PER_CELL));
 }
 
 /** Wraps escaped text into lines of at most `width` cells, without splitting graphemes. */
-export function wrapTextByGrapheme(text: string, width: number, maxLines: number): readonly string[] {
+export function wrapTextByGrapheme(
+  text: string,
+  width: number,
+  maxLines: number,
+): readonly string[] {
   const lines: string[] = [];
   let rest = text;
   while (rest !== '' && lines.length < maxLines) {
@@ -147,7 +172,10 @@ export function wrapTextByGrapheme(text: string, width: number, maxLines: number
   return lines;
 }
 
-/** Wraps a sentence between words into lines of `width` terminal cells; a word longer than the line is truncated. */
+/**
+ * Wraps a sentence between words into lines of `width` terminal cells; a word longer than the line
+ * is truncated.
+ */
 export function wrapTextByWord(text: string, width: number, ellipsis: string): readonly string[] {
   const lines: string[] = [];
   let line = '';
@@ -165,21 +193,43 @@ export function wrapTextByWord(text: string, width: number, ellipsis: string): r
 /** Matches the start of a line before its text: indentation, and a name in a column. */
 const LEAD = /^ *(?:\S+(?: \S+)* {2,})?/;
 
-/** Wraps between words. Further rows are aligned with the text after the indentation, or with the second column. */
-export function wrapWithHangingIndent(text: string, width: number, ellipsis: string): readonly string[] {
+/**
+ * Wraps between words. Further rows are aligned with the text after the indentation, or with the
+ * second column.
+ */
+export function wrapWithHangingIndent(
+  text: string,
+  width: number,
+  ellipsis: string,
+): readonly string[] {
   const named = LEAD.exec(text)?.[0] ?? '';
   const lead = measureTextWidth(named) * 2 <= width ? named : (/^ */.exec(text)?.[0] ?? '');
   const rows = wrapTextByWord(text.slice(lead.length), width - measureTextWidth(lead), ellipsis);
-  return rows.length === 0 ? [''] : rows.map((row, index) => (index === 0 ? lead : ' '.repeat(measureTextWidth(lead))) + row);
+  return rows.length === 0
+    ? ['']
+    : rows.map((row, index) => (index === 0 ? lead : ' '.repeat(measureTextWidth(lead))) + row);
 }
 
-/** Chinese punctuation that must not begin a line; `OPENING` contains punctuation that must not end one. */
+/**
+ * Chinese punctuation that must not begin a line; `OPENING` contains punctuation that must not end
+ * one.
+ */
 const CLOSING = '，。、；：？！）」》';
 const OPENING = '（「《';
-const UNIT = new RegExp(`\\s+|[${OPENING}]*(?:\\p{sc=Han}|[^\\s\\p{sc=Han}${OPENING}${CLOSING}]+)[${CLOSING}]*|.`, 'gu');
+const UNIT = new RegExp(
+  `\\s+|[${OPENING}]*(?:\\p{sc=Han}|[^\\s\\p{sc=Han}${OPENING}${CLOSING}]+)[${CLOSING}]*|.`,
+  'gu',
+);
 
-/** Wraps a text in any language: between words, and between the characters of a script without spaces, such as Chinese. */
-export function wrapMultilingualText(text: string, width: number, ellipsis: string): readonly string[] {
+/**
+ * Wraps a text in any language: between words, and between the characters of a script without
+ * spaces, such as Chinese.
+ */
+export function wrapMultilingualText(
+  text: string,
+  width: number,
+  ellipsis: string,
+): readonly string[] {
   const lines: string[] = [];
   let line = '';
   let lineWidth = 0;

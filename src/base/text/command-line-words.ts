@@ -24,16 +24,17 @@ const SIMPLE_ESCAPES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Splits a typed command into words as redis-cli does. In double quotes, a backslash begins an escape (`\t`, `\xNN`, `\u{..}`).
- * In single quotes, only `\'` is an escape. Outside of quotes, a backslash has no special meaning. A word that begins with `{` or
- * `[` extends to the matching bracket, so JSON needs no quotes. Throws UsageError with the column.
+ * Splits a typed command into words as redis-cli does. In double quotes, a backslash begins an
+ * escape (`\t`, `\xNN`, `\u{..}`). In single quotes, only `\'` is an escape. Outside of quotes, a
+ * backslash has no special meaning. A word that begins with `{` or `[` extends to the matching
+ * bracket, so JSON needs no quotes. Throws UsageError with the column.
  */
 export function splitCommandLine(line: string): readonly CommandLineWord[] {
   try {
     return readWords(line, false);
   } catch (error) {
-    // A backslash before a single quote is ambiguous: `'C:\'` ends there, `'the dogs\' tails'` continues. If the first
-    // reading leaves a quote open, the other one is tried.
+    // A backslash before a single quote is ambiguous: `'C:\'` ends there, `'the dogs\' tails'`
+    // continues. If the first reading leaves a quote open, the other one is tried.
     if (!/\\'\s/.test(line)) throw error;
     try {
       return readWords(line, true);
@@ -45,13 +46,17 @@ export function splitCommandLine(line: string): readonly CommandLineWord[] {
 
 export const MAX_WORDS = 100_000;
 
-/** With `escapesBeforeSpace`, a single quote between a backslash and a space does not end the quoted word. */
+/**
+ * With `escapesBeforeSpace`, a single quote between a backslash and a space does not end the quoted
+ * word.
+ */
 function readWords(line: string, escapesBeforeSpace: boolean): readonly CommandLineWord[] {
   const words: CommandLineWord[] = [];
   let at = skipSpace(line, 0);
   while (at < line.length) {
     const word = readWord(line, at, escapesBeforeSpace);
-    if (words.length === MAX_WORDS) throw new UsageError(`the line has more than ${MAX_WORDS} words`, { next: 'split it' });
+    if (words.length === MAX_WORDS)
+      throw new UsageError(`the line has more than ${MAX_WORDS} words`, { next: 'split it' });
     words.push(word);
     at = skipSpace(line, word.end);
   }
@@ -86,7 +91,10 @@ function readWord(line: string, start: number, escapesBeforeSpace: boolean): Com
   while (at < line.length && !isSpace(line[at])) {
     const character = line[at] ?? '';
     if (character === '"' || character === "'") {
-      const part = character === '"' ? readDoubleQuoted(line, at) : readSingleQuoted(line, at, escapesBeforeSpace);
+      const part =
+        character === '"'
+          ? readDoubleQuoted(line, at)
+          : readSingleQuoted(line, at, escapesBeforeSpace);
       text += part.text;
       at = part.end;
       quoted = true;
@@ -99,17 +107,28 @@ function readWord(line: string, start: number, escapesBeforeSpace: boolean): Com
   return { text, start, end: at, quoted };
 }
 
-function readSingleQuoted(line: string, start: number, escapesBeforeSpace: boolean): { text: string; end: number } {
+function readSingleQuoted(
+  line: string,
+  start: number,
+  escapesBeforeSpace: boolean,
+): { text: string; end: number } {
   let text = '';
   let from = start + 1;
   for (let close = line.indexOf("'", from); close >= 0; close = line.indexOf("'", close + 1)) {
     const next = line[close + 1];
-    const isEscaped = line[close - 1] === '\\' && close > from && next !== undefined && (escapesBeforeSpace || !isSpace(next));
+    const isEscaped =
+      line[close - 1] === '\\' &&
+      close > from &&
+      next !== undefined &&
+      (escapesBeforeSpace || !isSpace(next));
     if (!isEscaped) return { text: text + line.slice(from, close), end: close + 1 };
     text += `${line.slice(from, close - 1)}'`;
     from = close + 1;
   }
-  throw new UsageError('this quote is never closed', { column: start, next: "end the text with '" });
+  throw new UsageError('this quote is never closed', {
+    column: start,
+    next: "end the text with '",
+  });
 }
 
 function readDoubleQuoted(line: string, start: number): { text: string; end: number } {
@@ -128,12 +147,15 @@ function readDoubleQuoted(line: string, start: number): { text: string; end: num
       at += run.length;
     }
   }
-  throw new UsageError('this quote is never closed', { column: start, next: 'end the text with "' });
+  throw new UsageError('this quote is never closed', {
+    column: start,
+    next: 'end the text with "',
+  });
 }
 
 /**
- * Reads consecutive byte escapes (`\xNN`) in a typed command. Bytes that are valid UTF-8 together become one character, as in
- * redis-cli; any other byte becomes the character with its number.
+ * Reads consecutive byte escapes (`\xNN`) in a typed command. Bytes that are valid UTF-8 together
+ * become one character, as in redis-cli; any other byte becomes the character with its number.
  */
 function readByteEscapes(line: string, start: number): { text: string; end: number } {
   const run = /^(?:\\x[0-9a-fA-F]{2}){1,4}/.exec(line.slice(start, start + 16))?.[0] ?? '';
@@ -150,15 +172,23 @@ function readEscape(line: string, start: number): { text: string; end: number } 
   if (/^\\x[0-9a-fA-F]{2}/.test(line.slice(start, start + 4))) return readByteEscapes(line, start);
   const simple = SIMPLE_ESCAPES[line[start + 1] ?? ''];
   if (simple !== undefined) return { text: simple, end: start + 2 };
-  const match = /^\\(?:u\{([0-9a-fA-F]{1,6})\}|u([0-9a-fA-F]{4}))/.exec(line.slice(start, start + 12));
+  const match = /^\\(?:u\{([0-9a-fA-F]{1,6})\}|u([0-9a-fA-F]{4}))/.exec(
+    line.slice(start, start + 12),
+  );
   if (match === null) {
-    throw new UsageError('invalid escape sequence', { column: start, next: 'write \\n \\t \\r \\" \\\\ \\xNN or \\u{NNNN}' });
+    throw new UsageError('invalid escape sequence', {
+      column: start,
+      next: 'write \\n \\t \\r \\" \\\\ \\xNN or \\u{NNNN}',
+    });
   }
   if (match[2] !== undefined) return readJsonEscape(line, start, Number.parseInt(match[2], 16));
   const code = Number.parseInt(match[1] ?? '', 16);
   // Keys are shown with these escapes for their bytes that are not UTF-8.
   const isByte = code >= ESCAPE_BASE + 0x80 && code <= ESCAPE_BASE + 0xff;
-  return { text: isByte ? String.fromCharCode(code) : characterOf(code, start), end: start + match[0].length };
+  return {
+    text: isByte ? String.fromCharCode(code) : characterOf(code, start),
+    end: start + match[0].length,
+  };
 }
 
 /** Reads `\uXXXX`, or two of them if they are a surrogate pair. */
@@ -180,7 +210,10 @@ function characterOf(code: number, column: number): string {
   return String.fromCodePoint(code);
 }
 
-/** Returns the position after the bracket that closes the one at `start`; brackets inside JSON strings do not count. */
+/**
+ * Returns the position after the bracket that closes the one at `start`; brackets inside JSON
+ * strings do not count.
+ */
 function matchingBracket(line: string, start: number): number {
   const open: string[] = [];
   let inString = false;

@@ -1,9 +1,11 @@
 /**
- * The reasons for an election or a role change. The Raft core names them by type, and reports them as sentences.
+ * The reasons for an election or a role change. The Raft core names them by type, and reports them
+ * as sentences.
  *
- * The sentences are fixed values of the protocol: nodes of all releases report them, and recordings and `--json` keep them.
- * `stringifyElectionReason` writes them, and `parseElectionReason` reads those that arrive from nodes and recordings.
- * `formatElectionReason` has the words for the screen, which may change.
+ * The sentences are fixed values of the protocol: nodes of all releases report them, and recordings
+ * and `--json` keep them. `stringifyElectionReason` writes them, and `parseElectionReason` reads
+ * those that arrive from nodes and recordings. `formatElectionReason` has the words for the screen,
+ * which may change.
  */
 import type { NodeId } from '../brand.ts';
 
@@ -29,18 +31,36 @@ type PlainKind = keyof typeof PLAIN_SENTENCES;
 
 /** Why a node with an empty disk does not take part in the cluster yet. */
 export type EmptyDiskReason =
-  | { readonly kind: 'awaits-addition' | 'awaits-leader' | 'not-a-member' | 'asks-again'; readonly node: NodeId }
-  | { readonly kind: 'awaits-answers' | 'awaits-repair'; readonly node: NodeId; readonly peers: readonly NodeId[] }
-  | { readonly kind: 'majority-empty'; readonly empty: readonly NodeId[]; readonly memberCount: number };
+  | {
+      readonly kind: 'awaits-addition' | 'awaits-leader' | 'not-a-member' | 'asks-again';
+      readonly node: NodeId;
+    }
+  | {
+      readonly kind: 'awaits-answers' | 'awaits-repair';
+      readonly node: NodeId;
+      readonly peers: readonly NodeId[];
+    }
+  | {
+      readonly kind: 'majority-empty';
+      readonly empty: readonly NodeId[];
+      readonly memberCount: number;
+    };
 
 /** A reason that the Raft core can give. */
 export type CoreReason =
   | { readonly kind: PlainKind }
-  | { readonly kind: 'connection-closed' | 'leader-gone' | 'transfer' | 'rival-won'; readonly leader: NodeId }
+  | {
+      readonly kind: 'connection-closed' | 'leader-gone' | 'transfer' | 'rival-won';
+      readonly leader: NodeId;
+    }
   | { readonly kind: 'leader-heard'; readonly leader: NodeId; readonly term: number }
   | { readonly kind: 'leader-silent'; readonly leader: NodeId; readonly silenceMs: number }
   | { readonly kind: 'majority-silent' | 'disk-silent'; readonly silenceMs: number }
-  | { readonly kind: 'newer-term' | 'newer-candidate'; readonly peer: NodeId; readonly term: number }
+  | {
+      readonly kind: 'newer-term' | 'newer-candidate';
+      readonly peer: NodeId;
+      readonly term: number;
+    }
   | { readonly kind: 'pre-vote-won' | 'elected' | 'refused'; readonly voters: readonly NodeId[] }
   | { readonly kind: 'removed'; readonly node: NodeId }
   | EmptyDiskReason;
@@ -106,42 +126,74 @@ export function stringifyElectionReason(reason: CoreReason): string {
 const toNode = (name: string): NodeId => name as NodeId;
 const toNodes = (names: string): readonly NodeId[] => names.split(', ').map(toNode);
 
-const PATTERNS: readonly (readonly [RegExp, (first: string, second: string) => ElectionReason])[] = [
-  [/^the connection to (\S+) closed$/, (leader) => ({ kind: 'connection-closed', leader: toNode(leader) })],
-  [/^(\S+) seems to be gone$/, (leader) => ({ kind: 'leader-gone', leader: toNode(leader) })],
-  [/^(\S+) hands over$/, (leader) => ({ kind: 'transfer', leader: toNode(leader) })],
-  [/^(\S+) leads$/, (leader) => ({ kind: 'rival-won', leader: toNode(leader) })],
-  [/^(\S+) leads term (\d+)$/, (leader, term) => ({ kind: 'leader-heard', leader: toNode(leader), term: Number(term) })],
+const PATTERNS: readonly (readonly [RegExp, (first: string, second: string) => ElectionReason])[] =
   [
-    /^no word from (\S+) for (\d+) ms$/,
-    (leader, ms) => ({ kind: 'leader-silent', leader: toNode(leader), silenceMs: Number(ms) }),
-  ],
-  [/^no majority heard for ([\d.]+) ms$/, (ms) => ({ kind: 'majority-silent', silenceMs: Number(ms) })],
-  [/^the disk has not answered for ([\d.]+) ms$/, (ms) => ({ kind: 'disk-silent', silenceMs: Number(ms) })],
-  [/^(\S+) is in term (\d+)$/, (peer, term) => ({ kind: 'newer-term', peer: toNode(peer), term: Number(term) })],
-  [/^(\S+) campaigns in term (\d+)$/, (peer, term) => ({ kind: 'newer-candidate', peer: toNode(peer), term: Number(term) })],
-  [/^encouraged by (.+)$/, (voters) => ({ kind: 'pre-vote-won', voters: toNodes(voters) })],
-  [/^elected by (.+)$/, (voters) => ({ kind: 'elected', voters: toNodes(voters) })],
-  [/^refused by (.+)$/, (voters) => ({ kind: 'refused', voters: toNodes(voters) })],
-  [/^(\S+) is no member any more$/, (node) => ({ kind: 'removed', node: toNode(node) })],
-  [/^(\S+) waits until it is added to the cluster$/, (node) => ({ kind: 'awaits-addition', node: toNode(node) })],
-  [/^(\S+) waits for a leader$/, (node) => ({ kind: 'awaits-leader', node: toNode(node) })],
-  [/^(\S+) is not a member of the cluster$/, (node) => ({ kind: 'not-a-member', node: toNode(node) })],
-  [/^(\S+) has an empty disk and is asking the other nodes again$/, (node) => ({ kind: 'asks-again', node: toNode(node) })],
-  [
-    /^(\S+) has an empty disk and waits for (.+) to answer$/,
-    (node, peers) => ({ kind: 'awaits-answers', node: toNode(node), peers: toNodes(peers) }),
-  ],
-  [
-    /^(\S+) has an empty disk and waits until a leader has repaired the log of (.+)$/,
-    (node, peers) => ({ kind: 'awaits-repair', node: toNode(node), peers: toNodes(peers) }),
-  ],
-  [
-    // The advice at the end of this sentence differs between releases.
-    /^\d+ of (\d+) disks are empty \(([^)]+)\)/,
-    (count, empty) => ({ kind: 'majority-empty', empty: toNodes(empty), memberCount: Number(count) }),
-  ],
-];
+    [
+      /^the connection to (\S+) closed$/,
+      (leader) => ({ kind: 'connection-closed', leader: toNode(leader) }),
+    ],
+    [/^(\S+) seems to be gone$/, (leader) => ({ kind: 'leader-gone', leader: toNode(leader) })],
+    [/^(\S+) hands over$/, (leader) => ({ kind: 'transfer', leader: toNode(leader) })],
+    [/^(\S+) leads$/, (leader) => ({ kind: 'rival-won', leader: toNode(leader) })],
+    [
+      /^(\S+) leads term (\d+)$/,
+      (leader, term) => ({ kind: 'leader-heard', leader: toNode(leader), term: Number(term) }),
+    ],
+    [
+      /^no word from (\S+) for (\d+) ms$/,
+      (leader, ms) => ({ kind: 'leader-silent', leader: toNode(leader), silenceMs: Number(ms) }),
+    ],
+    [
+      /^no majority heard for ([\d.]+) ms$/,
+      (ms) => ({ kind: 'majority-silent', silenceMs: Number(ms) }),
+    ],
+    [
+      /^the disk has not answered for ([\d.]+) ms$/,
+      (ms) => ({ kind: 'disk-silent', silenceMs: Number(ms) }),
+    ],
+    [
+      /^(\S+) is in term (\d+)$/,
+      (peer, term) => ({ kind: 'newer-term', peer: toNode(peer), term: Number(term) }),
+    ],
+    [
+      /^(\S+) campaigns in term (\d+)$/,
+      (peer, term) => ({ kind: 'newer-candidate', peer: toNode(peer), term: Number(term) }),
+    ],
+    [/^encouraged by (.+)$/, (voters) => ({ kind: 'pre-vote-won', voters: toNodes(voters) })],
+    [/^elected by (.+)$/, (voters) => ({ kind: 'elected', voters: toNodes(voters) })],
+    [/^refused by (.+)$/, (voters) => ({ kind: 'refused', voters: toNodes(voters) })],
+    [/^(\S+) is no member any more$/, (node) => ({ kind: 'removed', node: toNode(node) })],
+    [
+      /^(\S+) waits until it is added to the cluster$/,
+      (node) => ({ kind: 'awaits-addition', node: toNode(node) }),
+    ],
+    [/^(\S+) waits for a leader$/, (node) => ({ kind: 'awaits-leader', node: toNode(node) })],
+    [
+      /^(\S+) is not a member of the cluster$/,
+      (node) => ({ kind: 'not-a-member', node: toNode(node) }),
+    ],
+    [
+      /^(\S+) has an empty disk and is asking the other nodes again$/,
+      (node) => ({ kind: 'asks-again', node: toNode(node) }),
+    ],
+    [
+      /^(\S+) has an empty disk and waits for (.+) to answer$/,
+      (node, peers) => ({ kind: 'awaits-answers', node: toNode(node), peers: toNodes(peers) }),
+    ],
+    [
+      /^(\S+) has an empty disk and waits until a leader has repaired the log of (.+)$/,
+      (node, peers) => ({ kind: 'awaits-repair', node: toNode(node), peers: toNodes(peers) }),
+    ],
+    [
+      // The advice at the end of this sentence differs between releases.
+      /^\d+ of (\d+) disks are empty \(([^)]+)\)/,
+      (count, empty) => ({
+        kind: 'majority-empty',
+        empty: toNodes(empty),
+        memberCount: Number(count),
+      }),
+    ],
+  ];
 
 const PLAIN_KINDS: ReadonlyMap<string, PlainKind> = new Map(
   Object.entries(PLAIN_SENTENCES).map(([kind, sentence]) => [sentence, kind as PlainKind]),
@@ -157,7 +209,8 @@ export function parseElectionReason(sentence: string): ElectionReason {
   return { kind: 'unknown' };
 }
 
-export const namesNewLeader = (kind: ElectionReason['kind']): boolean => kind === 'rival-won' || kind === 'leader-heard';
+export const namesNewLeader = (kind: ElectionReason['kind']): boolean =>
+  kind === 'rival-won' || kind === 'leader-heard';
 
 const PLAIN_WORDINGS: Readonly<Partial<Record<ElectionReason['kind'], string>>> = {
   requested: 'prompted by start or elect',
@@ -169,13 +222,18 @@ const PLAIN_WORDINGS: Readonly<Partial<Record<ElectionReason['kind'], string>>> 
   'bound-by-lease': 'a lease may rely on its vote',
 };
 
-/** Returns the screen's words for a reason that `node` reported. A sentence that has no other wording is shown as it is. */
+/**
+ * Returns the screen's words for a reason that `node` reported. A sentence that has no other
+ * wording is shown as it is.
+ */
 export function formatElectionReason(sentence: string, node: string | null): string {
   const reason = parseElectionReason(sentence);
   switch (reason.kind) {
     case 'leader-gone':
       // A leader that has stepped down still counts itself as the last leader.
-      return reason.leader === node ? 'it stepped down as leader' : `connection to leader ${reason.leader} lost`;
+      return reason.leader === node
+        ? 'it stepped down as leader'
+        : `connection to leader ${reason.leader} lost`;
     case 'leader-silent':
       return `no heartbeat from ${reason.leader} for ${reason.silenceMs} ms`;
     case 'majority-silent':
@@ -195,7 +253,10 @@ export function formatElectionReason(sentence: string, node: string | null): str
   }
 }
 
-/** The causes that this program infers for an election of etcd. They may have ended by the time that they are explained. */
+/**
+ * The causes that this program infers for an election of etcd. They may have ended by the time that
+ * they are explained.
+ */
 const ETCD_CAUSES: readonly (readonly [RegExp, string])[] = [
   [/^(.+) does not answer$/, '$1 did not answer'],
   [/^(.+) cannot be queried$/, '$1 could not be queried'],
@@ -215,8 +276,17 @@ export interface LeaderLoss {
   readonly silenceMs: number;
 }
 
-/** Which leader a node has lost according to one of its events; null if the event reports no such loss. */
-export function findLeaderLoss({ node, raft }: { readonly node: NodeId | null; readonly raft?: object }): LeaderLoss | null {
+/**
+ * Which leader a node has lost according to one of its events; null if the event reports no such
+ * loss.
+ */
+export function findLeaderLoss({
+  node,
+  raft,
+}: {
+  readonly node: NodeId | null;
+  readonly raft?: object;
+}): LeaderLoss | null {
   if (node === null || raft === undefined || !('reason' in raft)) return null;
   const reason = parseElectionReason(String(raft.reason));
   switch (reason.kind) {

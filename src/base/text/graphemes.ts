@@ -1,15 +1,19 @@
 /**
- * Finds the boundaries of graphemes and words, to move a cursor or cut a text. A grapheme such as "é" or a flag may consist of
- * several code points.
+ * Finds the boundaries of graphemes and words, to move a cursor or cut a text. A grapheme such as
+ * "é" or a flag may consist of several code points.
  */
 import stringWidth from 'string-width';
 import { lazyValue } from '../once.ts';
 
 const segmenter = lazyValue(() => new Intl.Segmenter(undefined, { granularity: 'grapheme' }));
-/** Code units searched for a boundary. A grapheme can have any number of marks, which could block the editor. */
+/**
+ * Code units searched for a boundary. A grapheme can have any number of marks, which could block
+ * the editor.
+ */
 const SEARCH_UNITS = 64;
-// Searching only a slice of the text is safe, although the slice may begin or end inside a surrogate pair. The segmenter treats
-// each half as a separate segment, so no boundary is reported inside a complete pair.
+// Searching only a slice of the text is safe, although the slice may begin or end inside a
+// surrogate pair. The segmenter treats each half as a separate segment, so no boundary is reported
+// inside a complete pair.
 
 export function nextGraphemeBoundary(text: string, at: number): number {
   if (at >= text.length) return text.length;
@@ -27,7 +31,10 @@ export function previousGraphemeBoundary(text: string, at: number): number {
   return last;
 }
 
-/** Returns the end of the next word, to move the cursor there. As in readline, words are runs of letters and digits. */
+/**
+ * Returns the end of the next word, to move the cursor there. As in readline, words are runs of
+ * letters and digits.
+ */
 export function nextWordEnd(text: string, at: number): number {
   const match = /[\p{L}\p{N}]+[\p{M}]*/u.exec(text.slice(at));
   return match === null ? text.length : at + match.index + wordLength(text.slice(at + match.index));
@@ -42,13 +49,19 @@ export function previousWordStart(text: string, at: number): number {
   return match === null ? 0 : match.index;
 }
 
-/** Returns the position up to which Ctrl-W deletes: the start of the last run of non-spaces, as in a Unix terminal. */
+/**
+ * Returns the position up to which Ctrl-W deletes: the start of the last run of non-spaces, as in a
+ * Unix terminal.
+ */
 export function previousWhitespaceWordStart(text: string, at: number): number {
   const match = /\S+\s*$/.exec(text.slice(0, at));
   return match === null ? 0 : match.index;
 }
 
-/** Truncates plain output to `width` cells, measuring each grapheme as one character. `ellipsis` takes one cell. */
+/**
+ * Truncates plain output to `width` cells, measuring each grapheme as one character. `ellipsis`
+ * takes one cell.
+ */
 export function truncateGraphemes(text: string, width: number, ellipsis: string): string {
   if (stringWidth(text) <= width) return text;
   let cells = 0;

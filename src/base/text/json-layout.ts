@@ -1,4 +1,7 @@
-/** Changes only the white space between the tokens of JSON. Parsing would round numbers, reorder names and drop duplicates. */
+/**
+ * Changes only the white space between the tokens of JSON. Parsing would round numbers, reorder
+ * names and drop duplicates.
+ */
 
 /** A longer text is treated as plain text. */
 const MAX_UNITS = 65_536;
@@ -6,7 +9,10 @@ const MAX_UNITS = 65_536;
 const MAX_INDENTS = 32;
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|\[\s*\]|\{\s*\}|[[\]{},:]|[^\s"[\]{},:]+/g;
 
-/** How JSON is written on one line: each separator with the spaces after it, and the white space at the end. */
+/**
+ * How JSON is written on one line: each separator with the spaces after it, and the white space at
+ * the end.
+ */
 export interface JsonLayout {
   readonly colon: string;
   readonly comma: string;
@@ -27,7 +33,8 @@ export const canIndentJson = (text: string): boolean =>
   text.length <= MAX_UNITS && /^\s*[[{]/.test(text) && findJsonSyntaxError(text) === null;
 
 function* tokensOf(json: string): Generator<string> {
-  for (const [token] of json.matchAll(TOKEN)) yield /^[[{]/.test(token) ? token.replace(/\s/g, '') : token;
+  for (const [token] of json.matchAll(TOKEN))
+    yield /^[[{]/.test(token) ? token.replace(/\s/g, '') : token;
 }
 
 /** Stops once it has more than `maxLines`. */
@@ -39,7 +46,8 @@ export function indentJson(json: string, maxLines = Number.POSITIVE_INFINITY): r
     if (token === '}' || token === ']') lines.push('  '.repeat(Math.min(--depth, MAX_INDENTS)));
     lines[lines.length - 1] += token === ':' ? ': ' : token;
     if (token === '{' || token === '[') depth += 1;
-    if (token === '{' || token === '[' || token === ',') lines.push('  '.repeat(Math.min(depth, MAX_INDENTS)));
+    if (token === '{' || token === '[' || token === ',')
+      lines.push('  '.repeat(Math.min(depth, MAX_INDENTS)));
   }
   return lines;
 }

@@ -25,7 +25,10 @@ export function formatCompactTime(ms: number): string {
   return ms < 1_000 ? `${Math.round(ms)}ms` : `${(ms / 1_000).toFixed(1)}s`;
 }
 
-/** Rounds to a millisecond or a tenth of a second, for a sentence: `96 ms`, `2.4 s`, `3m 05s`. A negative time counts as 0. */
+/**
+ * Rounds to a millisecond or a tenth of a second, for a sentence: `96 ms`, `2.4 s`, `3m 05s`. A
+ * negative time counts as 0.
+ */
 export function formatRoundedTime(ms: number): string {
   const wholeMs = Math.max(0, Math.round(ms));
   if (wholeMs < 1_000) return `${wholeMs} ms`;

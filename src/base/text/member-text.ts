@@ -10,8 +10,13 @@ const clause = (words: string, ids: readonly string[]): readonly string[] =>
 /** `voters n1 n2; learner n3`, or `joint, adding n3: old n1 n2; new n1 n2 n3`. */
 export function describeMembers({ voters, outgoing, learners }: MemberLists): string {
   const learning = clause(learners.length === 1 ? 'learner' : 'learners', learners);
-  if (outgoing.length === 0) return [...clause(voters.length === 1 ? 'voter' : 'voters', voters), ...learning].join('; ');
-  const changes = ['joint', ...clause('adding', without(voters, outgoing)), ...clause('removing', without(outgoing, voters))];
+  if (outgoing.length === 0)
+    return [...clause(voters.length === 1 ? 'voter' : 'voters', voters), ...learning].join('; ');
+  const changes = [
+    'joint',
+    ...clause('adding', without(voters, outgoing)),
+    ...clause('removing', without(outgoing, voters)),
+  ];
   return `${changes.join(', ')}: ${[...clause('old', outgoing), ...clause('new', voters), ...learning].join('; ')}`;
 }
 
@@ -23,7 +28,10 @@ export function describeMemberChange(before: MemberLists, after: MemberLists): s
   const changes = [
     ...clause('added learner', without(after.learners, before.learners)),
     ...clause('added voter', without(after.voters, voted)),
-    ...clause('removed', without([...new Set([...voted, ...before.learners])], [...after.voters, ...after.learners])),
+    ...clause(
+      'removed',
+      without([...new Set([...voted, ...before.learners])], [...after.voters, ...after.learners]),
+    ),
   ];
   return `${changes.length === 0 ? 'members' : changes.join(', ')}: ${describeMembers(after)}`;
 }

@@ -1,5 +1,6 @@
 /**
- * Formats stored values for display. A value that is not UTF-8 is described instead, because a terminal cannot show its bytes.
+ * Formats stored values for display. A value that is not UTF-8 is described instead, because a
+ * terminal cannot show its bytes.
  */
 
 import { isNonUtf8ByteText, textToBytes } from '../byte-text.ts';
@@ -32,8 +33,8 @@ const SIGNATURE_BYTES = 16;
 const SHOWN_BYTES = 16;
 
 /**
- * Formats a stored value: text in quotes, as the shell reads it back, or a description such as `(PNG image, 12 KiB)` for binary
- * data and Kubernetes objects.
+ * Formats a stored value: text in quotes, as the shell reads it back, or a description such as
+ * `(PNG image, 12 KiB)` for binary data and Kubernetes objects.
  */
 export function formatStoredValue(value: string): string {
   return isNonUtf8ByteText(value) || parseKubernetesObjectName(value) !== null
@@ -41,19 +42,30 @@ export function formatStoredValue(value: string): string {
     : quoteConsoleShellWord(value);
 }
 
-/** For a person: JSON is indented, and a text whose quotes or line ends would be escaped is shown as it is. */
+/**
+ * For a person: JSON is indented, and a text whose quotes or line ends would be escaped is shown as
+ * it is.
+ */
 export function formatReadableValue(value: string): readonly string[] {
   const isText = !isNonUtf8ByteText(value) && parseKubernetesObjectName(value) === null;
   if (isText && canIndentJson(value)) return indentJson(value);
-  return isText && /["\\]|\n./.test(value) ? value.replace(/\r?\n$/, '').split(/\r?\n/) : [formatStoredValue(value)];
+  return isText && /["\\]|\n./.test(value)
+    ? value.replace(/\r?\n$/, '').split(/\r?\n/)
+    : [formatStoredValue(value)];
 }
 
-/** Describes a stored binary value: `PNG image, 12 KiB`, `binary data, 1.2 KiB`, `binary data, 2 B: ff 00`. */
+/**
+ * Describes a stored binary value: `PNG image, 12 KiB`, `binary data, 1.2 KiB`,
+ * `binary data, 2 B: ff 00`.
+ */
 export function describeStoredBinaryValue(value: string): string {
   const bytes = textToBytes(value);
   const object = parseKubernetesObjectName(value);
   const type = object === null ? findFileType(bytes) : formatKubernetesObject(object);
-  const shown = type === null && bytes.length <= SHOWN_BYTES ? `: ${(bytes.toString('hex').match(/../g) ?? []).join(' ')}` : '';
+  const shown =
+    type === null && bytes.length <= SHOWN_BYTES
+      ? `: ${(bytes.toString('hex').match(/../g) ?? []).join(' ')}`
+      : '';
   return `${type ?? 'binary data'}, ${formatByteSize(bytes.length)}${shown}`;
 }
 

@@ -1,4 +1,7 @@
-/** The statements that messages write for the shell of this machine: a Unix shell, or PowerShell on Windows. */
+/**
+ * The statements that messages write for the shell of this machine: a Unix shell, or PowerShell on
+ * Windows.
+ */
 import { POSIX_SHELL } from '../platform.ts';
 import { quoteForPosixShell, quoteForPowerShell } from './quote.ts';
 
@@ -19,7 +22,10 @@ const POSIX: ShellSyntax = {
   setVariable: (name, value) => `export ${name}=${quoteForPosixShell(value)};`,
   unsetVariables: (names) => `unset ${names.join(' ')};`,
   runWith: (variables, command) =>
-    [...Object.entries(variables).map(([name, value]) => `${name}=${quoteForPosixShell(value)}`), command].join(' '),
+    [
+      ...Object.entries(variables).map(([name, value]) => `${name}=${quoteForPosixShell(value)}`),
+      command,
+    ].join(' '),
   evaluate: (command) => `eval "$(${command})"`,
   forEachLine: (command) => `while read -r line; do ${command}; done`,
   makePrivateFolder: (path) => `mkdir -m 700 ${quoteForPosixShell(path)}`,
@@ -27,10 +33,14 @@ const POSIX: ShellSyntax = {
 
 const POWERSHELL: ShellSyntax = {
   // After `=`, a word without quotes would be run as a command.
-  setVariable: (name, value) => `$env:${name} = ${quoteForPowerShell(value).replace(/^[^'"].*/, "'$&'")};`,
+  setVariable: (name, value) =>
+    `$env:${name} = ${quoteForPowerShell(value).replace(/^[^'"].*/, "'$&'")};`,
   unsetVariables: (names) => names.map((name) => `$env:${name} = $null;`).join(' '),
   runWith: (variables, command) =>
-    [...Object.entries(variables).map(([name, value]) => POWERSHELL.setVariable(name, value)), command].join(' '),
+    [
+      ...Object.entries(variables).map(([name, value]) => POWERSHELL.setVariable(name, value)),
+      command,
+    ].join(' '),
   evaluate: (command) => `${command} | Invoke-Expression`,
   forEachLine: (command) => `ForEach-Object { ${command} }`,
   makePrivateFolder: (path) => `mkdir ${quoteForPowerShell(path)}`,

@@ -7,7 +7,9 @@ export function formatWithCommas(count: number): string {
 
 /** Formats a list: `n1, n2 and n3`. */
 export function joinWithConjunction(items: readonly string[], last = 'and'): string {
-  return items.length < 2 ? (items[0] ?? '') : `${items.slice(0, -1).join(', ')} ${last} ${items.at(-1) ?? ''}`;
+  return items.length < 2
+    ? (items[0] ?? '')
+    : `${items.slice(0, -1).join(', ')} ${last} ${items.at(-1) ?? ''}`;
 }
 
 export function formatCountWithNoun(count: number, noun: string, many = `${noun}s`): string {
@@ -24,7 +26,10 @@ export function formatClockTime(wall: number, withMillis = true): string {
 
 export const startOfDay = (wall: number): number => new Date(wall).setHours(0, 0, 0, 0);
 
-/** Like `formatClockTime`, with the date unless it is that of `now`: `Nov 03 12:04:31`, or `Nov 03 2025 12:04:31` in another year. */
+/**
+ * Like `formatClockTime`, with the date unless it is that of `now`: `Nov 03 12:04:31`, or
+ * `Nov 03 2025 12:04:31` in another year.
+ */
 export function formatPastTime(wall: number, now: number, withMillis = true): string {
   const date = new Date(wall);
   const time = formatClockTime(wall, withMillis);

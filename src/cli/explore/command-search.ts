@@ -1,7 +1,13 @@
 import { formatAge } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { Mark, PlaceCoverage } from '../../lab/explore/coverage.ts';
-import { type Fault, type FaultKind, FIRST_RELEASE, formatFaults, HOLD_KINDS } from '../../lab/explore/faults.ts';
+import {
+  type Fault,
+  type FaultKind,
+  FIRST_RELEASE,
+  formatFaults,
+  HOLD_KINDS,
+} from '../../lab/explore/faults.ts';
 import { type Found, Search } from '../../lab/explore/search.ts';
 import { MAX_WRITE_NUMBER } from '../../store/fault/plan-limits.ts';
 import {
@@ -20,7 +26,8 @@ import type { TrialResult, TrialSetting } from './trial.ts';
 /** Without `--max-runs`, the search makes at most this many runs after its first round. */
 const LATER_RUNS = 100;
 const COMBINATIONS = 10;
-const NEVER_CRASHED = 'The command was never crashed. If it may be killed and started again, add --restart.';
+const NEVER_CRASHED =
+  'The command was never crashed. If it may be killed and started again, add --restart.';
 
 export interface Finding {
   readonly verdict: 'passed' | 'incomplete' | 'unusable' | 'failed' | 'interrupted';
@@ -47,7 +54,10 @@ export class CommandSearch {
   #laterRuns = 0;
   /** The runs without a hold, from which the time of the others is estimated. */
   readonly #timed = { runs: 0, totalMs: 0 };
-  /** Whether the reply to a write was lost in the run that aimed at it, by its number in the first run. */
+  /**
+   * Whether the reply to a write was lost in the run that aimed at it, by its number in the first
+   * run.
+   */
   readonly #aimedWrites = new Map<number, boolean>();
 
   constructor(setting: TrialSetting, options: CommandSearchOptions) {
@@ -58,10 +68,13 @@ export class CommandSearch {
       seed: 1,
       combinations: combinations ?? (kinds === FIRST_RELEASE ? 0 : COMBINATIONS),
       allows: ({ kind, target }) =>
-        kinds === FIRST_RELEASE ? target === ANY_WRITE : target !== ANY_WRITE && kinds.includes(kind),
+        kinds === FIRST_RELEASE
+          ? target === ANY_WRITE
+          : target !== ANY_WRITE && kinds.includes(kind),
       run: (faults) => this.#run(faults),
       judge,
-      failsAlike: ({ failed }, other) => other.failed?.step === failed?.step && other.schedule.hits.length > 0,
+      failsAlike: ({ failed }, other) =>
+        other.failed?.step === failed?.step && other.schedule.hits.length > 0,
       findLimit: (isFirstRound) => this.#findLimit(isFirstRound),
     });
   }
@@ -88,23 +101,42 @@ export class CommandSearch {
     const run = await this.#run(faults);
     const { missed } = run.schedule;
     if (missed[0]?.target === ANY_WRITE)
-      return unusable(`The command made only ${formatCountWithNoun(run.writes.length, 'write')}.`, run);
+      return unusable(
+        `The command made only ${formatCountWithNoun(run.writes.length, 'write')}.`,
+        run,
+      );
     if (missed.length > 0)
-      return unusable(`The command made no request that fits ${formatFaults(missed)}.`, run, describePlaces(run));
+      return unusable(
+        `The command made no request that fits ${formatFaults(missed)}.`,
+        run,
+        describePlaces(run),
+      );
     if (run.failed !== null) return this.#describeFailure({ faults, run }, run.failed, this.#runs);
     const ending = run.hasGivenUp ? ' The program ended with an allowed error.' : '';
     const requests = faults.length === 0 ? [] : ['', ...formatRequests(run)];
-    return { verdict: 'passed', lines: [`The run passed with ${formatFaults(faults)}.${ending}`, ...requests] };
+    return {
+      verdict: 'passed',
+      lines: [`The run passed with ${formatFaults(faults)}.${ending}`, ...requests],
+    };
   }
 
   async find(): Promise<Finding> {
     const setting = this.#setting;
     const first = await this.#run([]);
     if (first.writes.length >= MAX_WRITE_NUMBER)
-      return unusable(`The command makes ${MAX_WRITE_NUMBER} writes or more. Select fewer with --prefix.`, first);
+      return unusable(
+        `The command makes ${MAX_WRITE_NUMBER} writes or more. Select fewer with --prefix.`,
+        first,
+      );
     if (first.failed !== null) {
-      const advice = first.failed.timedOut && first.failed.step === 'command' ? ' If it is a service, give it a --driver.' : '';
-      return unusable(`Without any fault, ${describeOutcome(first.failed, setting)}.${advice}`, first);
+      const advice =
+        first.failed.timedOut && first.failed.step === 'command'
+          ? ' If it is a service, give it a --driver.'
+          : '';
+      return unusable(
+        `Without any fault, ${describeOutcome(first.failed, setting)}.${advice}`,
+        first,
+      );
     }
     if (first.requests.length === 0) {
       const scope = setting.prefix === null ? '' : ` under ${setting.prefix}`;
@@ -116,7 +148,8 @@ export class CommandSearch {
       );
     }
     const found = await this.#search.find(first);
-    if (this.#search.singleFaults.total === 0) return unusable('None of the chosen faults fits a request of the command.', first);
+    if (this.#search.singleFaults.total === 0)
+      return unusable('None of the chosen faults fits a request of the command.', first);
     if (found?.run.failed == null) return this.#describePass(first);
     const foundIn = this.#runs;
     if (found.run.schedule.hits.length === 0)
@@ -137,18 +170,25 @@ export class CommandSearch {
     const hasTried = this.#search.singleFaults.tried > 0;
     return {
       verdict: 'interrupted',
-      lines: hasTried ? [`Interrupted. ${head}`, ...rest] : ['Interrupted before any run with a fault had finished.'],
+      lines: hasTried
+        ? [`Interrupted. ${head}`, ...rest]
+        : ['Interrupted before any run with a fault had finished.'],
     };
   }
 
   get #missedWrites(): readonly number[] {
-    return [...this.#aimedWrites].flatMap(([write, isLost]) => (isLost ? [] : write)).toSorted((a, b) => a - b);
+    return [...this.#aimedWrites]
+      .flatMap(([write, isLost]) => (isLost ? [] : write))
+      .toSorted((a, b) => a - b);
   }
 
   async #run(faults: readonly Fault[]): Promise<TrialResult> {
     const leftMs = this.#estimateLeftMs();
     const left = leftMs === 0 ? '' : ` (about ${formatAge(Math.max(leftMs, 1_000))} left)`;
-    this.#options.onRun(`Run ${this.#runs + 1}${left}: ${formatFaults(faults)}`, this.#search.coverage.places);
+    this.#options.onRun(
+      `Run ${this.#runs + 1}${left}: ${formatFaults(faults)}`,
+      this.#search.coverage.places,
+    );
     const startedAt = performance.now();
     const run = await this.#options.runTrial(faults);
     if (!faults.some(({ kind }) => HOLD_KINDS.includes(kind))) {
@@ -162,16 +202,24 @@ export class CommandSearch {
     return run;
   }
 
-  /** The time that the search still needs if it finds nothing, with the run that is about to start. It is 0 outside of a search. */
+  /**
+   * The time that the search still needs if it finds nothing, with the run that is about to start.
+   * It is 0 outside of a search.
+   */
   #estimateLeftMs(): number {
     const { combinations, singles } = this.#search.plan;
     const { maxRuns } = this.#options;
     const firstRound = singles.filter(({ repetition }) => repetition === 0).length;
     // `#laterRuns` already counts the run that is about to start.
-    const allowed = maxRuns === null ? firstRound + LATER_RUNS - Math.max(0, this.#laterRuns - 1) : maxRuns - this.#runs;
+    const allowed =
+      maxRuns === null
+        ? firstRound + LATER_RUNS - Math.max(0, this.#laterRuns - 1)
+        : maxRuns - this.#runs;
     const runs = Math.min(singles.length + combinations, allowed);
     if (runs <= 0) return 0;
-    const holdsMs = singles.slice(0, runs).reduce((sum, { opening }) => sum + (opening.holdMs ?? 0), 0);
+    const holdsMs = singles
+      .slice(0, runs)
+      .reduce((sum, { opening }) => sum + (opening.holdMs ?? 0), 0);
     return (runs * this.#timed.totalMs) / this.#timed.runs + holdsMs;
   }
 
@@ -181,7 +229,9 @@ export class CommandSearch {
     const isSpared = !this.#setting.restart && kinds !== FIRST_RELEASE && kinds.includes('crash');
     return [
       ...(isSpared ? [NEVER_CRASHED] : []),
-      ...this.#search.describeOmissions(`the end of the ${this.#setting.driver === null ? 'command' : 'driver'}`),
+      ...this.#search.describeOmissions(
+        `the end of the ${this.#setting.driver === null ? 'command' : 'driver'}`,
+      ),
       ...describeSkipped(this.#first),
     ];
   }
@@ -198,29 +248,51 @@ export class CommandSearch {
     const faults = `${singleFaults.tried} of ${formatCountWithNoun(singleFaults.total, 'single fault')}`;
     const covered = `${faults} at ${formatCountWithNoun(coverage.places.length, 'place')}, and ${formatCountWithNoun(combinations, 'combination')}`;
     const head = `No failure in ${formatCountWithNoun(this.#runs, 'run')}: ${covered}.`;
-    return [head, ...notes, ...this.#describeOmissions(), ...coverage.describeUntried(), '', ...formatCoverage(coverage.places)];
+    return [
+      head,
+      ...notes,
+      ...this.#describeOmissions(),
+      ...coverage.describeUntried(),
+      '',
+      ...formatCoverage(coverage.places),
+    ];
   }
 
   #describePass({ writes }: TrialResult): Finding {
     const { coverage, limit } = this.#search;
     const { kinds, maxRuns } = this.#options;
     // The number of a service's writes depends on how long it runs.
-    const needsAllWrites = this.#setting.driver === null && (kinds === FIRST_RELEASE || kinds.includes('lose-reply'));
+    const needsAllWrites =
+      this.#setting.driver === null && (kinds === FIRST_RELEASE || kinds.includes('lose-reply'));
     const missed = needsAllWrites ? this.#missedWrites : [];
-    const lacksWrites = missed.length > 0 || (needsAllWrites && this.#aimedWrites.size < writes.length);
-    const isIncomplete = lacksWrites || coverage.untried.length > 0 || (limit !== null && maxRuns !== null);
+    const lacksWrites =
+      missed.length > 0 || (needsAllWrites && this.#aimedWrites.size < writes.length);
+    const isIncomplete =
+      lacksWrites || coverage.untried.length > 0 || (limit !== null && maxRuns !== null);
     const notes = limit === null ? [] : [`The search was CUT SHORT by ${limit}.`];
-    if (missed.length > 0) notes.push(`The command is not deterministic: it did not make write ${missed.join(', ')} again.`);
-    else if (limit === null && isIncomplete) notes.push('The command is not deterministic: it did not make some requests again.');
-    return { verdict: isIncomplete ? 'incomplete' : 'passed', lines: this.#describeCoverage(notes) };
+    if (missed.length > 0)
+      notes.push(
+        `The command is not deterministic: it did not make write ${missed.join(', ')} again.`,
+      );
+    else if (limit === null && isIncomplete)
+      notes.push('The command is not deterministic: it did not make some requests again.');
+    return {
+      verdict: isIncomplete ? 'incomplete' : 'passed',
+      lines: this.#describeCoverage(notes),
+    };
   }
 
-  #describeFailure({ faults, run }: Found<TrialResult>, failed: ProcessOutcome, foundIn: number): Finding {
+  #describeFailure(
+    { faults, run }: Found<TrialResult>,
+    failed: ProcessOutcome,
+    foundIn: number,
+  ): Finding {
     const setting = this.#setting;
     const replay = formatFaults(faults);
     const repeat = formatRepeatCommand(setting, faults);
     const table = formatCoverage(this.#search.coverage.places);
-    const mayBeHonest = failed.step === 'command' && failed.exitCode !== null && setting.allowExit === null;
+    const mayBeHonest =
+      failed.step === 'command' && failed.exitCode !== null && setting.allowExit === null;
     const lines = [
       `With ${replay}, ${describeOutcome(failed, setting)}. Found in run ${foundIn}.`,
       ...(table.length === 0 ? [] : ['', ...table]),
@@ -235,7 +307,11 @@ export class CommandSearch {
           ]
         : []),
     ];
-    return { verdict: 'failed', lines, failure: { ...toJson(run), write: findLostWrite(faults, run), replay, repeat } };
+    return {
+      verdict: 'failed',
+      lines,
+      failure: { ...toJson(run), write: findLostWrite(faults, run), replay, repeat },
+    };
   }
 }
 
@@ -246,10 +322,16 @@ function judge({ failed, hasGivenUp, schedule }: TrialResult): Mark {
 }
 
 /** If the only fault is a lost reply, returns the number of its write in `run`. */
-function findLostWrite([fault, ...others]: readonly Fault[], { writes }: TrialResult): number | null {
+function findLostWrite(
+  [fault, ...others]: readonly Fault[],
+  { writes }: TrialResult,
+): number | null {
   if (fault?.kind !== 'lose-reply' || others.length > 0) return null;
   if (fault.target === ANY_WRITE) return fault.number;
-  return writes.findIndex(({ place, number }) => place === fault.target && number === fault.number) + 1 || null;
+  return (
+    writes.findIndex(({ place, number }) => place === fault.target && number === fault.number) +
+      1 || null
+  );
 }
 
 function toJson({ failed, requests, steps, writes }: TrialResult): object {

@@ -1,4 +1,7 @@
-/** An address of the cluster for `--driver`. It only forwards bytes, so that the driver's connections are known and get no faults. */
+/**
+ * An address of the cluster for `--driver`. It only forwards bytes, so that the driver's
+ * connections are known and get no faults.
+ */
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 

@@ -1,9 +1,18 @@
-/** `explore -- COMMAND`: runs a program once to record its requests, and then again with faults at them. */
+/**
+ * `explore -- COMMAND`: runs a program once to record its requests, and then again with faults at
+ * them.
+ */
 
 import { assertUnix } from '../../base/platform.ts';
 import { textPrefixOfWidth } from '../../base/text/cell-width.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { type Fault, type FaultKind, FIRST_RELEASE, kindsOf, parseFaults } from '../../lab/explore/faults.ts';
+import {
+  type Fault,
+  type FaultKind,
+  FIRST_RELEASE,
+  kindsOf,
+  parseFaults,
+} from '../../lab/explore/faults.ts';
 import { parseChoice } from '../../ops/commands/flag.ts';
 import { installInterruptHandler } from '../../ops/terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
@@ -25,8 +34,14 @@ export async function runExploreCommand({ args, flags, globals, io }: Invocation
   const interrupt = installInterruptHandler();
   const status = new StatusLine(io.err, globals.quiet || globals.json);
   // Keys may have wide characters, and a line that wraps could not be erased.
-  const shorten = (line: string): string => (status.isLive ? textPrefixOfWidth(line, (io.err.columns || 80) - 1) : line);
-  const setting = { ...flags, command: args, timeoutMs: flags.timeout ?? DEFAULT_TIMEOUT_MS, signal: interrupt.signal };
+  const shorten = (line: string): string =>
+    status.isLive ? textPrefixOfWidth(line, (io.err.columns || 80) - 1) : line;
+  const setting = {
+    ...flags,
+    command: args,
+    timeoutMs: flags.timeout ?? DEFAULT_TIMEOUT_MS,
+    signal: interrupt.signal,
+  };
   const search = new CommandSearch(setting, {
     kinds,
     maxRuns: flags.maxRuns,
@@ -45,21 +60,30 @@ export async function runExploreCommand({ args, flags, globals, io }: Invocation
     interrupt.done();
   }
   const { failure = null, lines, verdict } = finding;
-  await printLinesOrJson(io, globals, lines, { verdict, message: lines[0], ...search.tally, failure });
+  await printLinesOrJson(io, globals, lines, {
+    verdict,
+    message: lines[0],
+    ...search.tally,
+    failure,
+  });
   return EXIT_CODES[verdict];
 }
 
 function parseKinds({ faults, restart }: Invocation['flags']): CommandSearchOptions['kinds'] {
   if (faults === null) return kindsOf('command');
   if (faults === FIRST_RELEASE) return faults;
-  const kinds = faults.split(',').map((word) => parseChoice(word.trim(), '--faults', kindsOf('command')));
+  const kinds = faults
+    .split(',')
+    .map((word) => parseChoice(word.trim(), '--faults', kindsOf('command')));
   if (!restart) refuseCrashes(kinds);
   return kinds;
 }
 
 function parseReplay({ only, replay, restart }: Invocation['flags']): readonly Fault[] | null {
-  if (replay === null) return only === null ? null : [{ kind: 'lose-reply', target: ANY_WRITE, number: only }];
-  if (only !== null) throw new UsageError('--only and --replay both choose the run', { next: 'give one of them' });
+  if (replay === null)
+    return only === null ? null : [{ kind: 'lose-reply', target: ANY_WRITE, number: only }];
+  if (only !== null)
+    throw new UsageError('--only and --replay both choose the run', { next: 'give one of them' });
   const faults = parseFaults(replay, 'command');
   if (faults === null)
     throw new UsageError('--replay takes the text that a failure prints', {
@@ -71,5 +95,7 @@ function parseReplay({ only, replay, restart }: Invocation['flags']): readonly F
 
 function refuseCrashes(kinds: readonly FaultKind[]): void {
   if (kinds.includes('crash') || kinds.includes('crash-before'))
-    throw new UsageError('a crash needs --restart', { next: 'add it if the program may be killed and started again' });
+    throw new UsageError('a crash needs --restart', {
+      next: 'add it if the program may be killed and started again',
+    });
 }

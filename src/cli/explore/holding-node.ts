@@ -6,7 +6,10 @@ import type { HeldCall, HoldVerdict } from '../../store/wire/hold-methods.ts';
 /** A busy machine must not end the search. */
 const DEADLINE_MS = 30_000;
 
-/** One node under the client fault `hold`. Call `start`, then `serve`, and at last `stop`, which ends all its client faults. */
+/**
+ * One node under the client fault `hold`. Call `start`, then `serve`, and at last `stop`, which
+ * ends all its client faults.
+ */
 export class HoldingNode {
   readonly id: NodeId;
   readonly #admin: ClusterClient;
@@ -51,7 +54,14 @@ export class HoldingNode {
 
   async #sendRules(): Promise<void> {
     const scope = { id: 'explore', client: null, nodes: [this.id], until: null };
-    const clients = this.#isStopped ? [] : [...this.#effects].map((effect) => ({ ...scope, ...effect }));
-    await this.#admin.admin(this.id, 'fault.set', { plan: { clients } }, { deadlineMs: DEADLINE_MS });
+    const clients = this.#isStopped
+      ? []
+      : [...this.#effects].map((effect) => ({ ...scope, ...effect }));
+    await this.#admin.admin(
+      this.id,
+      'fault.set',
+      { plan: { clients } },
+      { deadlineMs: DEADLINE_MS },
+    );
   }
 }

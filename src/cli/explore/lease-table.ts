@@ -6,8 +6,9 @@ interface Grant {
 }
 
 /**
- * The longest lease that each connection has granted or used. The nodes show the TTL that a grant asks for, but not the id that it
- * gets. So the first request that names an id is matched with the grants that are still unnamed. In doubt, the longest one counts.
+ * The longest lease that each connection has granted or used. The nodes show the TTL that a grant
+ * asks for, but not the id that it gets. So the first request that names an id is matched with the
+ * grants that are still unnamed. In doubt, the longest one counts.
  */
 export class LeaseTable {
   /** Of all connections. */

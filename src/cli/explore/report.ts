@@ -30,7 +30,9 @@ export function formatCoverage(places: readonly PlaceCoverage[]): readonly strin
   const heads = kinds.map((kind) => ['', ...kind.split(/(?<=-)/)].slice(-2));
   const glyphOf = (mark: Mark | undefined): string => (mark === undefined ? '' : MARKS[mark][0]);
   const used = new Set<string>(places.flatMap(({ faults }) => Object.values(faults)));
-  const legend = Object.entries(MARKS).flatMap(([mark, words]) => (used.has(mark) ? words.join(' ') : []));
+  const legend = Object.entries(MARKS).flatMap(([mark, words]) =>
+    used.has(mark) ? words.join(' ') : [],
+  );
   const table = alignTextColumns(
     [
       ['', ...heads.map(([first = '']) => first)],
@@ -45,7 +47,9 @@ export function formatCoverage(places: readonly PlaceCoverage[]): readonly strin
 
 export function formatRequests({ requests }: TrialResult): readonly string[] {
   const struck = requests.flatMap(({ faults }, at) => (faults.length > 0 ? at : []));
-  const shown = requests.filter((_, at) => struck.some((other) => Math.abs(at - other) <= SHOWN_REQUESTS));
+  const shown = requests.filter((_, at) =>
+    struck.some((other) => Math.abs(at - other) <= SHOWN_REQUESTS),
+  );
   const rows = shown.map(({ atMs, connection, faults, text }) => [
     formatPreciseTime(atMs),
     String(connection),
@@ -61,18 +65,28 @@ export function describePlaces({ requests }: TrialResult): readonly string[] {
   return last.size === 0 ? [] : ['Its last request at each place was:', ...last.values()];
 }
 
-export function describeSkipped({ skipped: { outsidePrefix, repeated } }: TrialResult): readonly string[] {
+export function describeSkipped({
+  skipped: { outsidePrefix, repeated },
+}: TrialResult): readonly string[] {
   const describe = (places: ReadonlySet<string>, start: string): readonly string[] =>
     places.size === 0 ? [] : [`${start}: ${listPlaces([...places])}.`];
   return [
     ...describe(outsidePrefix, '--prefix has left out requests at'),
-    ...describe(repeated, `Faults fit only the first ${formatWithCommas(MAX_REPETITIONS)} requests at`),
+    ...describe(
+      repeated,
+      `Faults fit only the first ${formatWithCommas(MAX_REPETITIONS)} requests at`,
+    ),
   ];
 }
 
-export function describeOutcome({ exitCode, step, timedOut }: ProcessOutcome, { timeoutMs }: TrialSetting): string {
+export function describeOutcome(
+  { exitCode, step, timedOut }: ProcessOutcome,
+  { timeoutMs }: TrialSetting,
+): string {
   if (timedOut) return `the ${step} did not finish within ${formatDuration(timeoutMs)} (--timeout)`;
-  return exitCode === null ? `the ${step} was ended by a signal` : `the ${step} failed with exit code ${exitCode}`;
+  return exitCode === null
+    ? `the ${step} was ended by a signal`
+    : `the ${step} failed with exit code ${exitCode}`;
 }
 
 export function describeOutputs({ steps }: TrialResult): readonly string[] {
@@ -86,7 +100,10 @@ export function describeOutputs({ steps }: TrialResult): readonly string[] {
   });
 }
 
-/** A package manager puts a project's programs on the PATH of its own children only, so the user's shell needs `npx`. */
+/**
+ * A package manager puts a project's programs on the PATH of its own children only, so the user's
+ * shell needs `npx`.
+ */
 export function wordsToStartProgram(env: NodeJS.ProcessEnv, script = ''): readonly string[] {
   if (isExecutable()) return [findOwnCommand(env)];
   const isInProject = env['npm_execpath'] !== undefined || script.includes('node_modules/.bin/');
@@ -104,9 +121,15 @@ export function formatRepeatCommand(setting: TrialSetting, faults: readonly Faul
     'allow-exit': allowExit,
     nodes: nodes === 1 ? null : nodes,
     timeout: timeoutMs === DEFAULT_TIMEOUT_MS ? null : formatDuration(timeoutMs),
-    ...(faults.length === 1 && first?.target === ANY_WRITE ? { only: first.number } : { replay: formatFaults(faults) }),
+    ...(faults.length === 1 && first?.target === ANY_WRITE
+      ? { only: first.number }
+      : { replay: formatFaults(faults) }),
   };
-  const flags = Object.entries(given).flatMap(([name, value]) => (value === null ? [] : [`--${name}`, String(value)]));
+  const flags = Object.entries(given).flatMap(([name, value]) =>
+    value === null ? [] : [`--${name}`, String(value)],
+  );
   const program = wordsToStartProgram(process.env, process.argv[1]);
-  return [...program, 'explore', ...(restart ? ['--restart'] : []), ...flags, '--', ...command].map(quoteForPosixShell).join(' ');
+  return [...program, 'explore', ...(restart ? ['--restart'] : []), ...flags, '--', ...command]
+    .map(quoteForPosixShell)
+    .join(' ');
 }

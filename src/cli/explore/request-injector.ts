@@ -70,15 +70,19 @@ interface Call {
 }
 
 /**
- * Injects the faults of one run of a command. The nodes hold each request and each reply, and this class releases them: at once,
- * or as a fault demands. Call `start` before the program runs, and `stop` after it.
+ * Injects the faults of one run of a command. The nodes hold each request and each reply, and this
+ * class releases them: at once, or as a fault demands. Call `start` before the program runs, and
+ * `stop` after it.
  */
 export class RequestInjector {
   readonly schedule: FaultSchedule;
   readonly requests: RecordedRequest[] = [];
   /** The writes in the order of their commits. */
   readonly writes: RecordedRequest[] = [];
-  /** The places with requests that no fault could strike, because of the prefix or because there were too many. */
+  /**
+   * The places with requests that no fault could strike, because of the prefix or because there
+   * were too many.
+   */
   readonly skipped = { outsidePrefix: new Set<string>(), repeated: new Set<string>() };
   /** The `performance.now()` at which all faults so far are over. */
   quietAt = 0;
@@ -91,7 +95,10 @@ export class RequestInjector {
   readonly #counts = new Map<string, number>();
   /** The connections that are held or cut off, with the verdict that their calls get afterwards. */
   readonly #blocked = new Map<Connection, Promise<HoldVerdict>>();
-  readonly #late = new Set<{ readonly earlierWrites: number; readonly deliver: () => Promise<unknown> }>();
+  readonly #late = new Set<{
+    readonly earlierWrites: number;
+    readonly deliver: () => Promise<unknown>;
+  }>();
   readonly #work = new Set<Promise<unknown>>();
   readonly #errors: unknown[] = [];
   readonly #leases = new LeaseTable();
@@ -108,11 +115,16 @@ export class RequestInjector {
   async start(): Promise<void> {
     for (const node of this.#nodes) {
       await node.start();
-      node.serve((held) => this.#track(this.#handle(node, held))).catch((error: unknown) => this.#errors.push(error));
+      node
+        .serve((held) => this.#track(this.#handle(node, held)))
+        .catch((error: unknown) => this.#errors.push(error));
     }
   }
 
-  /** Ends all faults now. Rejects if a node could not be reached during the run, whose outcome then means nothing. */
+  /**
+   * Ends all faults now. Rejects if a node could not be reached during the run, whose outcome then
+   * means nothing.
+   */
   async stop(): Promise<void> {
     this.schedule.isDisarmed = true;
     this.#stopping.abort();
@@ -122,7 +134,9 @@ export class RequestInjector {
   }
 
   #track(work: Promise<unknown>): void {
-    const tracked = work.catch((error: unknown) => this.#errors.push(error)).finally(() => this.#work.delete(tracked));
+    const tracked = work
+      .catch((error: unknown) => this.#errors.push(error))
+      .finally(() => this.#work.delete(tracked));
     this.#work.add(tracked);
   }
 
@@ -138,18 +152,25 @@ export class RequestInjector {
     if (held.stage === 'late') return this.#deliverLate(call, held);
     const due = call.isLate ? [] : this.#findDue(call, held);
     let verdict = await this.#waitForOtherFaults(call, held);
-    for (const fault of due) if (verdict === 'pass' && !this.schedule.isDisarmed) verdict = await this.#strike(fault, call, held);
+    for (const fault of due)
+      if (verdict === 'pass' && !this.schedule.isDisarmed)
+        verdict = await this.#strike(fault, call, held);
     await node.release(held, verdict);
     // The check must not race with a write that a fault has held until the end of the run.
-    if (this.#stopping.signal.aborted && held.request.isWrite && ['pass', 'late'].includes(verdict)) await untilExecuted(call);
+    if (this.#stopping.signal.aborted && held.request.isWrite && ['pass', 'late'].includes(verdict))
+      await untilExecuted(call);
   }
 
   #begin(node: HoldingNode, { client, connection: id, request }: HeldCall): Call {
-    const connection = this.#connections.get(`${node.id} ${id}`) ?? { number: this.#connections.size + 1, leases: new Set() };
+    const connection = this.#connections.get(`${node.id} ${id}`) ?? {
+      number: this.#connections.size + 1,
+      leases: new Set(),
+    };
     this.#connections.set(`${node.id} ${id}`, connection);
     for (const lease of request.leases) connection.leases.add(lease);
     this.#leases.note(connection.number, request);
-    this.#watchesAllKeys ||= request.method === 'watch' && ['', '\0'].includes(request.keys[0] ?? '');
+    this.#watchesAllKeys ||=
+      request.method === 'watch' && ['', '\0'].includes(request.keys[0] ?? '');
     const call = { node, connection, record: null, isLate: false, isExecuted: false };
     const { prefix } = this.#options;
     const place = placeOf(request);
@@ -162,7 +183,14 @@ export class RequestInjector {
     }
     this.#counts.set(place, number);
     const atMs = Math.round(performance.now() - this.#startedAt);
-    const record = { atMs, connection: connection.number, place, number, text: describeWrite(client, request), faults: [] };
+    const record = {
+      atMs,
+      connection: connection.number,
+      place,
+      number,
+      text: describeWrite(client, request),
+      faults: [],
+    };
     this.requests.push(record);
     return { ...call, record };
   }
@@ -193,11 +221,25 @@ export class RequestInjector {
             'use-of-history': isWatch,
           };
     const { number, place } = record;
-    const counted = moments['write-reply'] ? this.schedule.due(['lose-reply'], ANY_WRITE, this.writes.length, place) : [];
-    return [...counted, ...this.schedule.due(kindsAt('command', moments), place, number, place, this.#holdOf(connection))];
+    const counted = moments['write-reply']
+      ? this.schedule.due(['lose-reply'], ANY_WRITE, this.writes.length, place)
+      : [];
+    return [
+      ...counted,
+      ...this.schedule.due(
+        kindsAt('command', moments),
+        place,
+        number,
+        place,
+        this.#holdOf(connection),
+      ),
+    ];
   }
 
-  /** The search holds a connection past its own leases. A replay line without a length means past all leases. */
+  /**
+   * The search holds a connection past its own leases. A replay line without a length means past
+   * all leases.
+   */
   #holdOf({ number }: Connection): HoldOf {
     const holdMs = holdMsPast(this.#leases.longestMsOf(number));
     const ms = holdMs === holdMsPast(this.#leases.longestMs) ? undefined : holdMs;
@@ -209,11 +251,15 @@ export class RequestInjector {
     const ms = fault.ms ?? holdMsPast(this.#leases.longestMs);
     const ownMs = this.#leases.longestMsOf(number);
     const isPastLeases = ms > (ownMs || this.#leases.longestMs);
-    if (!isPastLeases) this.schedule.shortfalls.push({ reason: ownMs === 0 ? NO_OWN_LEASE : LEASE_TOO_LONG });
+    if (!isPastLeases)
+      this.schedule.shortfalls.push({ reason: ownMs === 0 ? NO_OWN_LEASE : LEASE_TOO_LONG });
     return { ms, text: `${formatDuration(ms)}${isPastLeases ? ', past its leases' : ''}` };
   }
 
-  async #waitForOtherFaults({ connection }: Call, { request, stage }: HeldCall): Promise<HoldVerdict> {
+  async #waitForOtherFaults(
+    { connection }: Call,
+    { request, stage }: HeldCall,
+  ): Promise<HoldVerdict> {
     if (stage !== 'request') return 'pass';
     const isRenewal = request.method === 'lease-renew';
     if (WATCH_METHODS.includes(request.method)) await this.#watchGap;
@@ -222,7 +268,11 @@ export class RequestInjector {
       if (!request.isWrite && !isRenewal && this.writes.length > earlierWrites) await deliver();
     // A client of the HTTP gateway renews its leases on other connections.
     for (const [blocked, verdict] of this.#blocked)
-      if (blocked === connection || (isRenewal && request.leases.some((lease) => blocked.leases.has(lease)))) return verdict;
+      if (
+        blocked === connection ||
+        (isRenewal && request.leases.some((lease) => blocked.leases.has(lease)))
+      )
+        return verdict;
     return 'pass';
   }
 
@@ -246,11 +296,19 @@ export class RequestInjector {
         await this.#wait(fault.ms ?? DELAY_MS);
         return 'pass';
       case 'disconnect':
-        report(isWatch ? 'the connection breaks after it' : 'it is executed, and the connection breaks before the reply');
+        report(
+          isWatch
+            ? 'the connection breaks after it'
+            : 'it is executed, and the connection breaks before the reply',
+        );
         this.#watchGap = this.#wait(WATCH_GAP_MS);
         return isWatch ? this.#breakWatch(call, held) : 'close';
       case 'compact':
-        report(isWatch ? 'the connection breaks after it, and the history is compacted' : 'the history is compacted before it');
+        report(
+          isWatch
+            ? 'the connection breaks after it, and the history is compacted'
+            : 'the history is compacted before it',
+        );
         if (!isWatch) return this.#compact().then(() => 'pass');
         this.#watchGap = this.#wait(WATCH_GAP_MS).then(() => this.#compact());
         this.#track(this.#watchGap);
@@ -273,7 +331,10 @@ export class RequestInjector {
     }
   }
 
-  /** A client of etcd's API gets its timeout at once. The client of this store would repeat the call safely, so it has to wait. */
+  /**
+   * A client of etcd's API gets its timeout at once. The client of this store would repeat the call
+   * safely, so it has to wait.
+   */
   async #timeOut({ etcdClientPort }: HeldCall, verdict: HoldVerdict): Promise<HoldVerdict> {
     if (etcdClientPort === null) await this.#wait(SILENCE_MS);
     return verdict;
@@ -283,15 +344,27 @@ export class RequestInjector {
     return compactHistory(this.#options.admin, !this.#watchesAllKeys);
   }
 
-  /** The cut lasts until the connection is closed, or an event could slip through between the two. */
+  /**
+   * The cut lasts until the connection is closed, or an event could slip through between the two.
+   */
   async #breakWatch({ node }: Call, held: HeldCall): Promise<HoldVerdict> {
     const closed = this.#wait(LAST_MESSAGE_MS).then(() => node.release(held, 'close'));
-    await Promise.all([closed, node.applyUntil({ effect: 'cut', direction: 'replies', connection: held.connection }, closed)]);
+    await Promise.all([
+      closed,
+      node.applyUntil({ effect: 'cut', direction: 'replies', connection: held.connection }, closed),
+    ]);
     return 'close';
   }
 
-  /** The requests of the connection wait here, and a rule of the node stops its replies and events. */
-  async #block({ connection, node }: Call, held: HeldCall, ms: number, verdict: 'pass' | 'close'): Promise<HoldVerdict> {
+  /**
+   * The requests of the connection wait here, and a rule of the node stops its replies and events.
+   */
+  async #block(
+    { connection, node }: Call,
+    held: HeldCall,
+    ms: number,
+    verdict: 'pass' | 'close',
+  ): Promise<HoldVerdict> {
     const ended = this.#wait(ms).then(() => verdict);
     this.#blocked.set(connection, ended);
     const scope = { direction: 'replies', connection: held.connection } as const;
@@ -299,14 +372,22 @@ export class RequestInjector {
       // The reply leaves before the cut begins.
       await node.release(held, 'pass');
       this.#track(node.applyUntil({ ...scope, effect: 'cut' }, ended));
-    } else this.#track(node.applyUntil({ ...scope, effect: 'delay', delayMs: [UNTIL_HEALED_MS, UNTIL_HEALED_MS] }, ended));
+    } else
+      this.#track(
+        node.applyUntil(
+          { ...scope, effect: 'delay', delayMs: [UNTIL_HEALED_MS, UNTIL_HEALED_MS] },
+          ended,
+        ),
+      );
     await ended;
     this.#blocked.delete(connection);
     return verdict;
   }
 
   async #deliverLate(call: Call, held: HeldCall): Promise<void> {
-    const deliver = lazyValue(() => call.node.release(held, 'pass').then(() => untilExecuted(call)));
+    const deliver = lazyValue(() =>
+      call.node.release(held, 'pass').then(() => untilExecuted(call)),
+    );
     const late = { earlierWrites: this.writes.length, deliver };
     this.#late.add(late);
     await this.#wait(LATE_MS);
@@ -320,6 +401,8 @@ export class RequestInjector {
   }
 }
 
-const holdMsPast = (leaseMs: number): number => clamp(leaseMs + OUTAGE.pastLeaseMs, OUTAGE.minMs, OUTAGE.maxMs);
+const holdMsPast = (leaseMs: number): number =>
+  clamp(leaseMs + OUTAGE.pastLeaseMs, OUTAGE.minMs, OUTAGE.maxMs);
 
-const untilExecuted = (call: Call): Promise<unknown> => poll(() => call.isExecuted, { timeoutMs: EXECUTION_MS, intervalMs: 5 });
+const untilExecuted = (call: Call): Promise<unknown> =>
+  poll(() => call.isExecuted, { timeoutMs: EXECUTION_MS, intervalMs: 5 });

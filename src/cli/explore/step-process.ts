@@ -27,8 +27,15 @@ export class StepProcess {
   endedBy: 'timeout' | 'crash' | 'stop' | null = null;
   readonly #tree: ProcessTree;
 
-  constructor(step: ProcessOutcome['step'], [file = '', ...args]: readonly string[], env: NodeJS.ProcessEnv) {
-    this.#tree = new ProcessTree(file, args, env, { detached: true, stdio: ['ignore', 'pipe', 'pipe'] });
+  constructor(
+    step: ProcessOutcome['step'],
+    [file = '', ...args]: readonly string[],
+    env: NodeJS.ProcessEnv,
+  ) {
+    this.#tree = new ProcessTree(file, args, env, {
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
+    });
     this.outcome = this.#watch(step, file);
   }
 
@@ -59,7 +66,10 @@ export class StepProcess {
     const child = this.#tree.root;
     await once(child, 'spawn').catch((error: unknown) => {
       const shell = file.includes(' ') ? "; for a line of shell code, write -- sh -c 'LINE'" : '';
-      const next = systemErrorCodeOf(error) === 'ENOENT' ? `there is no such program${shell}` : errorMessageOf(error);
+      const next =
+        systemErrorCodeOf(error) === 'ENOENT'
+          ? `there is no such program${shell}`
+          : errorMessageOf(error);
       throw new UsageError(`cannot run ${file}`, { next });
     });
     let output = '';
@@ -76,7 +86,12 @@ export class StepProcess {
     await pause(isStopping ? STOP_MS : DRAIN_MS, drained.signal);
     if (isStopping) this.#killGroup();
     for (const stream of [child.stdout, child.stderr]) stream?.destroy();
-    return { step, exitCode: child.exitCode, timedOut: this.endedBy === 'timeout' && child.exitCode === null, output };
+    return {
+      step,
+      exitCode: child.exitCode,
+      timedOut: this.endedBy === 'timeout' && child.exitCode === null,
+      output,
+    };
   }
 
   #killGroup(): void {

@@ -7,7 +7,11 @@ import { findCluster } from '../../ops/cluster/files/find-cluster.ts';
 import { createLocalClusterClient } from '../../ops/cluster/local-client.ts';
 import { startCluster } from '../testing/testing-library.ts';
 import { type DriverEndpoint, openDriverEndpoint } from './driver-endpoint.ts';
-import { type RecordedRequest, RequestInjector, type RequestInjectorOptions } from './request-injector.ts';
+import {
+  type RecordedRequest,
+  RequestInjector,
+  type RequestInjectorOptions,
+} from './request-injector.ts';
 import { type ProcessOutcome, StepProcess } from './step-process.ts';
 
 const RESTART_MS = 200;
@@ -47,22 +51,36 @@ export interface TrialCluster extends Pick<RequestInjectorOptions, 'admin' | 'no
   readonly env: NodeJS.ProcessEnv;
 }
 
-export async function runTrial(setting: TrialSetting, faults: readonly Fault[]): Promise<TrialResult> {
+export async function runTrial(
+  setting: TrialSetting,
+  faults: readonly Fault[],
+): Promise<TrialResult> {
   setting.signal.throwIfAborted();
   await using cluster = await startCluster({ nodes: setting.nodes, etcdApi: 'no-login' });
   // The user's own variables would add a login or a certificate of another cluster.
   const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('ETCDCTL_'));
-  const env = { ...Object.fromEntries(inherited), ...(await cluster.etcdEnv()), RAFTKV_HOME: cluster.home };
+  const env = {
+    ...Object.fromEntries(inherited),
+    ...(await cluster.etcdEnv()),
+    RAFTKV_HOME: cluster.home,
+  };
   const { dir, file } = await findCluster({ home: cluster.home });
   const admin = await createLocalClusterClient(dir, file, 'admin');
   try {
-    return await new Trial(setting, faults, { admin, env, nodes: file.nodes.map(({ id }) => asNodeId(id)) }).run();
+    return await new Trial(setting, faults, {
+      admin,
+      env,
+      nodes: file.nodes.map(({ id }) => asNodeId(id)),
+    }).run();
   } finally {
     admin.close();
   }
 }
 
-/** Runs the setup, then the command and its driver under faults, and then the check. A service runs until after the check. */
+/**
+ * Runs the setup, then the command and its driver under faults, and then the check. A service runs
+ * until after the check.
+ */
 export class Trial {
   readonly #setting: TrialSetting;
   readonly #env: NodeJS.ProcessEnv;
@@ -81,7 +99,8 @@ export class Trial {
       faults,
       prefix: setting.prefix,
       isExempt: ({ client, etcdClientPort }) =>
-        client === DRIVER_NAME || this.#driverEndpoint?.clientPorts.has(etcdClientPort ?? -1) === true,
+        client === DRIVER_NAME ||
+        this.#driverEndpoint?.clientPorts.has(etcdClientPort ?? -1) === true,
       crash: setting.restart ? async () => this.#command?.end('crash') : null,
     });
   }
@@ -97,7 +116,8 @@ export class Trial {
   /** Resolves with the step that has failed. */
   async #runSteps(): Promise<ProcessOutcome | null> {
     const { check, driver, setup } = this.#setting;
-    const prepared = setup === null ? null : await this.#finish(this.#start('setup', ['sh', '-c', setup]));
+    const prepared =
+      setup === null ? null : await this.#finish(this.#start('setup', ['sh', '-c', setup]));
     if (prepared !== null && prepared.exitCode !== 0) return prepared;
     await this.#injector.start();
     const main = await (driver === null ? this.#supervise() : this.#drive(driver));
@@ -111,7 +131,10 @@ export class Trial {
     return checked.exitCode === 0 ? null : checked;
   }
 
-  /** Runs the command, and again after a crash. A service is also started again after it has given up. */
+  /**
+   * Runs the command, and again after a crash. A service is also started again after it has given
+   * up.
+   */
   async #supervise(): Promise<ProcessOutcome> {
     const { command, driver, restart } = this.#setting;
     for (;;) {
@@ -119,7 +142,11 @@ export class Trial {
       this.#command = running;
       const outcome = await (driver === null ? this.#finish(running) : running.outcome);
       const givesUp =
-        driver !== null && restart && running.endedBy === null && outcome.exitCode !== 0 && this.#mayGiveUp(outcome);
+        driver !== null &&
+        restart &&
+        running.endedBy === null &&
+        outcome.exitCode !== 0 &&
+        this.#mayGiveUp(outcome);
       if (running.endedBy !== 'crash' && !givesUp) return outcome;
       this.#hasGivenUp ||= givesUp;
       await running.end('crash');
@@ -128,18 +155,26 @@ export class Trial {
     }
   }
 
-  /** Resolves with the outcome of the driver, or with that of the service if it ends with an error first. */
+  /**
+   * Resolves with the outcome of the driver, or with that of the service if it ends with an error
+   * first.
+   */
   async #drive(line: string): Promise<ProcessOutcome> {
     const [target = ''] = (this.#env['ETCDCTL_ENDPOINTS'] ?? '').split(',');
     this.#driverEndpoint = await openDriverEndpoint(target);
-    const driver = this.#start('driver', ['sh', '-c', line], { ETCDCTL_ENDPOINTS: this.#driverEndpoint.address });
+    const driver = this.#start('driver', ['sh', '-c', line], {
+      ETCDCTL_ENDPOINTS: this.#driverEndpoint.address,
+    });
     const served = this.#supervise();
     const driven = this.#finish(driver).then(async (outcome) => {
       this.#injector.schedule.isDisarmed = true;
       if (outcome.exitCode === 0) await this.#letServiceRecover();
       return outcome;
     });
-    const first = await Promise.race([driven, served.then((outcome) => (outcome.exitCode === 0 ? driven : outcome))]);
+    const first = await Promise.race([
+      driven,
+      served.then((outcome) => (outcome.exitCode === 0 ? driven : outcome)),
+    ]);
     await driver.end('stop');
     return first;
   }
@@ -155,10 +190,16 @@ export class Trial {
   #mayGiveUp({ exitCode, step, timedOut }: ProcessOutcome): boolean {
     const { allowExit, check } = this.#setting;
     if (timedOut || this.#injector.schedule.hits.length === 0) return false;
-    return allowExit === null ? check !== null && step === 'command' : allowExit.some((code) => code === exitCode);
+    return allowExit === null
+      ? check !== null && step === 'command'
+      : allowExit.some((code) => code === exitCode);
   }
 
-  #start(step: ProcessOutcome['step'], words: readonly string[], env: NodeJS.ProcessEnv = {}): StepProcess {
+  #start(
+    step: ProcessOutcome['step'],
+    words: readonly string[],
+    env: NodeJS.ProcessEnv = {},
+  ): StepProcess {
     this.#setting.signal.throwIfAborted();
     const started = new StepProcess(step, words, { ...this.#env, ...env });
     this.#processes.push(started);
@@ -171,7 +212,8 @@ export class Trial {
     const ended = new AbortController();
     const either = AbortSignal.any([signal, ended.signal]);
     const startedAt = performance.now();
-    const leftMs = (): number => Math.max(startedAt, this.#injector.quietAt) + timeoutMs - performance.now();
+    const leftMs = (): number =>
+      Math.max(startedAt, this.#injector.quietAt) + timeoutMs - performance.now();
     const limit = async (): Promise<void> => {
       while (!either.aborted && leftMs() > 0) await pause(leftMs(), either);
       if (running.isRunning) await running.end('timeout');
@@ -185,8 +227,13 @@ export class Trial {
     try {
       await this.#injector.stop();
     } finally {
-      const isService = (each: StepProcess): boolean => each === this.#command && this.#setting.driver !== null;
-      await Promise.all(this.#processes.filter((each) => each.isRunning || isService(each)).map((each) => each.end('stop')));
+      const isService = (each: StepProcess): boolean =>
+        each === this.#command && this.#setting.driver !== null;
+      await Promise.all(
+        this.#processes
+          .filter((each) => each.isRunning || isService(each))
+          .map((each) => each.end('stop')),
+      );
       this.#driverEndpoint?.[Symbol.dispose]();
     }
   }

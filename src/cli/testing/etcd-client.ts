@@ -1,4 +1,7 @@
-/** The client of a test cluster of etcd. It has the methods of `RaftKvClient`, so that one test runs on both engines. */
+/**
+ * The client of a test cluster of etcd. It has the methods of `RaftKvClient`, so that one test runs
+ * on both engines.
+ */
 
 import { ClusterError } from '../../base/cluster-error.ts';
 import type { Call } from '../../client/call.ts';
@@ -23,17 +26,31 @@ import type { LocalClientOptions, RaftKvClient } from '../client-library.ts';
 
 const RELEASE_MS = 2_000;
 
-const NODE_METHODS = ['status', 'members', 'logRows', 'usage', 'subscribe', 'trace', 'admin'] as const;
+const NODE_METHODS = [
+  'status',
+  'members',
+  'logRows',
+  'usage',
+  'subscribe',
+  'trace',
+  'admin',
+] as const;
 
 /**
- * The methods that work on both engines. A new method of `RaftKvClient` must be implemented here, or listed as refused. In a
- * `history` on etcd, a deletion has no origin.
+ * The methods that work on both engines. A new method of `RaftKvClient` must be implemented here,
+ * or listed as refused. In a `history` on etcd, a deletion has no origin.
  */
-type SharedClient = Omit<RaftKvClient, (typeof NODE_METHODS)[number] | 'replaceMembers' | 'openSession' | 'history'> &
+type SharedClient = Omit<
+  RaftKvClient,
+  (typeof NODE_METHODS)[number] | 'replaceMembers' | 'openSession' | 'history'
+> &
   Pick<KvClient, 'history'>;
 type Method<Name extends keyof SharedClient> = SharedClient[Name];
 
-export function createEtcdTestClient(file: ClusterConfig, options: LocalClientOptions): RaftKvClient {
+export function createEtcdTestClient(
+  file: ClusterConfig,
+  options: LocalClientOptions,
+): RaftKvClient {
   // etcd keeps no list of clients, so a name has no effect.
   const { defaultDeadlineMs = ETCD_DEADLINE_MS, clientName: _, ...others } = options;
   const [foreign] = Object.entries(others).find(([, value]) => value !== undefined) ?? [];
@@ -41,8 +58,12 @@ export function createEtcdTestClient(file: ClusterConfig, options: LocalClientOp
     throw invalidInput(
       `'${foreign}' is an option of this store's protocol. On etcd, client() takes only defaultDeadlineMs and clientName`,
     );
-  const client: SharedClient = new EtcdTestClient(listLocalMembers(file), checkDuration('defaultDeadlineMs', defaultDeadlineMs));
-  // The published type of `client()` is the class. The methods that it has beyond the shared ones are added below, and refuse.
+  const client: SharedClient = new EtcdTestClient(
+    listLocalMembers(file),
+    checkDuration('defaultDeadlineMs', defaultDeadlineMs),
+  );
+  // The published type of `client()` is the class. The methods that it has beyond the shared ones
+  // are added below, and refuse.
   return client as RaftKvClient;
 }
 
@@ -62,18 +83,32 @@ class EtcdTestClient extends KvClient implements SharedClient {
     );
     const kv = etcdClient(new EtcdCaller(transport, members));
     const closed = new AbortController();
-    const untilClosed = (signal?: AbortSignal): AbortSignal => AbortSignal.any([closed.signal, ...(signal ? [signal] : [])]);
+    const untilClosed = (signal?: AbortSignal): AbortSignal =>
+      AbortSignal.any([closed.signal, ...(signal ? [signal] : [])]);
     const calls = new Set<Promise<unknown>>();
-    const call: Call = async (method, params, { deadlineMs = defaultDeadlineMs, signal, ...options }) => {
+    const call: Call = async (
+      method,
+      params,
+      { deadlineMs = defaultDeadlineMs, signal, ...options },
+    ) => {
       closed.signal.throwIfAborted();
-      const pending = kv.call(method, params, { ...options, deadlineMs, signal: untilClosed(signal) });
+      const pending = kv.call(method, params, {
+        ...options,
+        deadlineMs,
+        signal: untilClosed(signal),
+      });
       calls.add(pending);
       return pending.finally(() => calls.delete(pending));
     };
     super({
       call,
-      watch: (query, options) => kv.watch(query, { ...options, signal: untilClosed(options.signal) }),
-      retryUnknown: () => refuse('retryUnknown', 'etcd has no sessions. Repeat the write in a way that is safe to run twice'),
+      watch: (query, options) =>
+        kv.watch(query, { ...options, signal: untilClosed(options.signal) }),
+      retryUnknown: () =>
+        refuse(
+          'retryUnknown',
+          'etcd has no sessions. Repeat the write in a way that is safe to run twice',
+        ),
       hasTransactions: true,
     });
     this.#transport = transport;
@@ -84,7 +119,9 @@ class EtcdTestClient extends KvClient implements SharedClient {
     this.#updater = new Updater(this, ({ deadlineMs = defaultDeadlineMs }) => deadlineMs);
   }
 
-  update(...[key, change, options = {}]: Parameters<Method<'update'>>): ReturnType<Method<'update'>> {
+  update(
+    ...[key, change, options = {}]: Parameters<Method<'update'>>
+  ): ReturnType<Method<'update'>> {
     return this.#updater.update(key, change, options);
   }
 
@@ -96,11 +133,15 @@ class EtcdTestClient extends KvClient implements SharedClient {
     return this.#renewer.grant(ttlMs, options);
   }
 
-  lock(...[name, { owner = '', ...options } = {}]: Parameters<Method<'lock'>>): ReturnType<Method<'lock'>> {
+  lock(
+    ...[name, { owner = '', ...options } = {}]: Parameters<Method<'lock'>>
+  ): ReturnType<Method<'lock'>> {
     return this.#locks.acquire(name, owner, options);
   }
 
-  tryLock(...[name, { owner = '', ...options } = {}]: Parameters<Method<'tryLock'>>): ReturnType<Method<'tryLock'>> {
+  tryLock(
+    ...[name, { owner = '', ...options } = {}]: Parameters<Method<'tryLock'>>
+  ): ReturnType<Method<'tryLock'>> {
     return this.#locks.tryAcquire(name, owner, options);
   }
 
@@ -108,20 +149,33 @@ class EtcdTestClient extends KvClient implements SharedClient {
     return new NameElection(this, this.#locks, name);
   }
 
-  async *entries(...[prefix = '', options = {}]: Parameters<Method<'entries'>>): ReturnType<Method<'entries'>> {
+  async *entries(
+    ...[prefix = '', options = {}]: Parameters<Method<'entries'>>
+  ): ReturnType<Method<'entries'>> {
     for await (const { kvs } of readRangePages(this, { prefix }, options)) yield* kvs;
   }
 
   async end(options: Parameters<Method<'end'>>[0] = {}): Promise<void> {
     if (this.#closed.signal.aborted) return;
     try {
-      const deadline = new ClientDeadline(options.deadlineMs ?? this.#defaultDeadlineMs, options.signal);
-      if ((await deadline.within(this.#locks.leaderWork.stop(new ClusterError('The client is closed.')))) === TIMED_OUT) {
+      const deadline = new ClientDeadline(
+        options.deadlineMs ?? this.#defaultDeadlineMs,
+        options.signal,
+      );
+      if (
+        (await deadline.within(
+          this.#locks.leaderWork.stop(new ClusterError('The client is closed.')),
+        )) === TIMED_OUT
+      ) {
         throw new ClusterError('The client was closed before the work of lead() had returned.');
       }
       await this.#updater.untilIdle();
       await Promise.allSettled(this.#calls);
-      await Promise.all([...this.#locks.close(), ...this.#renewer.close()].map((lease) => this.revokeLease(lease, options)));
+      await Promise.all(
+        [...this.#locks.close(), ...this.#renewer.close()].map((lease) =>
+          this.revokeLease(lease, options),
+        ),
+      );
     } finally {
       await this.close();
     }
@@ -134,7 +188,9 @@ class EtcdTestClient extends KvClient implements SharedClient {
   /** Resolves when the locks are released and the connections are closed. */
   async close(): Promise<void> {
     this.#renewer.close();
-    await Promise.allSettled(this.#locks.close().map((lease) => this.revokeLease(lease, { deadlineMs: RELEASE_MS })));
+    await Promise.allSettled(
+      this.#locks.close().map((lease) => this.revokeLease(lease, { deadlineMs: RELEASE_MS })),
+    );
     this.#closed.abort(new ClusterError('The client is closed.'));
     this.#transport.close();
   }
@@ -144,15 +200,21 @@ function refusal(method: string, reason: string): ClusterError {
   return new ClusterError(`${method}() does not work on etcd: ${reason}.`);
 }
 
-const refuse = (method: string, reason: string): Promise<never> => Promise.reject(refusal(method, reason));
+const refuse = (method: string, reason: string): Promise<never> =>
+  Promise.reject(refusal(method, reason));
 
-const NODE_ADVICE = "it uses this store's own protocol. Use cluster.run('status'), or another command";
+const NODE_ADVICE =
+  "it uses this store's own protocol. Use cluster.run('status'), or another command";
 
-Object.assign(EtcdTestClient.prototype, Object.fromEntries(NODE_METHODS.map((name) => [name, () => refuse(name, NODE_ADVICE)])), {
-  replaceMembers: (): never => {
-    throw refusal('replaceMembers', 'the members of a test cluster keep their addresses');
+Object.assign(
+  EtcdTestClient.prototype,
+  Object.fromEntries(NODE_METHODS.map((name) => [name, () => refuse(name, NODE_ADVICE)])),
+  {
+    replaceMembers: (): never => {
+      throw refusal('replaceMembers', 'the members of a test cluster keep their addresses');
+    },
   },
-});
+);
 // These two signatures require a number, and the id of a lease of etcd is text.
 const { revokeLease: _revoke, leaseTimeToLive: _timeToLive, ...signatures } = CLIENT_SIGNATURES;
 checkCalls(EtcdTestClient.prototype, signatures);

@@ -1,4 +1,7 @@
-/** The process that removes a test's home when its standard input closes: the test runner has ended without doing so. */
+/**
+ * The process that removes a test's home when its standard input closes: the test runner has ended
+ * without doing so.
+ */
 import { text } from 'node:stream/consumers';
 import { GUARD_RELEASE } from '../../ops/cluster/faults/guard-messages.ts';
 

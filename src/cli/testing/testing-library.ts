@@ -1,11 +1,24 @@
-/** The entry point of `raftkv-tui/testing`: clusters of real processes, and the search for failures, for users' tests. */
+/**
+ * The entry point of `raftkv-tui/testing`: clusters of real processes, and the search for failures,
+ * for users' tests.
+ */
 import { ClusterError } from '../../base/cluster-error.ts';
 import { poll } from '../../base/wait.ts';
 import { checkCalls, oneOf, optional, type Signature, text } from '../../client/check-calls.ts';
 import { withoutArguments } from '../../client/signatures.ts';
 import { invalidInput, refuseUnknown } from '../../client/strict-input.ts';
-import type { ExploreFaultKind, ExploreOptions, ExploreResult, SpawnOptions, WorldOf } from '../../lab/explore/api.ts';
-import { findNodeBehind, findUnheardNode, highestNodeCommitIndex } from '../../lab/torture/convergence.ts';
+import type {
+  ExploreFaultKind,
+  ExploreOptions,
+  ExploreResult,
+  SpawnOptions,
+  WorldOf,
+} from '../../lab/explore/api.ts';
+import {
+  findNodeBehind,
+  findUnheardNode,
+  highestNodeCommitIndex,
+} from '../../lab/torture/convergence.ts';
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { readActiveFaults } from '../../ops/cluster/faults/ledger.ts';
 import { readAccessToken } from '../../ops/cluster/files/directory.ts';
@@ -25,13 +38,20 @@ export type { ExploreFaultKind, ExploreOptions, ExploreResult, SpawnOptions };
 export type World = WorldOf<RaftKvClient>;
 
 /**
- * Runs `test` many times against a cluster in virtual time, with faults at the calls of the programs that it spawns. Rejects
- * with a report of the first run that fails.
+ * Runs `test` many times against a cluster in virtual time, with faults at the calls of the
+ * programs that it spawns. Rejects with a report of the first run that fails.
  */
-export async function explore(test: (world: World) => unknown, options: ExploreOptions = {}): Promise<ExploreResult> {
+export async function explore(
+  test: (world: World) => unknown,
+  options: ExploreOptions = {},
+): Promise<ExploreResult> {
   const { TestSearch } = await import('../../lab/explore/test-search.ts');
   // Each client of the world is one that the last argument has created.
-  return new TestSearch(test as (world: unknown) => unknown, options, (settings) => new RaftKvClient(settings)).run();
+  return new TestSearch(
+    test as (world: unknown) => unknown,
+    options,
+    (settings) => new RaftKvClient(settings),
+  ).run();
 }
 
 export interface TestClusterOptions {
@@ -70,19 +90,27 @@ export interface TestCluster extends AsyncDisposable {
   readonly home: string;
   /** The cluster's folder in `home`, with the data and the log of each node. */
   readonly dir: string;
-  /** The URLs of the members, for `new RaftKvClient()`. On etcd, the URLs are for any etcd client. */
+  /**
+   * The URLs of the members, for `new RaftKvClient()`. On etcd, the URLs are for any etcd client.
+   */
   readonly endpoints: readonly string[];
   /** The client token. */
   readonly token: string;
   /** The command line that opens the console on this cluster. */
   readonly attachCommand: string;
-  /** A new client, which is closed with the cluster. On etcd, it has the same methods but is not an instance of the class. */
+  /**
+   * A new client, which is closed with the cluster. On etcd, it has the same methods but is not an
+   * instance of the class.
+   */
   client(options?: TestClientOptions): Promise<RaftKvClient>;
   /** On etcd, or with `etcdApi`: the variables `ETCDCTL_*`, as `raftkv-tui env` prints them. */
   etcdEnv(): Promise<Readonly<Record<string, string>>>;
   /** Injects a fault as `raftkv-tui fault` does: `kill leader`, `pause n2 --for 3s`. */
   fault(line: string): Promise<CommandOutput>;
-  /** Runs a line of `raftkv-tui sh`, such as `member add`. Rejects with a ClusterError unless its exit code is 0. */
+  /**
+   * Runs a line of `raftkv-tui sh`, such as `member add`. Rejects with a ClusterError unless its
+   * exit code is 0.
+   */
   run(line: string): Promise<CommandOutput>;
   /** Ends all faults, and waits until every node follows one leader and has caught up. */
   heal(): Promise<void>;
@@ -120,7 +148,10 @@ const NAME = 'default';
 const REFRESH_MS = 2_000;
 const READ_MS = 1_000;
 /** Adds an entry to the log, but changes neither a key nor the revision. */
-const EMPTY_WRITE = { compare: [{ key: 'absent', exists: false }], success: [{ delete: 'absent' }] };
+const EMPTY_WRITE = {
+  compare: [{ key: 'absent', exists: false }],
+  success: [{ delete: 'absent' }],
+};
 const SETTLE_MS = 30_000;
 
 /** Starts a cluster in a temporary folder, on free ports. Resolves when all nodes serve. */
@@ -142,12 +173,16 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
     const { path: home, remove } = await createTestHome();
     closers.push(remove);
     const { etcdApi, engine: _, ...others } = options;
-    // Each node has a second port: for the peers of a member of etcd, or for etcd's API on a node of this store.
+    // Each node has a second port: for the peers of a member of etcd, or for etcd's API on a node
+    // of this store.
     const second = engine !== null || etcdApi ? await reservePorts() : null;
     if (second !== null) closers.unshift(second.release);
     const login = etcdApi === 'no-login' && { noLogin: true };
     const etcd =
-      second && (engine ? { engine, peerBasePort: second.basePort } : { etcdApi: { port: second.basePort, ...login } });
+      second &&
+      (engine
+        ? { engine, peerBasePort: second.basePort }
+        : { etcdApi: { port: second.basePort, ...login } });
     const { dir, file } = await launch({
       ...others,
       ...etcd,
@@ -159,7 +194,13 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
     const driver = await openAnyLocalCluster(NAME, { home, watch: false });
     closers.push(() => driver.close());
     await untilCaughtUp(driver, engine);
-    return new RunningCluster(driver, closers, { home, dir, file, engine, token: await readAccessToken(dir, 'client') });
+    return new RunningCluster(driver, closers, {
+      home,
+      dir,
+      file,
+      engine,
+      token: await readAccessToken(dir, 'client'),
+    });
   } catch (error) {
     await closeAll(closers);
     throw error;
@@ -169,9 +210,12 @@ export async function startCluster(options: TestClusterOptions = {}): Promise<Te
 async function loadEtcdEngine(options: TestClusterOptions): Promise<LocalClusterEngine> {
   for (const [name, reason] of Object.entries(NOT_ON_ETCD)) {
     const value = options[name as keyof typeof NOT_ON_ETCD];
-    if (value !== undefined && value !== false) throw invalidInput(`${name} does not work with engine 'etcd': ${reason}`);
+    if (value !== undefined && value !== false)
+      throw invalidInput(`${name} does not work with engine 'etcd': ${reason}`);
   }
-  const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import('../../ops/etcd/local-etcd.ts');
+  const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import(
+    '../../ops/etcd/local-etcd.ts'
+  );
   assertEtcdInstalled();
   return LOCAL_ETCD_CLUSTER_ENGINE;
 }
@@ -202,7 +246,11 @@ class RunningCluster implements TestCluster {
   readonly #unseenClients = new Set<string>();
   #closing: Promise<void> | null = null;
 
-  constructor(driver: ClusterDriver, closers: Closers, { home, dir, token, file, engine }: ClusterParts) {
+  constructor(
+    driver: ClusterDriver,
+    closers: Closers,
+    { home, dir, token, file, engine }: ClusterParts,
+  ) {
     this.#file = file;
     this.#engine = engine;
     this.#driver = driver;
@@ -221,7 +269,11 @@ class RunningCluster implements TestCluster {
     this.#closed.signal.throwIfAborted();
     const client =
       this.#engine === null
-        ? new RaftKvClient({ endpoints: this.#driver.status().nodes, token: this.token, ...options })
+        ? new RaftKvClient({
+            endpoints: this.#driver.status().nodes,
+            token: this.token,
+            ...options,
+          })
         : (await import('./etcd-client.ts')).createEtcdTestClient(this.#file, options);
     this.#closers.push(() => client.close());
     return client;
@@ -241,7 +293,8 @@ class RunningCluster implements TestCluster {
     const { fault: id, notes } = Object(output.json);
     if (notes === undefined) return output;
     const action = (await readActiveFaults(this.dir)).find((fault) => fault.id === id)?.action;
-    if (action !== undefined && isClientFaultAction(action) && action.client !== null) this.#unseenClients.add(action.client);
+    if (action !== undefined && isClientFaultAction(action) && action.client !== null)
+      this.#unseenClients.add(action.client);
     return output;
   }
 
@@ -251,17 +304,27 @@ class RunningCluster implements TestCluster {
     for (const { name } of list?.clients ?? []) if (name !== null) this.#unseenClients.delete(name);
   }
 
-  /** A test does not read the output of `fault`, so a mistyped name would let it pass without any fault. */
+  /**
+   * A test does not read the output of `fault`, so a mistyped name would let it pass without any
+   * fault.
+   */
   async #warnOfUnseenClients(): Promise<void> {
     await this.#forgetSeenClients();
     for (const name of this.#unseenClients)
-      process.emitWarning(`A fault was aimed at the client ${name}, which never connected.`, { code: 'RAFTKV_UNKNOWN_CLIENT' });
+      process.emitWarning(`A fault was aimed at the client ${name}, which never connected.`, {
+        code: 'RAFTKV_UNKNOWN_CLIENT',
+      });
   }
 
   async run(line: string): Promise<CommandOutput> {
     const { signal } = this.#closed;
     signal.throwIfAborted();
-    const { exit, json, lines } = await runShellLine(line, { driver: this.#driver, marked: [], cursor: null, signal });
+    const { exit, json, lines } = await runShellLine(line, {
+      driver: this.#driver,
+      marked: [],
+      cursor: null,
+      signal,
+    });
     const text = lines.join('\n');
     if (exit !== 0) throw new ClusterError(`'${line}' failed with exit code ${exit}: ${text}`);
     return { text, json };
@@ -272,18 +335,25 @@ class RunningCluster implements TestCluster {
     const healedAt = performance.now();
     await this.#driver.refresh(REFRESH_MS);
     // A node whose disk failed has exited by itself.
-    for (const { id, state } of this.#driver.status().nodes) if (state === 'down') await this.fault(`restart ${id}`);
+    for (const { id, state } of this.#driver.status().nodes)
+      if (state === 'down') await this.fault(`restart ${id}`);
     await untilCaughtUp(this.#driver, this.#engine, healedAt);
   }
 
   async leader(): Promise<string> {
     this.#closed.signal.throwIfAborted();
     // A leader that is cut off still reports its role, but serves no read.
-    const read = (deadlineMs: number): Promise<unknown> => this.#driver.kv.get('leader', { deadlineMs });
-    // A member of etcd that is cut off holds a read for seconds, so short reads find the other members sooner.
-    const hasRead = this.#engine !== null && (await poll(() => read(READ_MS).catch(() => null), { timeoutMs: SETTLE_MS }));
+    const read = (deadlineMs: number): Promise<unknown> =>
+      this.#driver.kv.get('leader', { deadlineMs });
+    // A member of etcd that is cut off holds a read for seconds, so short reads find the other
+    // members sooner.
+    const hasRead =
+      this.#engine !== null &&
+      (await poll(() => read(READ_MS).catch(() => null), { timeoutMs: SETTLE_MS }));
     if (!hasRead) await read(this.#engine === null ? SETTLE_MS : READ_MS);
-    await until(this.#driver, () => (this.#driver.status().leader === null ? 'there is no leader' : null));
+    await until(this.#driver, () =>
+      this.#driver.status().leader === null ? 'there is no leader' : null,
+    );
     return this.#driver.status().leader ?? this.leader();
   }
 
@@ -295,8 +365,13 @@ class RunningCluster implements TestCluster {
 
   async start(): Promise<void> {
     this.#closed.signal.throwIfAborted();
-    const { problems } = await launch({ home: this.home, name: NAME, ...(this.#engine && { engine: this.#engine }) });
-    if (problems.length > 0) throw new ClusterError(problems.map(({ node, reason }) => `${node}: ${reason}`).join('\n'));
+    const { problems } = await launch({
+      home: this.home,
+      name: NAME,
+      ...(this.#engine && { engine: this.#engine }),
+    });
+    if (problems.length > 0)
+      throw new ClusterError(problems.map(({ node, reason }) => `${node}: ${reason}`).join('\n'));
     await untilCaughtUp(this.#driver, this.#engine);
   }
 
@@ -314,7 +389,11 @@ class RunningCluster implements TestCluster {
 function onAllNodes(method: string, forOne: string): Signature {
   const { usage, params, rest } = withoutArguments(`await ${method}(); for one node, ${forOne}`);
   const namesNode = (value: unknown): boolean => typeof value === 'string' || Array.isArray(value);
-  return { usage, params, rest: (value) => (namesNode(value) ? 'It acts on all nodes' : (rest?.(value) ?? null)) };
+  return {
+    usage,
+    params,
+    rest: (value) => (namesNode(value) ? 'It acts on all nodes' : (rest?.(value) ?? null)),
+  };
 }
 
 checkCalls(RunningCluster.prototype, {
@@ -326,12 +405,17 @@ checkCalls(RunningCluster.prototype, {
   close: withoutArguments('await close()'),
 });
 
-function untilCaughtUp(driver: ClusterDriver, engine: LocalClusterEngine | null, healedAt: number | null = null): Promise<void> {
+function untilCaughtUp(
+  driver: ClusterDriver,
+  engine: LocalClusterEngine | null,
+  healedAt: number | null = null,
+): Promise<void> {
   let index = 0;
   return until(driver, async () => {
     index ||= highestNodeCommitIndex(driver.status());
     const obstacle = findNodeBehind(driver.status(), Math.max(1, index));
-    // A member of etcd that has installed a snapshot reports its old applied index until it applies another entry.
+    // A member of etcd that has installed a snapshot reports its old applied index until it applies
+    // another entry.
     if (engine !== null && obstacle !== null && findNodeBehind(driver.status(), 0) === null)
       await driver.kv.transaction(EMPTY_WRITE, { deadlineMs: READ_MS }).catch(() => null);
     if (obstacle !== null || healedAt === null) return obstacle;
@@ -339,8 +423,14 @@ function untilCaughtUp(driver: ClusterDriver, engine: LocalClusterEngine | null,
   });
 }
 
-async function until(driver: ClusterDriver, findObstacle: () => Promise<string | null> | string | null): Promise<void> {
-  const isReady = (): Promise<boolean> => driver.refresh(REFRESH_MS).then(async () => (await findObstacle()) === null);
+async function until(
+  driver: ClusterDriver,
+  findObstacle: () => Promise<string | null> | string | null,
+): Promise<void> {
+  const isReady = (): Promise<boolean> =>
+    driver.refresh(REFRESH_MS).then(async () => (await findObstacle()) === null);
   if (await poll(isReady, { timeoutMs: SETTLE_MS })) return;
-  throw new ClusterError(`The cluster is not ready after ${SETTLE_MS / 1_000} s: ${await findObstacle()}.`);
+  throw new ClusterError(
+    `The cluster is not ready after ${SETTLE_MS / 1_000} s: ${await findObstacle()}.`,
+  );
 }

@@ -1,7 +1,8 @@
 /**
- * A claim on the name of a lock or election, as in etcd's `concurrency` package: a key `NAME/<lease id in hex>` that is attached
- * to this lease. The oldest claim owns the name. Clients of all releases share this layout, so it cannot move away from the
- * user's keys. A claim waits only for the one before it, so a release wakes one process.
+ * A claim on the name of a lock or election, as in etcd's `concurrency` package: a key
+ * `NAME/<lease id in hex>` that is attached to this lease. The oldest claim owns the name. Clients
+ * of all releases share this layout, so it cannot move away from the user's keys. A claim waits
+ * only for the one before it, so a release wakes one process.
  */
 
 import { sleep } from '../../base/clock.ts';
@@ -23,20 +24,26 @@ const RETRY_MS = 200;
 const claimKey = (name: string, lease: number | bigint): string => `${name}/${lease.toString(16)}`;
 
 /** The name on which a key with a lease may be a claim. etcd's clients can choose negative ids. */
-export const claimedName = (key: string): string | undefined => /^(.*)\/-?[1-9a-f][\da-f]{0,15}$/s.exec(key)?.[1];
+export const claimedName = (key: string): string | undefined =>
+  /^(.*)\/-?[1-9a-f][\da-f]{0,15}$/s.exec(key)?.[1];
 
 /** Other keys have the same prefix: the user's data, and claims on names such as `jobs/5`. */
 function isClaimOn(name: string, { key, lease }: Claim, { leaseAliases }: RangeResult): boolean {
   if (lease === undefined) return false;
   const alias = leaseAliases?.[lease];
-  return key === claimKey(name, lease) || (alias !== undefined && key === claimKey(name, BigInt(alias)));
+  return (
+    key === claimKey(name, lease) || (alias !== undefined && key === claimKey(name, BigInt(alias)))
+  );
 }
 
 function isIntact(claim: Claim, stored: Claim | null): boolean {
   return stored?.createRevision === claim.createRevision && stored.lease === claim.lease;
 }
 
-/** Null if the user's data occupy the key of this lease, or if a client of etcd would take that key for its own. Safe to repeat. */
+/**
+ * Null if the user's data occupy the key of this lease, or if a client of etcd would take that key
+ * for its own. Safe to repeat.
+ */
 export async function putClaim(
   kv: KvClient,
   name: string,
@@ -48,17 +55,31 @@ export async function putClaim(
   const key = claimKey(name, lease.id);
   // Without the value, etcd 3.7 would leave out the lease too.
   const read = { range: { prefix: key, limit: 1 } };
-  const request = { compare: [{ key, exists: false }], success: [{ put: key, value, lease }, read], failure: [read] };
+  const request = {
+    compare: [{ key, exists: false }],
+    success: [{ put: key, value, lease }, read],
+    failure: [read],
+  };
   const explain = (error: unknown): never => {
-    if (!(error instanceof RpcError) || error.kind !== 'TOO_LARGE' || Buffer.byteLength(key) <= LIMITS.keyBytes) throw error;
-    throw new RpcError('TOO_LARGE', { detail: `the name of a lock or election is limited to ${LIMITS.lockNameBytes} bytes` });
+    if (
+      !(error instanceof RpcError) ||
+      error.kind !== 'TOO_LARGE' ||
+      Buffer.byteLength(key) <= LIMITS.keyBytes
+    )
+      throw error;
+    throw new RpcError('TOO_LARGE', {
+      detail: `the name of a lock or election is limited to ${LIMITS.lockNameBytes} bytes`,
+    });
   };
   const options: RouteOptions = { signal, isBackground: true };
   const { results, succeeded } = await kv.transaction(request, options).catch(explain);
   const stored = results.at(-1)?.kvs?.[0];
   if (stored?.lease === lease.id) return stored;
   // Another lease would fare no better, and each attempt writes.
-  if (succeeded) throw new Error(`The store has written the claim ${key}, but does not show its lease, which locks need.`);
+  if (succeeded)
+    throw new Error(
+      `The store has written the claim ${key}, but does not show its lease, which locks need.`,
+    );
   return null;
 }
 
@@ -73,15 +94,25 @@ export function listClaims(
     const claims: KeyValue[] = [];
     let revision = 0;
     // Only keys that continue with a sign or a hexadecimal digit can be claims.
-    for await (const page of readRangePages(kv, { start: `${name}/-`, end: `${name}/g`, keysOnly }, reading)) {
+    for await (const page of readRangePages(
+      kv,
+      { start: `${name}/-`, end: `${name}/g`, keysOnly },
+      reading,
+    )) {
       claims.push(...page.kvs.filter((each) => isClaimOn(name, each, page)));
       revision = page.revision;
     }
-    return { claims: claims.sort((one, other) => one.createRevision - other.createRevision), revision };
+    return {
+      claims: claims.sort((one, other) => one.createRevision - other.createRevision),
+      revision,
+    };
   });
 }
 
-/** The claim just before `claim`, with the revision at which it was read. Null if `claim` owns the name. */
+/**
+ * The claim just before `claim`, with the revision at which it was read. Null if `claim` owns the
+ * name.
+ */
 export async function findPrevious(
   kv: KvClient,
   name: string,
@@ -100,7 +131,12 @@ export function lossOf({ key }: Claim): string {
 }
 
 /** Resolves when a claim that was intact at `revision` is deleted or detached from its lease. */
-export function waitUntilGone(kv: KvClient, claim: Claim, revision: number, signal: AbortSignal): Promise<void> {
+export function waitUntilGone(
+  kv: KvClient,
+  claim: Claim,
+  revision: number,
+  signal: AbortSignal,
+): Promise<void> {
   const { key } = claim;
   return retryUntilAborted(kv, signal, async (isRetry) => {
     // A watch that failed may have missed the change.

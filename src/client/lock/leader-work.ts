@@ -1,6 +1,6 @@
 /**
- * The functions that `lead()` is running in one client. An orderly end stops them and waits for them before it resigns, so that the
- * work of the next leader does not overlap with them.
+ * The functions that `lead()` is running in one client. An orderly end stops them and waits for
+ * them before it resigns, so that the work of the next leader does not overlap with them.
  */
 export class LeaderWork {
   readonly #stop = new AbortController();

@@ -1,4 +1,6 @@
-/** The locks and election campaigns of one client. Each is a claim (claim.ts) with its own lease. */
+/**
+ * The locks and election campaigns of one client. Each is a claim (claim.ts) with its own lease.
+ */
 import type { CancelTimer } from '../../base/clock.ts';
 import { errorMessageOf, SerializableError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
@@ -10,15 +12,28 @@ import type { CallOptions, KvClient } from '../kv-client.ts';
 import { endingCall } from '../signatures.ts';
 import type { KvValueInput } from '../values.ts';
 import { warnOfClaimOutage } from '../watch/outage.ts';
-import { type Claim, findPrevious, lossOf, putClaim, retryUntilAborted, waitUntilGone } from './claim.ts';
+import {
+  type Claim,
+  findPrevious,
+  lossOf,
+  putClaim,
+  retryUntilAborted,
+  waitUntilGone,
+} from './claim.ts';
 import { LeaderWork } from './leader-work.ts';
 
 export const DEFAULT_LOCK_TTL_MS = 10_000;
-/** How long a call that leaves the queue waits for the withdrawal of its claim. That continues in the background. */
+/**
+ * How long a call that leaves the queue waits for the withdrawal of its claim. That continues in
+ * the background.
+ */
 export const WITHDRAW_WAIT_MS = 250;
 
 export interface ClaimOptions {
-  /** Time after the last keep-alive of this process at which its lock or leadership expires. Default 10,000. */
+  /**
+   * Time after the last keep-alive of this process at which its lock or leadership expires. Default
+   * 10,000.
+   */
   readonly ttlMs?: number;
   /** Limits the wait, outages included; 0 takes the name only if it is free. Default: none. */
   readonly deadlineMs?: number;
@@ -32,7 +47,10 @@ export interface LockOptions extends ClaimOptions {
 }
 
 interface AcquireOptions extends ClaimOptions {
-  /** Without a deadline, the call waits out an outage only after it has joined the queue behind a holder. */
+  /**
+   * Without a deadline, the call waits out an outage only after it has joined the queue behind a
+   * holder.
+   */
   readonly needsQuorumAtStart?: boolean;
 }
 
@@ -55,8 +73,9 @@ export class OwnedName {
   }
 
   /**
-   * Fencing token, larger than those of all former owners. Send it with each use of the protected resource, which must refuse
-   * tokens smaller than the largest it has seen: a paused process does not know that it lost the lock.
+   * Fencing token, larger than those of all former owners. Send it with each use of the protected
+   * resource, which must refuse tokens smaller than the largest it has seen: a paused process does
+   * not know that it lost the lock.
    */
   get token(): number {
     return this.#claim.createRevision;
@@ -72,7 +91,9 @@ export class OwnedName {
     return { key: this.key, createRevision: this.token, lease: this.#lease.id };
   }
 
-  /** Aborted when this process loses or releases the name. Work that depends on it must stop then. */
+  /**
+   * Aborted when this process loses or releases the name. Work that depends on it must stop then.
+   */
   get signal(): AbortSignal {
     return this.#lease.signal;
   }
@@ -108,7 +129,10 @@ export class Locks {
   readonly #defaultDeadlineMs: number | undefined;
   readonly leaderWork = new LeaderWork();
 
-  /** `defaultDeadlineMs` limits a call that does not join the queue. Without it, only each of its steps has a deadline. */
+  /**
+   * `defaultDeadlineMs` limits a call that does not join the queue. Without it, only each of its
+   * steps has a deadline.
+   */
   constructor(kv: KvClient, defaultDeadlineMs?: number) {
     this.#kv = kv;
     this.#defaultDeadlineMs = defaultDeadlineMs;
@@ -119,7 +143,10 @@ export class Locks {
     return this.#renewer.isClosed;
   }
 
-  /** Resolves once this process owns the name. The claim keeps its place through outages for as long as its lease lives. */
+  /**
+   * Resolves once this process owns the name. The claim keeps its place through outages for as long
+   * as its lease lives.
+   */
   async acquire(name: string, value: KvValueInput, options: AcquireOptions): Promise<OwnedName> {
     const owned = await this.#claim(name, value, options, options.deadlineMs !== 0);
     if (owned === null) throw new ClaimTimeoutError(`'${name}' is not free`);
@@ -136,10 +163,16 @@ export class Locks {
     return this.#renewer.close();
   }
 
-  async #claim(name: string, value: KvValueInput, options: AcquireOptions, joinsQueue: boolean): Promise<OwnedName | null> {
+  async #claim(
+    name: string,
+    value: KvValueInput,
+    options: AcquireOptions,
+    joinsQueue: boolean,
+  ): Promise<OwnedName | null> {
     const { clock } = this.#kv.runtime;
     const { signal, ttlMs = DEFAULT_LOCK_TTL_MS } = options;
-    const deadlineMs = checkDuration('deadlineMs', options.deadlineMs ?? 0) || Number.POSITIVE_INFINITY;
+    const deadlineMs =
+      checkDuration('deadlineMs', options.deadlineMs ?? 0) || Number.POSITIVE_INFINITY;
     const stop = new AbortController();
     const hasDeadline = Number.isFinite(deadlineMs);
     // A call that neither joins the queue nor has a deadline ends with the first step that fails.
@@ -147,7 +180,8 @@ export class Locks {
     let isStarting = options.needsQuorumAtStart === true && !hasDeadline;
     const persist: Wait['persist'] = (ended, step) => {
       const startedAt = clock.now();
-      const warn = (error: Error): void => warnOfClaimOutage(this.#kv, name, clock.now() - startedAt, error);
+      const warn = (error: Error): void =>
+        warnOfClaimOutage(this.#kv, name, clock.now() - startedAt, error);
       return persists && (wait.isQueued || !isStarting)
         ? retryUntilAborted(this.#kv, ended, step, hasDeadline ? undefined : warn)
         : step();
@@ -156,7 +190,8 @@ export class Locks {
     const timeout = new ClaimTimeoutError();
     const defaultMs = persists ? undefined : this.#defaultDeadlineMs;
     const calledAt = clock.now();
-    const stopAfter = (ms: number): CancelTimer => clock.after(calledAt + ms - clock.now(), () => stop.abort(timeout));
+    const stopAfter = (ms: number): CancelTimer =>
+      clock.after(calledAt + ms - clock.now(), () => stop.abort(timeout));
     let cancelTimer = hasDeadline ? stopAfter(deadlineMs) : null;
     const stopListening = onAbort(signal, () => stop.abort(signal?.reason));
     try {
@@ -173,17 +208,28 @@ export class Locks {
       }
     } catch (error) {
       if (stop.signal.reason !== timeout)
-        throw stop.signal.aborted ? stop.signal.reason : asDefinite(error, `'${name}' was not granted in time.`);
-      if (!hasDeadline) throw new RpcError('NO_QUORUM', { detail: `'${name}' was not granted within ${defaultMs} ms.` });
-      if (wait.isQueued) throw new ClaimTimeoutError(`'${name}' was not free within ${deadlineMs} ms`);
-      throw new UnansweredClaimError(`'${name}' was not granted within ${deadlineMs} ms: the cluster did not answer in time`);
+        throw stop.signal.aborted
+          ? stop.signal.reason
+          : asDefinite(error, `'${name}' was not granted in time.`);
+      if (!hasDeadline)
+        throw new RpcError('NO_QUORUM', {
+          detail: `'${name}' was not granted within ${defaultMs} ms.`,
+        });
+      if (wait.isQueued)
+        throw new ClaimTimeoutError(`'${name}' was not free within ${deadlineMs} ms`);
+      throw new UnansweredClaimError(
+        `'${name}' was not granted within ${deadlineMs} ms: the cluster did not answer in time`,
+      );
     } finally {
       cancelTimer?.();
       stopListening();
     }
   }
 
-  /** `again` asks for a new lease: the user's data occupy the key of this one, or it has run out in an outage. */
+  /**
+   * `again` asks for a new lease: the user's data occupy the key of this one, or it has run out in
+   * an outage.
+   */
   async #claimWith(lease: KeptLease, wait: Wait): Promise<OwnedName | null | 'again'> {
     const kv = this.#kv;
     const { name, persist } = wait;
@@ -221,19 +267,30 @@ export class Locks {
     const { clock } = this.#kv.runtime;
     const revoked = this.#revokeQuietly(lease, `lease ${lease.id} was revoked`);
     await new ClientDeadline(Number.POSITIVE_INFINITY, signal, clock).within(revoked);
-    if (signal.aborted && joinsQueue) await new ClientDeadline(WITHDRAW_WAIT_MS, null, clock).within(revoked);
+    if (signal.aborted && joinsQueue)
+      await new ClientDeadline(WITHDRAW_WAIT_MS, null, clock).within(revoked);
   }
 
   /** If this fails, the lease expires later. */
   #revokeQuietly(lease: KeptLease, reason: string, cause?: unknown): Promise<void> {
-    return this.#renewer.revoke(lease, reason, { isBackground: true }, cause).catch(() => undefined);
+    return this.#renewer
+      .revoke(lease, reason, { isBackground: true }, cause)
+      .catch(() => undefined);
   }
 
   /** Tells the holder or waiter when its claim is gone, or cannot be observed. */
   async #guard(claim: Claim, lease: KeptLease): Promise<void> {
-    const { cause, reason } = await waitUntilGone(this.#kv, claim, claim.createRevision, lease.signal).then(
+    const { cause, reason } = await waitUntilGone(
+      this.#kv,
+      claim,
+      claim.createRevision,
+      lease.signal,
+    ).then(
       () => ({ cause: undefined, reason: lossOf(claim) }),
-      (error: unknown) => ({ cause: error, reason: `the claim ${claim.key} cannot be watched: ${errorMessageOf(error)}` }),
+      (error: unknown) => ({
+        cause: error,
+        reason: `the claim ${claim.key} cannot be watched: ${errorMessageOf(error)}`,
+      }),
     );
     await this.#revokeQuietly(lease, reason, cause);
   }

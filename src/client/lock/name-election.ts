@@ -1,4 +1,6 @@
-/** A leader election among the processes that campaign for one name. The first in the queue leads. */
+/**
+ * A leader election among the processes that campaign for one name. The first in the queue leads.
+ */
 
 import { sleep } from '../../base/clock.ts';
 import { isTransient, RpcError } from '../../base/errors.ts';
@@ -19,7 +21,10 @@ export interface ElectionWinner {
   readonly token: number;
 }
 
-/** What the work of `lead` gets. Its `signal` aborts when the leadership is lost, the client ends, or the caller's signal aborts. */
+/**
+ * What the work of `lead` gets. Its `signal` aborts when the leadership is lost, the client ends,
+ * or the caller's signal aborts.
+ */
 export type Leadership = Pick<OwnedName, 'token' | 'key' | 'fence' | 'signal'>;
 
 export interface LeadOptions extends Pick<ClaimOptions, 'ttlMs'> {
@@ -47,15 +52,19 @@ export class NameElection {
     this.name = name;
   }
 
-  /** Resolves once this process leads. All processes can read `value`, for instance an address of the leader. */
+  /**
+   * Resolves once this process leads. All processes can read `value`, for instance an address of
+   * the leader.
+   */
   campaign(value: KvValueInput, options: ClaimOptions = {}): Promise<OwnedName> {
     return this.#locks.acquire(this.name, value, options);
   }
 
   /**
-   * Runs `work` whenever this process leads. When the leadership is lost, it aborts the work's signal, waits until the work has
-   * returned, and campaigns again. It also does so if a call of the work fails in an outage. If the work ends in another way, it
-   * resigns and settles as the work did. Resolves with undefined after `options.signal` has aborted.
+   * Runs `work` whenever this process leads. When the leadership is lost, it aborts the work's
+   * signal, waits until the work has returned, and campaigns again. It also does so if a call of
+   * the work fails in an outage. If the work ends in another way, it resigns and settles as the
+   * work did. Resolves with undefined after `options.signal` has aborted.
    */
   async lead<T>(
     value: KvValueInput,
@@ -66,8 +75,13 @@ export class NameElection {
     const { leaderWork } = this.#locks;
     while (!stop.aborted) {
       if (this.#locks.isClosed || leaderWork.signal.aborted) throw closedError();
-      const term = await this.campaign(value, { ...options, deadlineMs: Number.POSITIVE_INFINITY }).catch((error: unknown) => {
-        const isLost = error instanceof LeaseLostError || (error instanceof RpcError && error.kind === 'LEASE_NOT_FOUND');
+      const term = await this.campaign(value, {
+        ...options,
+        deadlineMs: Number.POSITIVE_INFINITY,
+      }).catch((error: unknown) => {
+        const isLost =
+          error instanceof LeaseLostError ||
+          (error instanceof RpcError && error.kind === 'LEASE_NOT_FOUND');
         if (stop.aborted || isLost) return null;
         throw error;
       });
@@ -75,7 +89,9 @@ export class NameElection {
       const signal = AbortSignal.any([term.signal, stop, leaderWork.signal]);
       try {
         if (signal.aborted) continue;
-        const result = await leaderWork.run(() => work({ token: term.token, key: term.key, fence: term.fence, signal }));
+        const result = await leaderWork.run(() =>
+          work({ token: term.token, key: term.key, fence: term.fence, signal }),
+        );
         if (!signal.aborted) return result;
       } catch (error) {
         // Work that is told to stop usually throws.
@@ -95,12 +111,22 @@ export class NameElection {
     return (await this.#read(options)).leader;
   }
 
-  /** Yields the current leader and each later one; null while there is none. Leaders that led only briefly may be skipped. */
-  async *observe(options: WatchOptions = {}): AsyncGenerator<ElectionWinner | null, void, undefined> {
+  /**
+   * Yields the current leader and each later one; null while there is none. Leaders that led only
+   * briefly may be skipped.
+   */
+  async *observe(
+    options: WatchOptions = {},
+  ): AsyncGenerator<ElectionWinner | null, void, undefined> {
     let last = await this.#read(options);
     yield last.leader;
-    for (let next = await this.#next(last, options); next !== null; next = await this.#next(last, options)) {
-      if (next.leader?.token !== last.leader?.token || next.leader?.value !== last.leader?.value) yield next.leader;
+    for (
+      let next = await this.#next(last, options);
+      next !== null;
+      next = await this.#next(last, options)
+    ) {
+      if (next.leader?.token !== last.leader?.token || next.leader?.value !== last.leader?.value)
+        yield next.leader;
       last = next;
     }
   }
@@ -109,7 +135,10 @@ export class NameElection {
   async #next(last: LeaderRead, options: WatchOptions): Promise<LeaderRead | null> {
     const { maxOutageMs = Number.POSITIVE_INFINITY, signal } = options;
     const { clock } = this.#kv.runtime;
-    /** The time since which a response is due. Null while a watch that has started limits the outage itself. */
+    /**
+     * The time since which a response is due. Null while a watch that has started limits the outage
+     * itself.
+     */
     let since: number | null = clock.now();
     const onStart = (node: string, revision: number): unknown => {
       since = null;
@@ -139,7 +168,8 @@ export class NameElection {
   async #untilChange({ key, revision }: LeaderRead, options: WatchOptions): Promise<boolean> {
     const keys = key === null ? { prefix: `${this.name}/` } : { key };
     for await (const { kv } of this.#kv.watch({ ...keys, fromRevision: revision + 1 }, options)) {
-      if (key !== null || (kv?.lease !== undefined && claimedName(kv.key) === this.name)) return true;
+      if (key !== null || (kv?.lease !== undefined && claimedName(kv.key) === this.name))
+        return true;
     }
     return false;
   }
@@ -148,7 +178,11 @@ export class NameElection {
     const { claims, revision } = await listClaims(this.#kv, this.name, options);
     const [first] = claims;
     if (first === undefined) return { leader: null, key: null, revision };
-    return { leader: { value: first.value, token: first.createRevision }, key: first.key, revision };
+    return {
+      leader: { value: first.value, token: first.createRevision },
+      key: first.key,
+      revision,
+    };
   }
 }
 

@@ -16,18 +16,23 @@ const RETRY_MS = 200;
 
 export interface MirrorOptions extends CallOptions {
   /**
-   * Called after the mirror has changed, with the differences; `previous` is what the mirror had before. It is not called for the
-   * keys that the mirror starts with. If it throws or rejects, the mirror ends. The mirror does not wait for it.
+   * Called after the mirror has changed, with the differences; `previous` is what the mirror had
+   * before. It is not called for the keys that the mirror starts with. If it throws or rejects, the
+   * mirror ends. The mirror does not wait for it.
    */
   readonly onChange?: (changes: readonly PutOrDeleteEvent[], mirror: Mirror) => void;
-  /** Called when a node fails. The mirror keeps its keys, which may be out of date until a node serves it again. */
+  /**
+   * Called when a node fails. The mirror keeps its keys, which may be out of date until a node
+   * serves it again.
+   */
   readonly onTrouble?: (error: Error, revision: number) => void;
 }
 
 /**
- * A copy in memory of the keys with a prefix. It reads them at one revision and watches from the next. If the nodes have compacted
- * changes that it has missed, it reads the keys again and reports the differences. It changes by whole revisions, so it always
- * shows a state that the store once had.
+ * A copy in memory of the keys with a prefix. It reads them at one revision and watches from the
+ * next. If the nodes have compacted changes that it has missed, it reads the keys again and reports
+ * the differences. It changes by whole revisions, so it always shows a state that the store once
+ * had.
  */
 export class Mirror implements Iterable<KeyValue> {
   readonly #kv: KvClient;
@@ -65,12 +70,18 @@ export class Mirror implements Iterable<KeyValue> {
     return this.#keys.size;
   }
 
-  /** Aborts when the mirror stops following the store: it or its client was closed, or the error in `reason` has ended it. */
+  /**
+   * Aborts when the mirror stops following the store: it or its client was closed, or the error in
+   * `reason` has ended it.
+   */
   get signal(): AbortSignal {
     return this.#end.signal;
   }
 
-  /** Reads a key from memory. It takes the whole key, with the prefix, and returns null if the key does not exist. */
+  /**
+   * Reads a key from memory. It takes the whole key, with the prefix, and returns null if the key
+   * does not exist.
+   */
   get(key: string): KeyValue | null {
     return this.#keys.get(key) ?? null;
   }
@@ -91,7 +102,10 @@ export class Mirror implements Iterable<KeyValue> {
 
   async #load(signal: AbortSignal | undefined): Promise<void> {
     const { deadlineMs } = this.#options;
-    const options = { ...(deadlineMs === undefined ? {} : { deadlineMs }), ...(signal && { signal }) };
+    const options = {
+      ...(deadlineMs === undefined ? {} : { deadlineMs }),
+      ...(signal && { signal }),
+    };
     await retryReadWhenCompacted(async () => {
       const keys = new Map<string, KeyValue>();
       let revision: number | null = null;
@@ -119,7 +133,10 @@ export class Mirror implements Iterable<KeyValue> {
         if (isCompacted) await this.#reload();
         isCompacted = false;
         await this.#applyChanges(
-          this.#kv.watch({ prefix: this.#prefix, fromRevision: this.#revision + 1 }, { ...watching, onStart }),
+          this.#kv.watch(
+            { prefix: this.#prefix, fromRevision: this.#revision + 1 },
+            { ...watching, onStart },
+          ),
         );
         return this.close();
       } catch (error) {
@@ -138,7 +155,9 @@ export class Mirror implements Iterable<KeyValue> {
     for await (const { events, completeRevision } of batchesOf(watch, this.#revision)) {
       const received = [...partial, ...events];
       partial = received.filter(({ revision }) => revision > completeRevision);
-      const changes = received.slice(0, received.length - partial.length).map((event) => this.#apply(event));
+      const changes = received
+        .slice(0, received.length - partial.length)
+        .map((event) => this.#apply(event));
       this.#revision = completeRevision;
       this.#report(changes);
     }
@@ -158,10 +177,12 @@ export class Mirror implements Iterable<KeyValue> {
     const changes: PutOrDeleteEvent[] = [];
     for (const [key, kv] of this.#keys) {
       const previous = before.get(key) ?? null;
-      if (previous?.modRevision !== kv.modRevision) changes.push({ type: 'put', key, revision: kv.modRevision, kv, previous });
+      if (previous?.modRevision !== kv.modRevision)
+        changes.push({ type: 'put', key, revision: kv.modRevision, kv, previous });
     }
     for (const [key, previous] of before) {
-      if (!this.#keys.has(key)) changes.push({ type: 'delete', key, revision: this.#revision, kv: null, previous });
+      if (!this.#keys.has(key))
+        changes.push({ type: 'delete', key, revision: this.#revision, kv: null, previous });
     }
     this.#report(changes.sort((one, other) => one.revision - other.revision));
   }
@@ -174,22 +195,38 @@ export class Mirror implements Iterable<KeyValue> {
     if (!this.#end.signal.aborted) runCallback(callback, (error) => this.#fail(error));
   }
 
-  /** No call of the program can throw the error, and a mirror that stops in silence would serve old data for ever. */
+  /**
+   * No call of the program can throw the error, and a mirror that stops in silence would serve old
+   * data for ever.
+   */
   #fail(error: unknown): void {
     if (this.#end.signal.aborted) return;
     this.#end.abort(error);
     if (hasReason(error, CLIENT_CLOSED)) return;
-    this.#kv.runtime.warn(`raftkv-tui: the mirror of '${this.#prefix}' has ended: ${errorMessageOf(error)}`, {
-      code: 'RAFTKV_MIRROR_ENDED',
-      detail: 'Its keys do not change any more. Its signal has the error as its reason.',
-    });
+    this.#kv.runtime.warn(
+      `raftkv-tui: the mirror of '${this.#prefix}' has ended: ${errorMessageOf(error)}`,
+      {
+        code: 'RAFTKV_MIRROR_ENDED',
+        detail: 'Its keys do not change any more. Its signal has the error as its reason.',
+      },
+    );
   }
 }
 
-/** The watches of other stores do not report where a revision ends, so each of their events counts as a whole one. */
-async function* batchesOf(watch: AsyncIterable<PutOrDeleteEvent>, after: number): AsyncGenerator<WatchBatch> {
+/**
+ * The watches of other stores do not report where a revision ends, so each of their events counts
+ * as a whole one.
+ */
+async function* batchesOf(
+  watch: AsyncIterable<PutOrDeleteEvent>,
+  after: number,
+): AsyncGenerator<WatchBatch> {
   if (watch instanceof Watch) {
-    for (let batch = await watch.nextBatch(after); batch !== null; batch = await watch.nextBatch(batch.completeRevision))
+    for (
+      let batch = await watch.nextBatch(after);
+      batch !== null;
+      batch = await watch.nextBatch(batch.completeRevision)
+    )
       yield batch;
   } else {
     for await (const event of watch) yield { events: [event], completeRevision: event.revision };

@@ -13,11 +13,16 @@ import { convertKvValueToText, type KvValueInput } from '../values.ts';
 
 type NewValue = KvValueInput | null | undefined;
 
-/** Returns the new value of a key: null deletes it, and undefined leaves it as it is. It may be called several times. */
+/**
+ * Returns the new value of a key: null deletes it, and undefined leaves it as it is. It may be
+ * called several times.
+ */
 export type KeyUpdate = (value: string | null, kv: KeyValue | null) => NewValue | Promise<NewValue>;
 
 export interface UpdateOptions extends CallOptions {
-  /** The lease to attach the key to, if the update writes a value. Default: the key keeps its lease. */
+  /**
+   * The lease to attach the key to, if the update writes a value. Default: the key keeps its lease.
+   */
   readonly lease?: number | { readonly id: number };
 }
 
@@ -38,9 +43,10 @@ const FIRST_PAUSE_MS = 2;
 const LONGEST_PAUSE_MS = 100;
 
 /**
- * Changes keys by read-modify-write. It reads a key, computes the new value, and writes it in a transaction that requires the
- * revision which it has read. It starts again only when it knows that the transaction has changed nothing. A client's updates of
- * one key run one after the other, since they would otherwise defeat each other.
+ * Changes keys by read-modify-write. It reads a key, computes the new value, and writes it in a
+ * transaction that requires the revision which it has read. It starts again only when it knows that
+ * the transaction has changed nothing. A client's updates of one key run one after the other, since
+ * they would otherwise defeat each other.
  */
 export class Updater {
   readonly #kv: KvClient;
@@ -55,7 +61,11 @@ export class Updater {
     this.#deadlineMsOf = deadlineMsOf;
   }
 
-  async update(key: string, change: KeyUpdate, { lease, ...options }: UpdateOptions): Promise<Updated> {
+  async update(
+    key: string,
+    change: KeyUpdate,
+    { lease, ...options }: UpdateOptions,
+  ): Promise<Updated> {
     const request = { key, change, attach: encodeLease(lease) };
     const { clock } = this.#kv.runtime;
     const deadline = new ClientDeadline(this.#deadlineMsOf(options), options.signal, clock);
@@ -70,7 +80,8 @@ export class Updater {
         isWaiting = (await deadline.within(Promise.resolve(earlier))) === TIMED_OUT;
         // As for other writes, a long queue that moves does not use up the default deadline.
         if (options.deadlineMs == null) deadline.countFrom(this.#advancedAt);
-        if (deadline.remainingMs === 0) throw timeoutError(deadline, `It waited for earlier updates of '${key}'.`);
+        if (deadline.remainingMs === 0)
+          throw timeoutError(deadline, `It waited for earlier updates of '${key}'.`);
       }
       const updated = await this.#run(request, deadline, options);
       if (this.#tails.get(key) !== tail) this.#advancedAt = clock.now();
@@ -84,25 +95,46 @@ export class Updater {
     await Promise.all(this.#tails.values());
   }
 
-  async #run({ key, change, attach }: UpdateRequest, deadline: ClientDeadline, options: CallOptions): Promise<Updated> {
-    const rest = (): RouteOptions => ({ ...options, deadlineMs: deadline.remainingMs, isPending: true });
+  async #run(
+    { key, change, attach }: UpdateRequest,
+    deadline: ClientDeadline,
+    options: CallOptions,
+  ): Promise<Updated> {
+    const rest = (): RouteOptions => ({
+      ...options,
+      deadlineMs: deadline.remainingMs,
+      isPending: true,
+    });
     for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)) {
       const { kv, revision } = await this.#kv.get(key, { ...rest(), consistency: 'linearizable' });
       const next = await deadline.within(Promise.resolve(change(kv?.value ?? null, kv)));
-      if (next === TIMED_OUT) throw timeoutError(deadline, `The function that updates '${key}' had not returned.`);
-      if (next === undefined || (next === null && kv === null)) return { value: kv?.value ?? null, changed: false, revision };
+      if (next === TIMED_OUT)
+        throw timeoutError(deadline, `The function that updates '${key}' had not returned.`);
+      if (next === undefined || (next === null && kv === null))
+        return { value: kv?.value ?? null, changed: false, revision };
       const value = next === null ? null : convertKvValueToText(next);
       const step: TransactionStep =
-        next === null ? { delete: key } : { put: key, value: next, ...encodeLease(kv?.lease), ...attach };
-      const write = this.#kv.transaction({ compare: [{ key, modRevision: kv?.modRevision ?? 0 }], success: [step] }, rest());
-      const updated = await this.#settle(write, value, (retrying) => this.update(key, change, { ...retrying, ...attach }));
+        next === null
+          ? { delete: key }
+          : { put: key, value: next, ...encodeLease(kv?.lease), ...attach };
+      const write = this.#kv.transaction(
+        { compare: [{ key, modRevision: kv?.modRevision ?? 0 }], success: [step] },
+        rest(),
+      );
+      const updated = await this.#settle(write, value, (retrying) =>
+        this.update(key, change, { ...retrying, ...attach }),
+      );
       if (updated !== null) return updated;
       await deadline.sleep(jitter(this.#kv.runtime, pauseMs));
-      if (deadline.remainingMs === 0) throw timeoutError(deadline, `Other writes to '${key}' kept coming first.`);
+      if (deadline.remainingMs === 0)
+        throw timeoutError(deadline, `Other writes to '${key}' kept coming first.`);
     }
   }
 
-  /** Null if the transaction has changed nothing. If that is unknown, the error's `retry()` finds out, and continues the update. */
+  /**
+   * Null if the transaction has changed nothing. If that is unknown, the error's `retry()` finds
+   * out, and continues the update.
+   */
   async #settle(
     write: Promise<TransactionResult>,
     value: string | null,
@@ -127,7 +159,11 @@ export class Updater {
   ): WriteRetry {
     let second: Promise<Updated> | null = null;
     const retry = async (options: CallOptions = {}): Promise<unknown> => {
-      const deadline = new ClientDeadline(this.#deadlineMsOf(options), options.signal, this.#kv.runtime.clock);
+      const deadline = new ClientDeadline(
+        this.#deadlineMsOf(options),
+        options.signal,
+        this.#kv.runtime.clock,
+      );
       const rest = (): CallOptions => ({ ...options, deadlineMs: deadline.remainingMs });
       try {
         const { revision, succeeded } = (await retryWrite(options)) as TransactionResult;
@@ -136,7 +172,8 @@ export class Updater {
         if (error instanceof RpcError && error.retry !== undefined) setRetry(error, retry);
         if (!hasReason(error, SUPERSEDED)) throw error;
       }
-      if (second !== null) return second.catch((error: RpcError) => error.retry?.(rest()) ?? Promise.reject(error));
+      if (second !== null)
+        return second.catch((error: RpcError) => error.retry?.(rest()) ?? Promise.reject(error));
       second = startAgain(rest());
       return second;
     };

@@ -1,4 +1,7 @@
-/** The events that a watch has received and its caller has not read. Drops those that another node repeats. */
+/**
+ * The events that a watch has received and its caller has not read. Drops those that another node
+ * repeats.
+ */
 import { LIMITS } from '../../base/limits.ts';
 import type { PutOrDeleteEvent } from '../kv-types.ts';
 import { decodeWireKeyValue } from '../values.ts';
@@ -9,7 +12,10 @@ export class EventBuffer {
   next = 0;
   readonly #events: PutOrDeleteEvent[] = [];
   #units = 0;
-  /** A revision may arrive in parts. The next node repeats it from its first event, in the same order. */
+  /**
+   * A revision may arrive in parts. The next node repeats it from its first event, in the same
+   * order.
+   */
   #newest = { revision: 0, received: 0, fromThisNode: 0 };
 
   get isEmpty(): boolean {
@@ -63,7 +69,9 @@ function toWatchEvent(event: WatchNotice['events'][number]): PutOrDeleteEvent {
     event.type === 'put'
       ? { type: event.type, key: event.kv.key, revision, kv: decodeWireKeyValue({ ...event.kv }) }
       : { type: event.type, key: event.key, revision, kv: null };
-  return prevKv === undefined ? change : { ...change, previous: decodeWireKeyValue(prevKv && { ...prevKv }) };
+  return prevKv === undefined
+    ? change
+    : { ...change, previous: decodeWireKeyValue(prevKv && { ...prevKv }) };
 }
 
 function unitsOf({ kv, previous }: PutOrDeleteEvent): number {

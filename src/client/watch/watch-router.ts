@@ -1,4 +1,7 @@
-/** Opens watches on nodes and passes each its notifications. A node gets as many connections as its watches need. */
+/**
+ * Opens watches on nodes and passes each its notifications. A node gets as many connections as its
+ * watches need.
+ */
 import type { Clock } from '../../base/clock.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
@@ -21,7 +24,10 @@ export interface WatchListener {
 export const WATCHES_PER_CONNECTION = 64;
 export const ACCEPT_MS = 2_000;
 
-/** One connection to `node`. The pool holds one for each endpoint object, so further lanes use copies of it. */
+/**
+ * One connection to `node`. The pool holds one for each endpoint object, so further lanes use
+ * copies of it.
+ */
 interface NodeWatches {
   readonly node: NodeEndpoint;
   readonly endpoint: NodeEndpoint;
@@ -44,13 +50,22 @@ export class WatchRouter {
   }
 
   /** Returns the function that cancels the watch. */
-  open(node: NodeEndpoint, params: WatchParams, listener: WatchListener, acceptMs: number = ACCEPT_MS): () => void {
+  open(
+    node: NodeEndpoint,
+    params: WatchParams,
+    listener: WatchListener,
+    acceptMs: number = ACCEPT_MS,
+  ): () => void {
     this.#lastId += 1;
     const id = this.#lastId;
     const lane = this.#watchesOn(node);
     lane.listeners.set(id, listener);
     this.#request(lane, id, params, acceptMs).catch((error: unknown) =>
-      this.#end(lane, id, error instanceof RpcError ? error : lostError(node, errorMessageOf(error))),
+      this.#end(
+        lane,
+        id,
+        error instanceof RpcError ? error : lostError(node, errorMessageOf(error)),
+      ),
     );
     return () => this.#end(lane, id, null);
   }
@@ -70,20 +85,35 @@ export class WatchRouter {
   }
 
   leave(node: NodeEndpoint, reason: string): void {
-    for (const lane of [...this.#lanes.values()]) if (lane.node === node) this.#endAll(lane, reason);
+    for (const lane of [...this.#lanes.values()])
+      if (lane.node === node) this.#endAll(lane, reason);
   }
 
   #watchesOn(node: NodeEndpoint): NodeWatches {
-    for (const lane of this.#lanes.values()) if (lane.node === node && lane.listeners.size < WATCHES_PER_CONNECTION) return lane;
-    const lane: NodeWatches = { node, endpoint: this.#lanes.has(node) ? { ...node } : node, listeners: new Map() };
+    for (const lane of this.#lanes.values())
+      if (lane.node === node && lane.listeners.size < WATCHES_PER_CONNECTION) return lane;
+    const lane: NodeWatches = {
+      node,
+      endpoint: this.#lanes.has(node) ? { ...node } : node,
+      listeners: new Map(),
+    };
     this.#lanes.set(lane.endpoint, lane);
     return lane;
   }
 
-  async #request(lane: NodeWatches, id: number, params: WatchParams, acceptMs: number): Promise<void> {
+  async #request(
+    lane: NodeWatches,
+    id: number,
+    params: WatchParams,
+    acceptMs: number,
+  ): Promise<void> {
     const connection = await this.#pool.connect(lane.endpoint);
     if (!lane.listeners.has(id)) return this.#closeIfSpare(lane);
-    const response = await connection.request('kv.watch', { ...params, watch: id }, this.#pool.stretch(acceptMs));
+    const response = await connection.request(
+      'kv.watch',
+      { ...params, watch: id },
+      this.#pool.stretch(acceptMs),
+    );
     const { revision } = parseRpcResult('kv.watch', response);
     lane.listeners.get(id)?.onAccept(revision);
   }

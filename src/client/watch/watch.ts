@@ -1,4 +1,7 @@
-/** One watch. It moves from node to node, and delivers each change once and in order or ends with an error. */
+/**
+ * One watch. It moves from node to node, and delivers each change once and in order or ends with an
+ * error.
+ */
 
 import { type CancelTimer, type Clock, sleep } from '../../base/clock.ts';
 import { isClientLimit, isTransient, RpcError } from '../../base/errors.ts';
@@ -26,7 +29,9 @@ export interface WatchHost {
 
 export interface WatchBatch {
   readonly events: readonly PutOrDeleteEvent[];
-  /** All events up to this revision have been returned. A later revision may have arrived in part. */
+  /**
+   * All events up to this revision have been returned. A later revision may have arrived in part.
+   */
   readonly completeRevision: number;
 }
 
@@ -34,9 +39,15 @@ type Options = WatchOptions & { readonly deadlineMs: number };
 
 const FIRST_PAUSE_MS = 20;
 const LONGEST_PAUSE_MS = 500;
-/** Longer than a burst of calls: the nodes then have too many watches. A crowd that fails over gets longer. */
+/**
+ * Longer than a burst of calls: the nodes then have too many watches. A crowd that fails over gets
+ * longer.
+ */
 const MAX_OVERLOAD_MS = 10_000;
-/** A node without a leader accepts a watch, and ends it within 3 s. That does not interrupt an outage. */
+/**
+ * A node without a leader accepts a watch, and ends it within 3 s. That does not interrupt an
+ * outage.
+ */
 const LEADERLESS_MS = 5_000;
 /** A watch on a slow link allows a node up to this long to accept it. */
 const LONGEST_ACCEPT_MS = 8_000;
@@ -57,11 +68,21 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
   #acceptMs = ACCEPT_MS;
   #lastError: RpcError | null = null;
   #cancelDeadline: CancelTimer = () => {};
-  /** When a node last served the watch, and since when nodes have answered that they have no room for it. */
+  /**
+   * When a node last served the watch, and since when nodes have answered that they have no room
+   * for it.
+   */
   #servedAt: number;
   #overloadedAt: number | null = null;
-  /** An error that a retry does not fix. Each other node gets one attempt to continue from revision `next`. */
-  #refusal: { readonly error: RpcError; readonly next: number; readonly tried: Set<NodeEndpoint> } | null = null;
+  /**
+   * An error that a retry does not fix. Each other node gets one attempt to continue from revision
+   * `next`.
+   */
+  #refusal: {
+    readonly error: RpcError;
+    readonly next: number;
+    readonly tried: Set<NodeEndpoint>;
+  } | null = null;
 
   constructor(host: WatchHost, params: WatchParams, options: Options) {
     this.#host = host;
@@ -85,10 +106,14 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     return { done: false, value };
   }
 
-  /** Returns all events that have arrived, once there are any or the watch has passed revision `after`. Null after a cancellation. */
+  /**
+   * Returns all events that have arrived, once there are any or the watch has passed revision
+   * `after`. Null after a cancellation.
+   */
   async nextBatch(after: number): Promise<WatchBatch | null> {
     const buffer = this.#buffer;
-    while (buffer.isEmpty && buffer.next <= after + 1 && !this.#end.signal.aborted) await this.#changed.promise;
+    while (buffer.isEmpty && buffer.next <= after + 1 && !this.#end.signal.aborted)
+      await this.#changed.promise;
     if (this.#isCancelled) return null;
     if (buffer.isEmpty && this.#end.signal.aborted) return this.throw(this.#end.signal.reason);
     const events = buffer.takeAll();
@@ -126,10 +151,14 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
   async #run(): Promise<void> {
     const { endpoints, startRevision } = this.#host;
     const { signal } = this.#end;
-    this.#buffer.next = this.#params.fromRevision ?? (await startRevision({ deadlineMs: this.#options.deadlineMs, signal })) + 1;
+    this.#buffer.next =
+      this.#params.fromRevision ??
+      (await startRevision({ deadlineMs: this.#options.deadlineMs, signal })) + 1;
     if (signal.aborted) return;
     const remainingMs = this.#servedAt + this.#options.deadlineMs - this.#clock.now();
-    this.#cancelDeadline = this.#clock.after(remainingMs, () => this.fail(this.#timeoutError(this.#lastError)));
+    this.#cancelDeadline = this.#clock.after(remainingMs, () =>
+      this.fail(this.#timeoutError(this.#lastError)),
+    );
     // A random first node spreads the watches over the cluster.
     const { runtime } = this.#host.kv;
     const reachable = endpoints().filter((node) => !this.#host.isUnreachable(node));
@@ -140,7 +169,8 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     let turn = first === undefined ? 0 : endpoints().indexOf(first);
     while (!signal.aborted) {
       const node = endpoints()[turn % endpoints().length];
-      if (node === undefined) throw new RpcError('NO_QUORUM', { detail: 'the client knows no node' });
+      if (node === undefined)
+        throw new RpcError('NO_QUORUM', { detail: 'the client knows no node' });
       const error = await this.#receiveFrom(node);
       if (error === null) {
         while (!this.#buffer.isEmpty && !signal.aborted) await this.#changed.promise;
@@ -150,7 +180,8 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
       this.#lastError = error;
       await this.#checkRefusal(node, this.#hasStarted ? refuseIfGone(error) : error);
       this.#checkTime(error);
-      if (!signal.aborted) this.#notify(() => this.#options.onTrouble?.(error, this.#buffer.next - 1));
+      if (!signal.aborted)
+        this.#notify(() => this.#options.onTrouble?.(error, this.#buffer.next - 1));
       turn += 1;
       const pauseMs = Math.min(
         FIRST_PAUSE_MS + (this.#clock.now() - this.#servedAt) / 2,
@@ -160,7 +191,9 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     }
   }
 
-  /** Resolves with the node's failure, or with null when the watch has ended or its buffer is full. */
+  /**
+   * Resolves with the node's failure, or with null when the watch has ended or its buffer is full.
+   */
   async #receiveFrom(node: NodeEndpoint): Promise<RpcError | null> {
     const { promise, resolve } = Promise.withResolvers<RpcError | null>();
     const openedAt = this.#clock.now();
@@ -182,7 +215,8 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
         },
         onNotice: (notice) => {
           this.#buffer.add(notice);
-          isLeaderless = notice.ended?.kind === 'NO_QUORUM' && this.#clock.now() - openedAt < LEADERLESS_MS;
+          isLeaderless =
+            notice.ended?.kind === 'NO_QUORUM' && this.#clock.now() - openedAt < LEADERLESS_MS;
           this.#wake();
           leaveIfFull();
         },
@@ -191,7 +225,8 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
       this.#acceptMs,
     );
     const error = await promise.finally(onAbort(this.#end.signal, cancel));
-    if (error?.kind === 'UNKNOWN_OUTCOME') this.#acceptMs = Math.min(1.5 * this.#acceptMs, LONGEST_ACCEPT_MS);
+    if (error?.kind === 'UNKNOWN_OUTCOME')
+      this.#acceptMs = Math.min(1.5 * this.#acceptMs, LONGEST_ACCEPT_MS);
     const isStillOut = isResumed && isLeaderless && this.#buffer.next === params.fromRevision;
     if (isAccepted && !isStillOut) this.#servedAt = this.#clock.now();
     return error;
@@ -201,7 +236,8 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     this.#hasStarted = true;
     this.#cancelDeadline();
     this.#overloadedAt = null;
-    // A node that is behind accepts a revision which the others have compacted, and may never deliver it.
+    // A node that is behind accepts a revision which the others have compacted, and may never
+    // deliver it.
     if (this.#refusal?.error.kind !== 'COMPACTED') this.#refusal = null;
     this.#notify(() => this.#options.onStart?.(nameOf(node), revision));
   }
@@ -214,22 +250,36 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
     const { next } = this.#buffer;
     // A new watch learns immediately that the nodes are full. One that has started waits for room.
     const mayPass = isTransient(error) && (this.#hasStarted || !isClientLimit(error));
-    if (this.#refusal?.next !== next) this.#refusal = mayPass ? null : { error, next, tried: new Set() };
+    if (this.#refusal?.next !== next)
+      this.#refusal = mayPass ? null : { error, next, tried: new Set() };
     if (this.#refusal === null) return;
     // A refused watch is more informative than a refused connection to another node.
     const isOwnLimit = isClientLimit(error) && this.#host.pool.current(node) !== null;
-    if (isOwnLimit && isClientLimit(this.#refusal.error)) this.#refusal = { ...this.#refusal, error };
+    if (isOwnLimit && isClientLimit(this.#refusal.error))
+      this.#refusal = { ...this.#refusal, error };
     const { error: refusal, tried } = this.#refusal;
     tried.add(node);
-    if (this.#host.endpoints().every((each) => tried.has(each)) && !(await this.#skipUnchanged(refusal))) throw refusal;
+    if (
+      this.#host.endpoints().every((each) => tried.has(each)) &&
+      !(await this.#skipUnchanged(refusal))
+    )
+      throw refusal;
   }
 
-  /** A single key that still has the version which was last reported has missed nothing in the compacted revisions. */
+  /**
+   * A single key that still has the version which was last reported has missed nothing in the
+   * compacted revisions.
+   */
   async #skipUnchanged({ kind }: RpcError): Promise<boolean> {
     const { key } = this.#params;
     if (kind !== 'COMPACTED' || key === undefined || !this.#hasStarted) return false;
     const found = await this.#host.kv.get(key, { signal: this.#end.signal }).catch(() => null);
-    if (!found?.kv || found.kv.modRevision >= this.#buffer.next || found.revision < this.#buffer.next) return false;
+    if (
+      !found?.kv ||
+      found.kv.modRevision >= this.#buffer.next ||
+      found.revision < this.#buffer.next
+    )
+      return false;
     this.#buffer.next = found.revision + 1;
     return true;
   }
@@ -247,6 +297,8 @@ export class Watch implements AsyncIterableIterator<PutOrDeleteEvent> {
   /** A watch changes nothing, also when its request got no response. */
   #timeoutError(last: RpcError | null): RpcError {
     if (this.#refusal !== null) return this.#refusal.error;
-    return last?.outcome === 'definite' ? last : new RpcError('NO_QUORUM', { detail: 'no node accepted the watch in time' });
+    return last?.outcome === 'definite'
+      ? last
+      : new RpcError('NO_QUORUM', { detail: 'no node accepted the watch in time' });
   }
 }

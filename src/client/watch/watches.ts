@@ -1,6 +1,7 @@
 /**
- * The watches of one client. While it has any, it checks their nodes in the background: a node can keep its connection open
- * and still apply nothing, and an idle client would not learn of new members before all those it knows are gone.
+ * The watches of one client. While it has any, it checks their nodes in the background: a node can
+ * keep its connection open and still apply nothing, and an idle client would not learn of new
+ * members before all those it knows are gone.
  */
 import { sleep } from '../../base/clock.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
@@ -25,7 +26,11 @@ export class Watches {
   #starting: Promise<void> | null = null;
   #checks = new AbortController();
 
-  constructor(kv: Pick<KvClient, 'get' | 'range' | 'runtime'>, pool: ConnectionPool, finder: LeaderFinder) {
+  constructor(
+    kv: Pick<KvClient, 'get' | 'range' | 'runtime'>,
+    pool: ConnectionPool,
+    finder: LeaderFinder,
+  ) {
     this.router = new WatchRouter(pool);
     this.#kv = kv;
     this.#pool = pool;
@@ -40,7 +45,10 @@ export class Watches {
     };
   }
 
-  /** Pending while a watch reads its first revision. A write waits for it, or the watch could begin after that write. */
+  /**
+   * Pending while a watch reads its first revision. A write waits for it, or the watch could begin
+   * after that write.
+   */
   get starting(): Promise<void> | null {
     return this.#starting;
   }
@@ -76,15 +84,19 @@ export class Watches {
   /** Leaves each node that was behind the cluster at one check and has not advanced by the next. */
   async #checkNodes(signal: AbortSignal): Promise<void> {
     let behind = new Map<NodeEndpoint, number>();
-    const wait = (): Promise<unknown> => sleep(this.#pool.runtime.clock, Math.max(CHECK_MS, this.#pool.pollMs), signal);
+    const wait = (): Promise<unknown> =>
+      sleep(this.#pool.runtime.clock, Math.max(CHECK_MS, this.#pool.pollMs), signal);
     for (await wait(); !signal.aborted; await wait()) {
-      const committed = await this.#committedRevision({ deadlineMs: CHECK_MS, signal }).catch(() => 0);
+      const committed = await this.#committedRevision({ deadlineMs: CHECK_MS, signal }).catch(
+        () => 0,
+      );
       this.#finder.refreshMembers();
       const applied = await Promise.all(
         [...this.router.nodes].map(async (node) => [node, await this.#revisionOf(node)] as const),
       );
       for (const [node, revision] of applied) {
-        if (behind.get(node) === revision) this.router.leave(node, 'it is lagging behind the cluster');
+        if (behind.get(node) === revision)
+          this.router.leave(node, 'it is lagging behind the cluster');
       }
       behind = new Map(applied.filter(([, revision]) => revision < committed));
     }
@@ -98,7 +110,11 @@ export class Watches {
   async #revisionOf(node: NodeEndpoint): Promise<number> {
     try {
       const connection = await this.#pool.connect(node);
-      const response = await connection.request('kv.range', { ...REVISION_QUERY, consistency: 'stale' }, CHECK_MS);
+      const response = await connection.request(
+        'kv.range',
+        { ...REVISION_QUERY, consistency: 'stale' },
+        CHECK_MS,
+      );
       return parseRpcResult('kv.range', response).revision;
     } catch {
       return 0;

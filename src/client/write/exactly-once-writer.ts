@@ -1,13 +1,19 @@
 /**
- * Sends each write of a client with a session and a sequence number, so that it is applied at most once despite retries (Raft
- * dissertation §6.3). Each write takes a place in the `WriteOrder`, and a `SessionWrite` takes it from there.
+ * Sends each write of a client with a session and a sequence number, so that it is applied at most
+ * once despite retries (Raft dissertation §6.3). Each write takes a place in the `WriteOrder`, and
+ * a `SessionWrite` takes it from there.
  */
 import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { parseRpcParams, parseRpcResult } from '../../store/wire/check.ts';
 import type { RpcMethodName, RpcMethodResult } from '../../store/wire/methods.ts';
-import { appendsEntry, type PutBatch, type RetryUnknownOptions, type RouteOptions } from '../call.ts';
+import {
+  appendsEntry,
+  type PutBatch,
+  type RetryUnknownOptions,
+  type RouteOptions,
+} from '../call.ts';
 import {
   failInNextTurn,
   forCaller,
@@ -32,7 +38,10 @@ export interface WriterOptions {
   readonly runtime: Runtime;
   readonly caller: Caller;
   readonly deadlineOf: (options: CallOptions) => ClientDeadline;
-  /** Returns the reasons why nodes cannot be reached. The error of a write that was never sent includes them. */
+  /**
+   * Returns the reasons why nodes cannot be reached. The error of a write that was never sent
+   * includes them.
+   */
   readonly failures: () => readonly string[];
   readonly sessionWindow?: number | undefined;
 }
@@ -42,7 +51,10 @@ const USE_RETRY = 'Call retry() of the error that the write has thrown.';
 export class ExactlyOnceWriter {
   readonly #context: WriteContext;
   readonly #deadlineOf: WriterOptions['deadlineOf'];
-  /** The writes whose callers got an unknown outcome and have learned nothing since. A caller of `retryUnknown` means one. */
+  /**
+   * The writes whose callers got an unknown outcome and have learned nothing since. A caller of
+   * `retryUnknown` means one.
+   */
   readonly #unreported = new Set<SessionWrite>();
   /** Why the latest attempt to open a session has failed; null once one has succeeded. */
   #sessionProblem: RpcError | null = null;
@@ -94,20 +106,33 @@ export class ExactlyOnceWriter {
     const time = this.#timeOf(options);
     // Validates the parameters of a write first, so that an invalid write opens no session.
     const valid = parseRpcParams(method, params);
-    const place = this.#context.order.enter(ordered && !isBackground ? footprintOf(method, valid) : NO_KEYS);
+    const place = this.#context.order.enter(
+      ordered && !isBackground ? footprintOf(method, valid) : NO_KEYS,
+    );
     const changes = method !== 'kv.txn' || appendsEntry(method, valid);
-    const write = new SessionWrite(this.#context, place, { method, params, changes, isBackground, onNumbered });
+    const write = new SessionWrite(this.#context, place, {
+      method,
+      params,
+      changes,
+      isBackground,
+      onNumbered,
+    });
     const calledAt = this.#context.runtime.clock.now();
     this.#pendingCount += 1;
     try {
       if (after !== null) await time.deadline.within(after);
       return (await write.run(time)) as RpcMethodResult<M>;
     } catch (error) {
-      if (this.#context.caller.isClosed && error instanceof RpcError && error.outcome === 'definite')
+      if (
+        this.#context.caller.isClosed &&
+        error instanceof RpcError &&
+        error.outcome === 'definite'
+      )
         return failInNextTurn(this.#context.runtime.clock, forCaller(error));
       if (isBackground) throw forCaller(error);
       if (error instanceof RpcError && error.outcome === 'unknown') {
-        // The program had moved on from a write whose outcome the client had found out by itself before this call.
+        // The program had moved on from a write whose outcome the client had found out by itself
+        // before this call.
         for (const other of this.#unreported)
           if (!other.isInDoubt && other.resolvedAt <= calledAt) this.#unreported.delete(other);
         this.#unreported.add(write);
@@ -125,11 +150,15 @@ export class ExactlyOnceWriter {
   };
 
   /** Retries the only write whose outcome is unknown to the program. Null if there is none. */
-  async retryUnknown({ takesNewest = false, ...options }: RetryUnknownOptions): Promise<RetriedWrite | null> {
+  async retryUnknown({
+    takesNewest = false,
+    ...options
+  }: RetryUnknownOptions): Promise<RetriedWrite | null> {
     const write = [...this.#unreported].at(-1);
     if (write === undefined) return null;
     const { method, params } = write.request;
-    if (takesNewest) for (const other of this.#unreported) if (other !== write) this.#unreported.delete(other);
+    if (takesNewest)
+      for (const other of this.#unreported) if (other !== write) this.#unreported.delete(other);
     if (this.#unreported.size > 1) {
       const count = this.#unreported.size;
       throw new ClusterError(
@@ -147,7 +176,8 @@ export class ExactlyOnceWriter {
       return describeRetry(method, (params as { readonly key: string }).key, result);
     } catch (error) {
       // Callers repeat this method until it throws SESSION_EXPIRED.
-      if (isLastingRefusal(error)) throw new RpcError('SESSION_EXPIRED', error.data, { cause: error.cause });
+      if (isLastingRefusal(error))
+        throw new RpcError('SESSION_EXPIRED', error.data, { cause: error.cause });
       throw hasReason(error, SUPERSEDED) ? new RpcError('SESSION_EXPIRED', error.data) : error;
     }
   }
@@ -176,7 +206,9 @@ export class ExactlyOnceWriter {
       return await write.retry(time);
     } catch (error) {
       const isHopeless = this.#context.caller.isClosed && write.isInDoubt;
-      const failure = forCaller(isHopeless ? retryAfterCloseError() : error, (retrying) => this.#retry(write, retrying));
+      const failure = forCaller(isHopeless ? retryAfterCloseError() : error, (retrying) =>
+        this.#retry(write, retrying),
+      );
       return failInNextTurn(this.#context.runtime.clock, noteFailedRetry(failure));
     } finally {
       if (!write.isInDoubt) this.#unreported.delete(write);
@@ -200,16 +232,28 @@ export class ExactlyOnceWriter {
     const deadline = new ClientDeadline(LIMITS.requestDeadlineMs, null, runtime.clock);
     const onFailure = (error: RpcError): void => {
       // The search for the leader explains these two better.
-      this.#sessionProblem = error.kind === 'NOT_LEADER' || error.kind === 'UNKNOWN_OUTCOME' ? null : error;
+      this.#sessionProblem =
+        error.kind === 'NOT_LEADER' || error.kind === 'UNKNOWN_OUTCOME' ? null : error;
     };
-    const call = { method: 'session.open', params: {}, deadline, changes: false, to: 'leader', onFailure } as const;
+    const call = {
+      method: 'session.open',
+      params: {},
+      deadline,
+      changes: false,
+      to: 'leader',
+      onFailure,
+    } as const;
     const { session } = parseRpcResult('session.open', await caller.run(call));
     this.#sessionProblem = null;
     return session;
   }
 }
 
-function describeRetry(method: RetriedWrite['method'], key: string, result: RpcMethodResult<typeof method>): RetriedWrite {
+function describeRetry(
+  method: RetriedWrite['method'],
+  key: string,
+  result: RpcMethodResult<typeof method>,
+): RetriedWrite {
   const { revision } = result;
   if ('deleted' in result) return { method, key, revision, changed: result.deleted };
   return { method, key, revision, changed: 'swapped' in result ? result.swapped : true };

@@ -1,4 +1,7 @@
-/** The keys that a write changes and reads. The order of two writes matters only if one changes what the other touches. */
+/**
+ * The keys that a write changes and reads. The order of two writes matters only if one changes what
+ * the other touches.
+ */
 import { compareKeys } from '../../store/kv/key-order.ts';
 import type { RpcMethodName, RpcMethodParams } from '../../store/wire/methods.ts';
 import { toKeyBounds } from '../range-pages.ts';
@@ -43,7 +46,8 @@ function ofTransaction({ compare, success, failure }: RpcMethodParams<'kv.txn'>)
   }
   for (const step of [...success, ...failure]) {
     const changes = step.type !== 'range';
-    if (step.type === 'put' && step.lease !== undefined) points.push({ key: step.lease, changes: false });
+    if (step.type === 'put' && step.lease !== undefined)
+      points.push({ key: step.lease, changes: false });
     if (step.key !== undefined) points.push({ key: step.key, changes });
     else if (step.type !== 'put') {
       const { start = '', end = null, prefix = null } = step;
@@ -53,7 +57,8 @@ function ofTransaction({ compare, success, failure }: RpcMethodParams<'kv.txn'>)
   return { points, spans };
 }
 
-const isBefore = (key: string, end: string | null): boolean => end === null || compareKeys(key, end) < 0;
+const isBefore = (key: string, end: string | null): boolean =>
+  end === null || compareKeys(key, end) < 0;
 
 export function contains({ start, end }: Span, key: Point['key']): boolean {
   return typeof key === 'string' && !isBefore(key, start) && isBefore(key, end);

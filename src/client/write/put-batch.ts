@@ -1,6 +1,7 @@
 /**
- * Sends the first attempt of many puts as one call, which saves each of them its own write, timer and promises. A put that this
- * attempt does not complete continues as a `SessionWrite`, which waits for a session or for room, and makes all retries.
+ * Sends the first attempt of many puts as one call, which saves each of them its own write, timer
+ * and promises. A put that this attempt does not complete continues as a `SessionWrite`, which
+ * waits for a session or for room, and makes all retries.
  */
 import { RpcError } from '../../base/errors.ts';
 import { estimateJsonUnits } from '../../base/json-size.ts';
@@ -15,7 +16,11 @@ import { SessionWrite, type WriteContext, type WriteTime } from './session-write
 
 type Responses = RpcMethodResult<'kv.batch'>['responses'];
 
-export async function putBatch(context: WriteContext, puts: readonly object[], time: WriteTime): ReturnType<PutBatch> {
+export async function putBatch(
+  context: WriteContext,
+  puts: readonly object[],
+  time: WriteTime,
+): ReturnType<PutBatch> {
   const { caller, session, window } = context;
   const { deadline } = time;
   const { turn, leave } = window.enter(estimateJsonUnits(puts));
@@ -24,12 +29,22 @@ export async function putBatch(context: WriteContext, puts: readonly object[], t
     return Promise.allSettled(puts.map((put) => putAlone(context, put, time, null)));
   }
   const tickets = puts.map(() => session.next());
-  const writes = puts.map((put, at) => ({ method: 'kv.put', params: { ...put, ...tickets[at]?.request } }));
+  const writes = puts.map((put, at) => ({
+    method: 'kv.put',
+    params: { ...put, ...tickets[at]?.request },
+  }));
   let responses: Responses = [];
   let failure: unknown;
   try {
     // After an unanswered attempt, the refusal of a put in a second one would not tell its outcome.
-    const call = { method: 'kv.batch', params: { writes }, deadline, changes: true, to: 'leader', isUnrepeatable: true } as const;
+    const call = {
+      method: 'kv.batch',
+      params: { writes },
+      deadline,
+      changes: true,
+      to: 'leader',
+      isUnrepeatable: true,
+    } as const;
     responses = parseRpcResult('kv.batch', await caller.run(call)).responses;
   } catch (error) {
     failure = error;
@@ -58,7 +73,12 @@ const isRefusal = (error: unknown): error is RpcError =>
   error instanceof RpcError && (error.outcome === 'definite' || error.kind === 'SESSION_EXPIRED');
 
 /** `ticket` is the number under which the put may have been applied. */
-function putAlone(context: WriteContext, params: object, time: WriteTime, ticket: WriteTicket | null): Promise<Written> {
+function putAlone(
+  context: WriteContext,
+  params: object,
+  time: WriteTime,
+  ticket: WriteTicket | null,
+): Promise<Written> {
   const request = { method: 'kv.put', params, changes: true, isBackground: true } as const;
   const write = new SessionWrite(context, context.order.enter(NO_KEYS), request);
   return (ticket === null ? write.run(time) : write.adopt(ticket, time)) as Promise<Written>;

@@ -8,7 +8,13 @@ import type { RpcMethodName } from '../../store/wire/methods.ts';
 import type { WriteTicket } from '../../store/wire/session-numbers.ts';
 import type { RouteOptions } from '../call.ts';
 import { CLIENT_CLOSED, refusalIn, SUPERSEDED, toAbortError } from '../call-errors.ts';
-import { type AttemptGate, type Caller, type ClientCall, mayMeanUnknownParameter, WriteSessionExpiredError } from '../caller.ts';
+import {
+  type AttemptGate,
+  type Caller,
+  type ClientCall,
+  mayMeanUnknownParameter,
+  WriteSessionExpiredError,
+} from '../caller.ts';
 import { ClientDeadline, TIMED_OUT } from '../deadline.ts';
 import type { Runtime } from '../runtime.ts';
 import type { Place, WriteOrder } from './write-order.ts';
@@ -18,8 +24,8 @@ import type { WriteWindow } from './write-window.ts';
 /** Pipelined writes leave this many sequence numbers to the writes of other keys. */
 export const RESERVED_NUMBERS = LIMITS.sessionReplies / 8;
 /**
- * Releases up to 0.4.0 refuse `after`. Writes then wait for their blockers' responses instead, and try `after` again after this
- * long, since the leader may have been upgraded.
+ * Releases up to 0.4.0 refuse `after`. Writes then wait for their blockers' responses instead, and
+ * try `after` again after this long, since the leader may have been upgraded.
  */
 const NO_PIPELINE_MS = 10_000;
 const CANCEL_PAUSE_MS = 100;
@@ -55,7 +61,9 @@ export interface WriteRequest {
 
 export interface WriteTime {
   readonly deadline: ClientDeadline;
-  /** False for the default deadline, which starts again while the writes ahead of this one succeed. */
+  /**
+   * False for the default deadline, which starts again while the writes ahead of this one succeed.
+   */
   readonly hasOwnDeadline: boolean;
 }
 
@@ -65,14 +73,17 @@ type Change = Promise<RpcError | undefined>;
 type Resolution = { readonly result: unknown } | { readonly error: unknown };
 
 /**
- * One write, from its call until its outcome is known. `run` sends it, and is called again for each `retry()`.
+ * One write, from its call until its outcome is known. `run` sends it, and is called again for each
+ * `retry()`.
  *
- * A write with an unknown outcome keeps its sequence number, so the store keeps its reply and a retry is not applied twice. It is
- * cancelled when a later write conflicts with it, or when the session runs short of numbers. For that, the client sends a
- * command without effect under the same number, and the store applies whichever of the two arrives first. If that was the write,
- * the client fetches its result for a later retry. Otherwise, a retry sends the write under a new number, unless a later write has
- * superseded it. If the cancellation meets a lasting refusal, the writes that wait for it fail with that refusal. It is not
- * remembered, since its cause may go away, so the next write starts another cancellation.
+ * A write with an unknown outcome keeps its sequence number, so the store keeps its reply and a
+ * retry is not applied twice. It is cancelled when a later write conflicts with it, or when the
+ * session runs short of numbers. For that, the client sends a command without effect under the same
+ * number, and the store applies whichever of the two arrives first. If that was the write, the
+ * client fetches its result for a later retry. Otherwise, a retry sends the write under a new
+ * number, unless a later write has superseded it. If the cancellation meets a lasting refusal, the
+ * writes that wait for it fail with that refusal. It is not remembered, since its cause may go
+ * away, so the next write starts another cancellation.
  */
 export class SessionWrite {
   readonly request: WriteRequest;
@@ -111,7 +122,9 @@ export class SessionWrite {
   async retry(time: WriteTime): Promise<unknown> {
     while (this.#work !== null) {
       if ((await time.deadline.within(this.#work)) !== TIMED_OUT) continue;
-      throw new RpcError('UNKNOWN_OUTCOME', { detail: 'Timed out without an answer; the write may have been applied.' });
+      throw new RpcError('UNKNOWN_OUTCOME', {
+        detail: 'Timed out without an answer; the write may have been applied.',
+      });
     }
     return await this.#alone(this.run(time));
   }
@@ -123,17 +136,22 @@ export class SessionWrite {
     return this.retry(time);
   }
 
-  /** Finds out the outcome in the background, and makes sure that the write cannot be applied later. */
+  /**
+   * Finds out the outcome in the background, and makes sure that the write cannot be applied later.
+   */
   startCancel(): void {
     const { caller, runtime } = this.#context;
     if (this.#work !== null || !this.isInDoubt || caller.isClosed) return;
     const deadline = new ClientDeadline(LIMITS.requestDeadlineMs, null, runtime.clock);
-    // A cancellation first has the earlier writes cancelled, and there may be hundreds of them. Each starts in a microtask, so
-    // that the stack does not overflow.
-    const cancelling = Promise.resolve().then(() => this.#cancel({ deadline, hasOwnDeadline: true }));
+    // A cancellation first has the earlier writes cancelled, and there may be hundreds of them.
+    // Each starts in a microtask, so that the stack does not overflow.
+    const cancelling = Promise.resolve().then(() =>
+      this.#cancel({ deadline, hasOwnDeadline: true }),
+    );
     this.#alone(cancelling).catch((error: unknown) => {
       const refusal = refusalIn(error);
-      // A refusal may need no I/O, and a loop that repeats its write must not keep timers and sockets from running.
+      // A refusal may need no I/O, and a loop that repeats its write must not keep timers and
+      // sockets from running.
       if (refusal !== null) runtime.clock.nextTurn(() => this.#refuseWaiters(refusal));
       runtime.clock.inBackground(CANCEL_PAUSE_MS, () => this.#offerCancel());
     });
@@ -157,7 +175,10 @@ export class SessionWrite {
     for (const { wake } of this.#place.dependents) wake?.();
   }
 
-  /** Lets the writes that this one holds up ask for its cancellation. They may have asked while it was busy. */
+  /**
+   * Lets the writes that this one holds up ask for its cancellation. They may have asked while it
+   * was busy.
+   */
   #offerCancel(): void {
     if (!this.isInDoubt || this.#work !== null) return;
     this.wakeDependents();
@@ -166,7 +187,8 @@ export class SessionWrite {
 
   #report(): unknown {
     if (this.#resolution === null) {
-      const detail = 'The write was not applied and never will be: a later write of this client to the same key has replaced it.';
+      const detail =
+        'The write was not applied and never will be: a later write of this client to the same key has replaced it.';
       throw new RpcError('INVALID_REQUEST', { detail, reason: SUPERSEDED });
     }
     if ('error' in this.#resolution) throw this.#resolution.error;
@@ -176,7 +198,8 @@ export class SessionWrite {
   #succeed(result: unknown): unknown {
     this.#resolution = { result };
     this.#freeNumber();
-    if (this.#place.dependents.size > 0) this.#context.advancedAt = this.#context.runtime.clock.now();
+    if (this.#place.dependents.size > 0)
+      this.#context.advancedAt = this.#context.runtime.clock.now();
     this.#context.order.finish(this.#place);
     return result;
   }
@@ -206,16 +229,20 @@ export class SessionWrite {
   async #cancel(time: WriteTime): Promise<void> {
     const { order, runtime } = this.#context;
     this.#hasSentCancel = true;
-    const params = { key: cancellationKeyOf([0, 1].map(() => runtime.random().toString(36).slice(2)).join('')) };
-    // The store returns the write's own reply if it has one. A node turns that into an error unless the write is a delete. Up to
-    // release 0.2.0, the error is INTERNAL.
+    const params = {
+      key: cancellationKeyOf([0, 1].map(() => runtime.random().toString(36).slice(2)).join('')),
+    };
+    // The store returns the write's own reply if it has one. A node turns that into an error unless
+    // the write is a delete. Up to release 0.2.0, the error is INTERNAL.
     const endsOnInternal = this.request.method !== 'kv.delete';
-    // A delete that found no key has the same reply as the cancellation. It changed nothing, so it counts as cancelled.
+    // A delete that found no key has the same reply as the cancellation. It changed nothing, so it
+    // counts as cancelled.
     const answer = await this.#call('kv.delete', params, time, { endsOnInternal }).then(
       (response) => !parseRpcResult('kv.delete', response).deleted,
       (error: unknown) => (isUnanswered(error) ? Promise.reject(error) : error),
     );
-    // The write would get the same answer, and take another log entry while later writes wait for it.
+    // The write would get the same answer, and take another log entry while later writes wait for
+    // it.
     if (answer instanceof RpcError && answer.kind === 'SESSION_EXPIRED') return this.#fail(answer);
     const hasTakenNumber = answer === true;
     if (hasTakenNumber) {
@@ -226,8 +253,10 @@ export class SessionWrite {
     try {
       this.#succeed(await this.#send(time));
     } catch (error) {
-      const refusal = error instanceof RpcError && error.cause instanceof RpcError ? error.cause : null;
-      // The token has lost a right since the first attempt. The write is in the log, so later writes need not wait for it.
+      const refusal =
+        error instanceof RpcError && error.cause instanceof RpcError ? error.cause : null;
+      // The token has lost a right since the first attempt. The write is in the log, so later
+      // writes need not wait for it.
       if (refusal?.kind === 'FORBIDDEN') return this.#fail(unreadableResult(refusal));
       if (isUnanswered(error)) throw error;
       this.#fail(error);
@@ -246,8 +275,10 @@ export class SessionWrite {
       this.request.onNumbered?.(request);
       const { turn, leave } = window.enter(estimateJsonUnits(params));
       try {
-        if (turn !== null && (await time.deadline.within(turn)) === TIMED_OUT) throw this.#neverSent(time.deadline);
-        // A write that waits for room in the store, or for another write, must not hold up the write that it needs.
+        if (turn !== null && (await time.deadline.within(turn)) === TIMED_OUT)
+          throw this.#neverSent(time.deadline);
+        // A write that waits for room in the store, or for another write, must not hold up the
+        // write that it needs.
         return parseRpcResult(method, await this.#call(method, params, time, { onFull: leave }));
       } catch (error) {
         const isExpired = error instanceof WriteSessionExpiredError;
@@ -260,11 +291,21 @@ export class SessionWrite {
     }
   }
 
-  /** A write takes its sequence number only after its blockers, or it could hold the last number while they need one. */
+  /**
+   * A write takes its sequence number only after its blockers, or it could hold the last number
+   * while they need one.
+   */
   async #awaitBlockers(time: WriteTime): Promise<void> {
     const { caller, inDoubt, order, session } = this.#context;
-    while (order.predecessorsOf(this.#place, null, this.#mayPipeline && session.room > RESERVED_NUMBERS) === null) {
-      // One forgotten write would otherwise make the next ones take a round trip each, until they have used up the reserve.
+    while (
+      order.predecessorsOf(
+        this.#place,
+        null,
+        this.#mayPipeline && session.room > RESERVED_NUMBERS,
+      ) === null
+    ) {
+      // One forgotten write would otherwise make the next ones take a round trip each, until they
+      // have used up the reserve.
       if (session.room <= RESERVED_NUMBERS) for (const write of inDoubt) write.startCancel();
       const refusal = caller.isClosed ? undefined : await this.#wait(this.#nextChange(), time);
       if (refusal !== undefined) throw refusal;
@@ -305,7 +346,11 @@ export class SessionWrite {
     let hasStoppedPipelining = false;
     const gate: AttemptGate = {
       begin: () => {
-        const after = context.order.predecessorsOf(place, request.session, place.blockers.size > 0 && this.#mayPipeline);
+        const after = context.order.predecessorsOf(
+          place,
+          request.session,
+          place.blockers.size > 0 && this.#mayPipeline,
+        );
         change = after === null ? this.#nextChange() : null;
         if (after !== null && changes) context.order.send(place, request);
         return after;
@@ -345,11 +390,22 @@ export class SessionWrite {
 
   #neverSent(deadline: ClientDeadline, cause = ''): RpcError {
     if (deadline.cancelled)
-      return toAbortError(new RpcError('NO_QUORUM', { detail: 'The call was cancelled before the write was sent.' }));
+      return toAbortError(
+        new RpcError('NO_QUORUM', { detail: 'The call was cancelled before the write was sent.' }),
+      );
     if (this.#context.caller.isClosed)
-      return new RpcError('NO_QUORUM', { detail: 'The client was closed before the write was sent.', reason: CLIENT_CLOSED });
-    const why = ['Time ran out before the write was sent.', cause, this.#context.failures().join('; ')];
-    return new RpcError(this.#context.isOverloaded() ? 'OVERLOADED' : 'NO_QUORUM', { detail: why.filter(Boolean).join(' ') });
+      return new RpcError('NO_QUORUM', {
+        detail: 'The client was closed before the write was sent.',
+        reason: CLIENT_CLOSED,
+      });
+    const why = [
+      'Time ran out before the write was sent.',
+      cause,
+      this.#context.failures().join('; '),
+    ];
+    return new RpcError(this.#context.isOverloaded() ? 'OVERLOADED' : 'NO_QUORUM', {
+      detail: why.filter(Boolean).join(' '),
+    });
   }
 }
 

@@ -7,7 +7,10 @@ import type { BatchedMethod } from '../../store/wire/batch-methods.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 import type { NodeConnection } from '../connection.ts';
 
-/** After a node has refused a batch, writes travel one by one for this long. Its leader may be newer by then. */
+/**
+ * After a node has refused a batch, writes travel one by one for this long. Its leader may be newer
+ * by then.
+ */
 const NO_BATCH_MS = 10_000;
 /** A read need not follow the unanswered writes before it, so it does not end a batch. */
 const READ_METHODS: readonly string[] = ['kv.get', 'kv.range'];
@@ -30,11 +33,13 @@ interface WaitingWrite {
 }
 
 /**
- * Sends the puts and deletes that a connection gets in one turn of the event loop as one `kv.batch`.
+ * Sends the puts and deletes that a connection gets in one turn of the event loop as one
+ * `kv.batch`.
  *
- * The connection passes every request to `request`. Each write settles as it would if it had
- * been sent alone, so retries, sequence numbers and the order of writes know nothing of batches. No write waits for a timer: a
- * batch leaves at the end of the turn, when its frame would leave anyway, or as soon as it is full.
+ * The connection passes every request to `request`. Each write settles as it would if it had been
+ * sent alone, so retries, sequence numbers and the order of writes know nothing of batches. No
+ * write waits for a timer: a batch leaves at the end of the turn, when its frame would leave
+ * anyway, or as soon as it is full.
  */
 export class WriteBatcher {
   readonly #send: NodeConnection['request'];
@@ -53,10 +58,15 @@ export class WriteBatcher {
   }
 
   request(method: string, params: object, timeoutMs: number): Promise<unknown> {
-    if ((method === 'kv.put' || method === 'kv.delete') && 'session' in params && this.#maxWrites > 1) {
+    if (
+      (method === 'kv.put' || method === 'kv.delete') &&
+      'session' in params &&
+      this.#maxWrites > 1
+    ) {
       return new Promise((resolve, fail) => {
         const reject = (error: unknown): void => {
-          if (isCongestion(error)) this.#congestedUntil = this.#clock.now() + LIMITS.requestDeadlineMs;
+          if (isCongestion(error))
+            this.#congestedUntil = this.#clock.now() + LIMITS.requestDeadlineMs;
           fail(error);
         };
         this.#add({ method, params: params as WriteParams, timeoutMs, resolve, reject });
@@ -87,11 +97,17 @@ export class WriteBatcher {
     else if (count === 1) beforeFramesAreSent(this.#flush);
   }
 
-  /** A congested leader admits a batch by its one deadline, so it would append a write with much less time in vain. */
+  /**
+   * A congested leader admits a batch by its one deadline, so it would append a write with much
+   * less time in vain.
+   */
   #joinsBatch({ params, timeoutMs }: WaitingWrite): boolean {
     const [first] = this.#waiting;
     if (first === undefined || params.forward !== first.params.forward) return false;
-    return Math.abs(timeoutMs - first.timeoutMs) <= first.timeoutMs / 4 || this.#clock.now() >= this.#congestedUntil;
+    return (
+      Math.abs(timeoutMs - first.timeoutMs) <= first.timeoutMs / 4 ||
+      this.#clock.now() >= this.#congestedUntil
+    );
   }
 
   #sendAlone({ method, params, resolve, reject }: WaitingWrite, timeoutMs: number): void {
@@ -102,11 +118,16 @@ export class WriteBatcher {
   #sendBatch(writes: readonly WaitingWrite[]): void {
     const sentAt = this.#clock.now();
     const deadlineMs = Math.max(...writes.map(({ timeoutMs }) => timeoutMs));
-    const batch = { writes: writes.map(toBatchItem), forward: writes[0]?.params.forward, deadlineMs };
+    const batch = {
+      writes: writes.map(toBatchItem),
+      forward: writes[0]?.params.forward,
+      deadlineMs,
+    };
     this.#send('kv.batch', batch, deadlineMs)
       .then((result) => settleEach(writes, result))
       .catch((error: unknown) => {
-        if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND') this.#sendAgainAlone(writes, sentAt);
+        if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND')
+          this.#sendAgainAlone(writes, sentAt);
         else for (const { reject } of writes) reject(error);
       });
   }
@@ -116,8 +137,12 @@ export class WriteBatcher {
     this.#batchesFrom = now + NO_BATCH_MS;
     for (const write of writes) {
       const deadlineMs = Math.ceil(sentAt + write.timeoutMs - now);
-      if (deadlineMs > 0) this.#sendAlone({ ...write, params: { ...write.params, deadlineMs } }, deadlineMs);
-      else write.reject(new RpcError('NO_QUORUM', { detail: 'Time ran out before the write was sent.' }));
+      if (deadlineMs > 0)
+        this.#sendAlone({ ...write, params: { ...write.params, deadlineMs } }, deadlineMs);
+      else
+        write.reject(
+          new RpcError('NO_QUORUM', { detail: 'Time ran out before the write was sent.' }),
+        );
     }
   }
 }
@@ -127,13 +152,17 @@ function isCongestion(error: unknown): boolean {
   return error instanceof RpcError && (error.data.retryAfterMs ?? 0) > LIMITS.overloadedRetryMs;
 }
 
-function toBatchItem({ method, params: { forward: _forward, deadlineMs: _deadlineMs, ...params } }: WaitingWrite): object {
+function toBatchItem({
+  method,
+  params: { forward: _forward, deadlineMs: _deadlineMs, ...params },
+}: WaitingWrite): object {
   return { method, params };
 }
 
 function settleEach(writes: readonly WaitingWrite[], result: unknown): void {
   const { responses } = parseRpcResult('kv.batch', result);
-  if (responses.length !== writes.length) throw new RpcError('INTERNAL', { detail: 'A batch was not answered write by write.' });
+  if (responses.length !== writes.length)
+    throw new RpcError('INTERNAL', { detail: 'A batch was not answered write by write.' });
   for (const [at, { resolve, reject }] of writes.entries()) {
     const error = responses[at]?.error;
     if (error === undefined) resolve(responses[at]?.result);

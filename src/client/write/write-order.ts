@@ -1,20 +1,28 @@
 /**
  * Keeps the writes of one client in the order of their calls where they touch the same key.
  *
- * A write enters with its footprint, and gets the earlier writes that conflict with it as its blockers. It need not wait for their
- * responses. Once they are all in flight, it is sent with their sequence numbers in `after`, and the leader refuses it unless they
- * precede it in the log. A write leaves through `finish` if it has succeeded, or through `drop` if it cannot be applied later.
- * One that may still be on its way stays through `suspend`, until it is retried or a later write has it cancelled.
- * exactly-once-writer.ts calls `enter`. `SessionWrite` makes the other calls, and explains how a write is cancelled.
+ * A write enters with its footprint, and gets the earlier writes that conflict with it as its
+ * blockers. It need not wait for their responses. Once they are all in flight, it is sent with
+ * their sequence numbers in `after`, and the leader refuses it unless they precede it in the log. A
+ * write leaves through `finish` if it has succeeded, or through `drop` if it cannot be applied
+ * later. One that may still be on its way stays through `suspend`, until it is retried or a later
+ * write has it cancelled. exactly-once-writer.ts calls `enter`. `SessionWrite` makes the other
+ * calls, and explains how a write is cancelled.
  */
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { SessionRequestId } from '../../store/kv/commands.ts';
 import { conflicts, contains, covers, type Footprint, type Point, type Span } from './footprint.ts';
 
-/** Limits the writes behind earlier writes to the same keys. It equals the client's limit for unrelated writes. */
+/**
+ * Limits the writes behind earlier writes to the same keys. It equals the client's limit for
+ * unrelated writes.
+ */
 export const MAX_BLOCKED = LIMITS.proposalQueue + LIMITS.sessionReplies / 2;
-/** Beyond this many, the oldest cancelled write counts as superseded, since its keys are not tracked any longer. */
+/**
+ * Beyond this many, the oldest cancelled write counts as superseded, since its keys are not tracked
+ * any longer.
+ */
 export const MAX_CANCELLED = LIMITS.proposalQueue;
 const NONE: readonly number[] = [];
 
@@ -22,10 +30,10 @@ const NONE: readonly number[] = [];
 export interface Place {
   readonly footprint: Footprint;
   /**
-   * A `cancelled` write is not in the log. A `dropped` write cannot be applied later, but may have been applied already.
-   * A dropped one stays only to lead later writes to its blockers, and a
-   * cancelled one to learn whether a later write supersedes it. A `superseded` write is never sent again, since it would take
-   * effect after that later write.
+   * A `cancelled` write is not in the log. A `dropped` write cannot be applied later, but may have
+   * been applied already. A dropped one stays only to lead later writes to its blockers, and a
+   * cancelled one to learn whether a later write supersedes it. A `superseded` write is never sent
+   * again, since it would take effect after that later write.
    */
   state: 'active' | 'unknown' | 'dropped' | 'cancelled' | 'superseded' | 'finished';
   readonly blockers: Set<Place>;
@@ -34,13 +42,19 @@ export interface Place {
   isOvertaken: boolean;
   /** The identity of the attempt in flight, if later writes may name it in `after`. */
   inFlight: SessionRequestId | null;
-  /** Called when the write may be able to continue, or with the refusal that keeps one of its blockers from ending. */
+  /**
+   * Called when the write may be able to continue, or with the refusal that keeps one of its
+   * blockers from ending.
+   */
   wake: ((refusal?: RpcError) => void) | null;
   /** Starts to cancel the write while its outcome is unknown. */
   cancel: (() => void) | null;
 }
 
-/** The newest write that changes a key, and those after it that only read the key. These already follow all older writes. */
+/**
+ * The newest write that changes a key, and those after it that only read the key. These already
+ * follow all older writes.
+ */
 interface KeyUsers {
   writer: Place | null;
   readers: Set<Place> | null;
@@ -86,17 +100,27 @@ export class WriteOrder {
   }
 
   /**
-   * Returns the sequence numbers that the write must name in `after`, or null if it must wait. `session` is null while it has none.
-   * It also starts to cancel each blocker whose outcome is unknown.
+   * Returns the sequence numbers that the write must name in `after`, or null if it must wait.
+   * `session` is null while it has none. It also starts to cancel each blocker whose outcome is
+   * unknown.
    */
-  predecessorsOf({ blockers }: Place, session: number | null, mayPipeline: boolean): readonly number[] | null {
+  predecessorsOf(
+    { blockers }: Place,
+    session: number | null,
+    mayPipeline: boolean,
+  ): readonly number[] | null {
     if (blockers.size === 0) return NONE;
     const sequences: number[] = [];
     for (const { cancel, inFlight, state } of blockers) {
       if (state === 'unknown') cancel?.();
-      if (inFlight !== null && inFlight.session === (session ?? inFlight.session)) sequences.push(inFlight.sequence);
+      if (inFlight !== null && inFlight.session === (session ?? inFlight.session))
+        sequences.push(inFlight.sequence);
     }
-    return mayPipeline && sequences.length === blockers.size && sequences.length <= LIMITS.writePredecessors ? sequences : null;
+    return mayPipeline &&
+      sequences.length === blockers.size &&
+      sequences.length <= LIMITS.writePredecessors
+      ? sequences
+      : null;
   }
 
   /** Called when an attempt of the write is sent. */
@@ -111,7 +135,10 @@ export class WriteOrder {
     this.#remove(place);
   }
 
-  /** The write has ended, and cannot be applied later. Its dependents must still follow its blockers. */
+  /**
+   * The write has ended, and cannot be applied later. Its dependents must still follow its
+   * blockers.
+   */
   drop(place: Place): void {
     place.state = 'dropped';
     this.#blocked.delete(place);
@@ -128,7 +155,10 @@ export class WriteOrder {
     if (place.blockers.size === 0) this.#remove(place);
   }
 
-  /** The outcome of the write is unknown. `cancel` is called whenever a later write needs it out of the way. */
+  /**
+   * The outcome of the write is unknown. `cancel` is called whenever a later write needs it out of
+   * the way.
+   */
   suspend(place: Place, cancel: () => void): void {
     place.state = 'unknown';
     place.cancel = cancel;
@@ -152,14 +182,19 @@ export class WriteOrder {
     this.#cancelled.delete(place);
   }
 
-  /** The log has another command under the write's number. The write may be sent again unless a later one supersedes it. */
+  /**
+   * The log has another command under the write's number. The write may be sent again unless a
+   * later one supersedes it.
+   */
   markCancelled(place: Place): void {
     place.state = 'cancelled';
     place.inFlight = null;
     place.cancel = null;
     this.#leaveBlockers(place);
-    if (place.isOvertaken || [...place.dependents].some(({ state }) => state !== 'dropped')) this.#supersede(place);
-    else if (place.footprint.points.length + place.footprint.spans.length > 0) this.#cancelled.add(place);
+    if (place.isOvertaken || [...place.dependents].some(({ state }) => state !== 'dropped'))
+      this.#supersede(place);
+    else if (place.footprint.points.length + place.footprint.spans.length > 0)
+      this.#cancelled.add(place);
     const [oldest] = this.#cancelled;
     if (oldest !== undefined && this.#cancelled.size > MAX_CANCELLED) this.#supersede(oldest);
   }
@@ -180,7 +215,9 @@ export class WriteOrder {
       const users = this.#points.get(key);
       if (users !== undefined) addUsers(users, changes);
     }
-    for (const span of spans) for (const [key, users] of this.#points) if (contains(span, key)) addUsers(users, span.changes);
+    for (const span of spans)
+      for (const [key, users] of this.#points)
+        if (contains(span, key)) addUsers(users, span.changes);
     for (const [other, place] of this.#spans) {
       const isInWay = (part: Point | Span): boolean => conflicts(part, other);
       if (points.some(isInWay) || spans.some(isInWay)) found.add(place);
@@ -195,7 +232,12 @@ export class WriteOrder {
     }
     for (const { key, changes } of place.footprint.points) {
       const { writer = null, readers = null } = this.#points.get(key) ?? {};
-      this.#points.set(key, changes ? { writer: place, readers: null } : { writer, readers: (readers ?? new Set()).add(place) });
+      this.#points.set(
+        key,
+        changes
+          ? { writer: place, readers: null }
+          : { writer, readers: (readers ?? new Set()).add(place) },
+      );
     }
   }
 
@@ -237,7 +279,9 @@ export class WriteOrder {
   }
 }
 
-/** A write with thousands of blockers would otherwise examine them all whenever one makes progress. */
+/**
+ * A write with thousands of blockers would otherwise examine them all whenever one makes progress.
+ */
 function wakeIfFewBlockers({ blockers, wake }: Place): void {
   if (blockers.size <= LIMITS.writePredecessors) wake?.();
 }

@@ -11,8 +11,9 @@ interface Place {
 }
 
 /**
- * Limits the size of a client's writes in flight; the others wait in order. A node refuses what waits in its socket for too
- * long, so a burst of large writes would be encoded, sent and parsed many times.
+ * Limits the size of a client's writes in flight; the others wait in order. A node refuses what
+ * waits in its socket for too long, so a burst of large writes would be encoded, sent and parsed
+ * many times.
  */
 export class WriteWindow {
   readonly #waiting = new Set<{ readonly units: number; readonly start: () => void }>();

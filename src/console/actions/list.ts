@@ -1,4 +1,7 @@
-/** The one list cursor: keys, the wheel and clicks move it in the same way in every view and overlay. */
+/**
+ * The one list cursor: keys, the wheel and clicks move it in the same way in every view and
+ * overlay.
+ */
 
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { bodyRows, clampIndex } from '../drawing/layout.ts';
@@ -13,8 +16,22 @@ interface Move extends Omit<Binding, 'hint' | 'run'> {
 }
 
 const MOVES: readonly Move[] = [
-  { action: 'down', keys: ['j', 'down'], label: 'move down', group: 'choose', summary: 'Move down.', by: () => 1 },
-  { action: 'up', keys: ['k', 'up'], label: 'move up', group: 'choose', summary: 'Move up.', by: () => -1 },
+  {
+    action: 'down',
+    keys: ['j', 'down'],
+    label: 'move down',
+    group: 'choose',
+    summary: 'Move down.',
+    by: () => 1,
+  },
+  {
+    action: 'up',
+    keys: ['k', 'up'],
+    label: 'move up',
+    group: 'choose',
+    summary: 'Move up.',
+    by: () => -1,
+  },
   {
     action: 'first',
     keys: ['g', 'home'],
@@ -53,16 +70,29 @@ export function moveBy({ cursor, count, select }: List, rows: number): State {
   return select(clampIndex(cursor + rows, count), cursor + rows >= count);
 }
 
-const pageOf = (state: State, list: List): number => Math.max(1, list.page ?? bodyRows(state.size) - 2);
+const pageOf = (state: State, list: List): number =>
+  Math.max(1, list.page ?? bodyRows(state.size) - 2);
 
-/** Moves by the user's keys, and by those with their own name, such as the arrows. Null for other keys. */
+/**
+ * Moves by the user's keys, and by those with their own name, such as the arrows. Null for other
+ * keys.
+ */
 export function moveByKey(state: State, list: List, name: string): State | null {
-  const isChosen = (action: string): boolean => state.keymap.some((each) => each.action === action && each.keys.includes(name));
-  const move = MOVES.find(({ action }) => isChosen(action)) ?? MOVES.find(({ keys }) => name.length > 1 && keys.includes(name));
+  const isChosen = (action: string): boolean =>
+    state.keymap.some((each) => each.action === action && each.keys.includes(name));
+  const move =
+    MOVES.find(({ action }) => isChosen(action)) ??
+    MOVES.find(({ keys }) => name.length > 1 && keys.includes(name));
   return move === undefined ? null : moveBy(list, move.by(pageOf(state, list)));
 }
 
-const MOVE_ACTIONS = [...MOVES.map(({ action }) => action), 'left', 'right', 'open-folder', 'close-folder'];
+const MOVE_ACTIONS = [
+  ...MOVES.map(({ action }) => action),
+  'left',
+  'right',
+  'open-folder',
+  'close-folder',
+];
 
 /** Whether the key only moves the cursor in this view, or on the open page. */
 export function isMoveKey(state: State, key: LineEditorInputEvent): boolean {
@@ -85,14 +115,22 @@ const viewList: ListOf = (state) => viewOf(state).list?.(state);
 
 export const UP_DOWN = MOVES.slice(0, 2).map((move) => moveBinding(move, viewList));
 
-export const UP_DOWN_NODES = UP_DOWN.map((each) => ({ ...each, label: each.action === 'up' ? 'previous node' : 'next node' }));
+export const UP_DOWN_NODES = UP_DOWN.map((each) => ({
+  ...each,
+  label: each.action === 'up' ? 'previous node' : 'next node',
+}));
 
 /** The keys for the ends of a list and for its pages. */
-export const jumps = (listOf = viewList): readonly Binding[] => MOVES.slice(2).map((move) => moveBinding(move, listOf));
+export const jumps = (listOf = viewList): readonly Binding[] =>
+  MOVES.slice(2).map((move) => moveBinding(move, listOf));
 
 export const MOVE_KEYS: readonly Binding[] = [...UP_DOWN, ...jumps()];
 
-export const sideways = (listOf: ListOf, leftLabel = 'move left', rightLabel = 'move right'): readonly Binding[] => [
+export const sideways = (
+  listOf: ListOf,
+  leftLabel = 'move left',
+  rightLabel = 'move right',
+): readonly Binding[] => [
   moveBinding(
     {
       action: 'left',
@@ -117,17 +155,29 @@ export const sideways = (listOf: ListOf, leftLabel = 'move left', rightLabel = '
   ),
 ];
 
-/** A page of text as a list whose cursor is the first visible row. `last` is the greatest such row. */
-export const scrolling = <T extends OverlayState & { readonly top: number }>(state: State, own: T, last: number): List => ({
+/**
+ * A page of text as a list whose cursor is the first visible row. `last` is the greatest such row.
+ */
+export const scrolling = <T extends OverlayState & { readonly top: number }>(
+  state: State,
+  own: T,
+  last: number,
+): List => ({
   cursor: own.top,
   count: last + 1,
   page: state.size.rows - 8,
   select: (top) => withOverlay(state, { ...own, top }),
 });
 
-export const moveHint = ({ keymap }: State, text = 'move'): Hint => [`${keyFor(keymap, 'down')} ${keyFor(keymap, 'up')}`, text];
+export const moveHint = ({ keymap }: State, text = 'move'): Hint => [
+  `${keyFor(keymap, 'down')} ${keyFor(keymap, 'up')}`,
+  text,
+];
 
-export const scrollHints = (state: State): readonly Hint[] => [moveHint(state, 'scroll'), ['Esc', 'close']];
+export const scrollHints = (state: State): readonly Hint[] => [
+  moveHint(state, 'scroll'),
+  ['Esc', 'close'],
+];
 
 /** The other keys of a page of text: Space turns the page, and Esc, `q` and Enter close it. */
 export function pageKey(state: State, list: List, key: LineEditorInputEvent): State {

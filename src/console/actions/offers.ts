@@ -1,4 +1,7 @@
-/** The hints for keys outside the footer. A menu has its own meanings for keys and a prompt takes them as text, so hints go then. */
+/**
+ * The hints for keys outside the footer. A menu has its own meanings for keys and a prompt takes
+ * them as text, so hints go then.
+ */
 
 import { dim, type Row, span } from '../drawing/rows.ts';
 import { keyLabel } from '../input/keymap.ts';
@@ -6,7 +9,9 @@ import { isInField, overlayOf } from '../state/pane.ts';
 import type { State } from '../state/state.ts';
 import { activeBindings } from './keys.ts';
 
-/** The key of an action as it is shown; null unless pressing it would run that action at present. */
+/**
+ * The key of an action as it is shown; null unless pressing it would run that action at present.
+ */
 export function findOfferedKey(state: State, action: string): string | null {
   const binding = activeBindings(state).find((each) => each.action === action);
   const key = binding?.keys[0];

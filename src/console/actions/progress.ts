@@ -9,9 +9,13 @@ import type { State, TranscriptEntry } from '../state/state.ts';
 import { changeEntry } from './commands.ts';
 
 /** The notice of a wait on the status line, which must go when that wait ends. */
-const waitNotice = slot<{ readonly id: number | null; readonly flash: State['flash'] }>({ id: null, flash: null });
+const waitNotice = slot<{ readonly id: number | null; readonly flash: State['flash'] }>({
+  id: null,
+  flash: null,
+});
 
-export const canStop = ({ result, stage }: TranscriptEntry): boolean => result === null && stage?.type !== 'injecting';
+export const canStop = ({ result, stage }: TranscriptEntry): boolean =>
+  result === null && stage?.type !== 'injecting';
 
 const describeWait = (faults: readonly string[]): string =>
   `waiting for the ${faults.length === 1 ? 'fault' : 'faults'} ${joinWithConjunction(faults)}`;
@@ -28,11 +32,15 @@ export function showStage(before: State, { id, stage }: Message & { type: 'stage
   if (stage?.type !== 'waiting') return dropWaitNotice(state, id);
 
   const entry = state.transcript.find((each) => each.id === id);
-  const isShown = entry !== undefined && (shownAnswer(state) === entry || viewOf(state).shows?.(state) === 'output');
+  const isShown =
+    entry !== undefined &&
+    (shownAnswer(state) === entry || viewOf(state).shows?.(state) === 'output');
   if (isShown) return state;
 
   const text =
-    entry === undefined ? `The write is ${describeWait(stage.faults)}.` : `${entry.line}: ${describeProgress(state, entry)}`;
+    entry === undefined
+      ? `The write is ${describeWait(stage.faults)}.`
+      : `${entry.line}: ${describeProgress(state, entry)}`;
   const flash = { text, severity: 'info', until: Number.POSITIVE_INFINITY } as const;
   return waitNotice.set({ ...state, flash }, { id, flash });
 }

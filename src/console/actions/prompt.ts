@@ -1,6 +1,10 @@
 /** Typing a command, with completion and a preview: in the shell and at the prompt. */
 
-import { type CompletionCandidate, completedWord, suggestFromHistory } from '../../ops/shell/completion.ts';
+import {
+  type CompletionCandidate,
+  completedWord,
+  suggestFromHistory,
+} from '../../ops/shell/completion.ts';
 import {
   applyLineEditorInput,
   EMPTY_LINE_EDITOR_STATE,
@@ -27,7 +31,11 @@ export interface Prompt {
   readonly isPrefilled?: boolean;
 }
 
-export const EMPTY_PROMPT: Prompt = { line: EMPTY_LINE_EDITOR_STATE, candidates: [], preview: null };
+export const EMPTY_PROMPT: Prompt = {
+  line: EMPTY_LINE_EDITOR_STATE,
+  candidates: [],
+  preview: null,
+};
 
 /** A prompt, and how its pane stores it, submits it and leaves it. */
 export interface PromptField {
@@ -49,9 +57,15 @@ export const suggestionFor = ({ line, isPrefilled }: Prompt, { history }: State)
 const withoutColon = (line: string): string => line.replace(/^[:：]/, '');
 
 export const requestPreview = (state: State, line: string): State =>
-  splitCommands(line).length > 1 ? state : emit(state, { type: 'preview', line, marked: state.marked, cursor: state.nodeCursor });
+  splitCommands(line).length > 1
+    ? state
+    : emit(state, { type: 'preview', line, marked: state.marked, cursor: state.nodeCursor });
 
-export function typeKey(state: State, { prompt, set, submit, leave }: PromptField, key: LineEditorInputEvent): State {
+export function typeKey(
+  state: State,
+  { prompt, set, submit, leave }: PromptField,
+  key: LineEditorInputEvent,
+): State {
   const { text, cursor } = prompt.line;
   const { state: line, effect } = applyKey(state, prompt, key);
   if (effect === 'submit') return submit(text);
@@ -78,7 +92,11 @@ function applyKey(state: State, prompt: Prompt, key: LineEditorInputEvent): Line
 const QUIT_WORDS: readonly string[] = ['q', 'q!', 'wq', 'quit', 'exit'];
 
 /** The commands of a pasted list that wait for the transcript entry `running`. */
-const commandList = slot<{ readonly waiting: readonly string[]; readonly running: number; readonly where: Origin }>({
+const commandList = slot<{
+  readonly waiting: readonly string[];
+  readonly running: number;
+  readonly where: Origin;
+}>({
   waiting: [],
   running: 0,
   where: 'shell',
@@ -88,13 +106,21 @@ const commandList = slot<{ readonly waiting: readonly string[]; readonly running
 export function submitLine(state: State, text: string, where: Origin): State {
   // The colon that opens the prompt elsewhere is often typed in the shell too.
   const commands = splitCommands(text).map(withoutColon);
-  return commands.length > 1 ? runFirst(perform(state, 'view-shell'), commands, 'shell') : runFirst(state, commands, where);
+  return commands.length > 1
+    ? runFirst(perform(state, 'view-shell'), commands, 'shell')
+    : runFirst(state, commands, where);
 }
 
 function runFirst(state: State, [first, ...waiting]: readonly string[], where: Origin): State {
   if (first === undefined) return state;
   if (QUIT_WORDS.includes(first.trim())) return askToQuit(commandList.reset(state));
-  return runLine(waiting.length === 0 ? state : commandList.set(state, { waiting, running: state.nextId, where }), first, where);
+  return runLine(
+    waiting.length === 0
+      ? state
+      : commandList.set(state, { waiting, running: state.nextId, where }),
+    first,
+    where,
+  );
 }
 
 /** Starts the next command of a list once the one before it has ended. */
@@ -109,10 +135,18 @@ export function continueCommandList(state: State, message: Message): State {
   return runFirst(commandList.reset(state), waiting, where);
 }
 
-/** Applies a preview or a completion, unless the line has changed since. Several candidates insert their common prefix. */
+/**
+ * Applies a preview or a completion, unless the line has changed since. Several candidates insert
+ * their common prefix.
+ */
 export function updatePrompt(state: State, { prompt, set }: PromptField, message: Message): State {
-  if ((message.type !== 'previewed' && message.type !== 'completed') || message.line !== prompt.line.text) return state;
-  if (message.type === 'previewed') return set({ ...prompt, preview: message.text === '' ? null : message });
+  if (
+    (message.type !== 'previewed' && message.type !== 'completed') ||
+    message.line !== prompt.line.text
+  )
+    return state;
+  if (message.type === 'previewed')
+    return set({ ...prompt, preview: message.text === '' ? null : message });
   const {
     line,
     completion: { from, to, candidates },
@@ -122,5 +156,8 @@ export function updatePrompt(state: State, { prompt, set }: PromptField, message
   const put = completedWord(message.completion, line) ?? line.slice(from, to);
   const text = line.slice(0, from) + put + line.slice(to);
   const completed = replaceEditorText(prompt.line, text, from + put.length);
-  return requestPreview(set({ line: completed, candidates: second === undefined ? [] : candidates, preview: null }), text);
+  return requestPreview(
+    set({ line: completed, candidates: second === undefined ? [] : candidates, preview: null }),
+    text,
+  );
 }

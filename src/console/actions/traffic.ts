@@ -1,4 +1,7 @@
-/** The keys for background traffic. Each runs the command `traffic`, so it passes the same gate as a typed one. */
+/**
+ * The keys for background traffic. Each runs the command `traffic`, so it passes the same gate as a
+ * typed one.
+ */
 
 import type { KvClient } from '../../client/kv-client.ts';
 import { MAX_TRAFFIC_RATE } from '../../ops/commands/console-commands.ts';
@@ -23,20 +26,27 @@ const STOP = 'traffic off';
 
 /** Whether the traffic runs once the commands of earlier keys have ended. */
 function willRun({ transcript, traffic }: State): boolean {
-  const pending = transcript.findLast(({ line, result }) => result === null && (line === START || line === STOP));
+  const pending = transcript.findLast(
+    ({ line, result }) => result === null && (line === START || line === STOP),
+  );
   return pending === undefined ? traffic.isRunning : pending.line === START;
 }
 
 /** A store that cannot be read may hold anything. */
 async function mayHoldOtherData(kv: KvClient): Promise<boolean> {
-  const page = kv.range({ keysOnly: true, limit: 2 * KEY_COUNT }, { deadlineMs: READ_DEADLINE_MS, consistency: 'stale' });
+  const page = kv.range(
+    { keysOnly: true, limit: 2 * KEY_COUNT },
+    { deadlineMs: READ_DEADLINE_MS, consistency: 'stale' },
+  );
   return page.then(
     ({ kvs, more }) => more || kvs.some(({ key }) => !isTrafficKey(key)),
     () => true,
   );
 }
 
-/** The same key is harmless in other views, so it asks before it writes into a store that is in use. */
+/**
+ * The same key is harmless in other views, so it asks before it writes into a store that is in use.
+ */
 function startTraffic(state: State): State {
   // The command itself asks on a cluster that confirms all changes, and refuses during a lesson.
   if (state.capabilities.has('confirmed-changes') || state.lesson !== null)
@@ -51,22 +61,39 @@ function startTraffic(state: State): State {
         level: 1,
         text: `writes ${later.traffic.rate} times a second below traffic/, beside your data`,
       } as const;
-      return ask(addEntry(later, START), { id: later.nextId, line: START, action: null, consequence, where: 'key' });
+      return ask(addEntry(later, START), {
+        id: later.nextId,
+        line: START,
+        action: null,
+        consequence,
+        where: 'key',
+      });
     },
   });
 }
 
 function changeRate(state: State, isFaster: boolean): State {
   const { isRunning, rate } = state.traffic;
-  if (!isRunning) return notify(state, `No traffic is running. Press ${keyFor(state.keymap, 'traffic')} to start it.`);
+  if (!isRunning)
+    return notify(
+      state,
+      `No traffic is running. Press ${keyFor(state.keymap, 'traffic')} to start it.`,
+    );
   const next = isFaster ? RATES.find((each) => each > rate) : RATES.findLast((each) => each < rate);
-  if (next === undefined) return notify(state, `${rate} writes/s is the ${isFaster ? 'highest' : 'lowest'} rate.`);
+  if (next === undefined)
+    return notify(state, `${rate} writes/s is the ${isFaster ? 'highest' : 'lowest'} rate.`);
   return runLine({ ...state, traffic: { ...state.traffic, rate: next } }, `traffic ${next}`, 'key');
 }
 
 const NOT_IN_VIRTUAL_TIME = { label: 'not available', summary: 'Not available in virtual time.' };
 
-const rateKey = (action: string, key: string, label: string, summary: string, isFaster: boolean): Binding => ({
+const rateKey = (
+  action: string,
+  key: string,
+  label: string,
+  summary: string,
+  isFaster: boolean,
+): Binding => ({
   action,
   keys: [key],
   label,
@@ -90,8 +117,12 @@ export const TRAFFIC_KEYS: readonly Binding[] = [
     summary: 'Start or stop background traffic; asks if the store holds data.',
     inVirtualTime: NOT_IN_VIRTUAL_TIME,
     isOffered: (state) =>
-      canChange(state) && state.view === homeOf(state) && state.status.faults.length === 0 && state.lesson === null,
-    run: (state) => (willRun(state) ? runLine(state, STOP, 'key') : (refuse(state) ?? startTraffic(state))),
+      canChange(state) &&
+      state.view === homeOf(state) &&
+      state.status.faults.length === 0 &&
+      state.lesson === null,
+    run: (state) =>
+      willRun(state) ? runLine(state, STOP, 'key') : (refuse(state) ?? startTraffic(state)),
   },
   ...RATE_KEYS,
 ];

@@ -1,4 +1,7 @@
-/** Time travel: every view shows a past moment, while live data are collected. In virtual time the same keys step. */
+/**
+ * Time travel: every view shows a past moment, while live data are collected. In virtual time the
+ * same keys step.
+ */
 
 import { formatPastTime } from '../../base/text/wording.ts';
 import type { DebuggerRequest } from '../../ops/cluster/trace/debugger.ts';
@@ -18,7 +21,13 @@ import { isPresent } from './keys.ts';
 export const sendToDebugger = (state: State, request: DebuggerRequest): State =>
   emit({ ...state, flash: null }, { type: 'debug', request });
 
-const travelKey = (move: TimeStep, key: string, label: string, summary: string, unit: 'step' | 'news' | 'second'): Binding => ({
+const travelKey = (
+  move: TimeStep,
+  key: string,
+  label: string,
+  summary: string,
+  unit: 'step' | 'news' | 'second',
+): Binding => ({
   action: move,
   keys: [key],
   label,
@@ -46,7 +55,9 @@ function play(state: State): State {
       `In virtual time, ${keyFor(state.keymap, 'freeze')} runs the cluster, and ${keyFor(state.keymap, 'event-on')} steps through it.`,
     );
   if (!canPlayElections(state)) return notify(state, NO_VOTES);
-  return playback.get(state).isPlaying ? playback.reset(state) : emit(state, { type: 'travel', move: 'play' });
+  return playback.get(state).isPlaying
+    ? playback.reset(state)
+    : emit(state, { type: 'travel', move: 'play' });
 }
 
 export const TRAVEL_KEYS: readonly Binding[] = [
@@ -62,19 +73,43 @@ export const TRAVEL_KEYS: readonly Binding[] = [
     run: freeze,
   },
   {
-    ...travelKey('event-back', ',', 'previous event', 'Go to the previous event, or step of an election, in every view.', 'step'),
+    ...travelKey(
+      'event-back',
+      ',',
+      'previous event',
+      'Go to the previous event, or step of an election, in every view.',
+      'step',
+    ),
     inVirtualTime: { label: 'step back', summary: 'Step back.' },
   },
   {
-    ...travelKey('event-on', '.', 'next event', 'Go to the next event, or step of an election.', 'step'),
+    ...travelKey(
+      'event-on',
+      '.',
+      'next event',
+      'Go to the next event, or step of an election.',
+      'step',
+    ),
     inVirtualTime: { label: 'step forward', summary: 'Step to the next message or timer.' },
   },
   {
-    ...travelKey('election-back', '<', 'earlier election', 'Go back to the beginning of an election.', 'news'),
+    ...travelKey(
+      'election-back',
+      '<',
+      'earlier election',
+      'Go back to the beginning of an election.',
+      'news',
+    ),
     inVirtualTime: { label: 'skip back', summary: 'Step back, skipping heartbeats.' },
   },
   {
-    ...travelKey('election-on', '>', 'later election', 'Go to the beginning of the next election.', 'news'),
+    ...travelKey(
+      'election-on',
+      '>',
+      'later election',
+      'Go to the beginning of the next election.',
+      'news',
+    ),
     inVirtualTime: { label: 'skip forward', summary: 'Step forward, skipping heartbeats.' },
   },
   {
@@ -103,7 +138,10 @@ export const TRAVEL_KEYS: readonly Binding[] = [
     group: 'time',
     hint: null,
     summary: 'Save the recording to a file in this folder, for replay or a bug report.',
-    inVirtualTime: { label: 'save scenario', summary: 'Save this run as a scenario file in this folder.' },
+    inVirtualTime: {
+      label: 'save scenario',
+      summary: 'Save this run as a scenario file in this folder.',
+    },
     run: (state) =>
       state.debug === null
         ? emit(state, { type: 'save-recording', file: null })
@@ -111,23 +149,42 @@ export const TRAVEL_KEYS: readonly Binding[] = [
   },
 ];
 
-export function showMoment(state: State, { moment, move, begins = null }: Message & { type: 'moment' }): State {
+export function showMoment(
+  state: State,
+  { moment, move, begins = null }: Message & { type: 'moment' },
+): State {
   if (moment === null) {
     const back = move.endsWith('back') || move === 'play';
-    const since = back && begins !== null ? `: the recording starts at ${formatPastTime(begins, state.wall, false)}` : '';
+    const since =
+      back && begins !== null
+        ? `: the recording starts at ${formatPastTime(begins, state.wall, false)}`
+        : '';
     const missing = `${back ? 'earlier' : 'later'} ${move.startsWith('election') ? 'election' : 'event'}`;
-    return notify(playback.reset(state), `No ${move === 'play' ? 'whole election' : missing} is recorded${since}.`);
+    return notify(
+      playback.reset(state),
+      `No ${move === 'play' ? 'whole election' : missing} is recorded${since}.`,
+    );
   }
-  const live = state.live ?? { status: state.status, events: state.events.items, checks: state.checks };
+  const live = state.live ?? {
+    status: state.status,
+    events: state.events.items,
+    checks: state.checks,
+  };
   const next = playback.set(state, { isPlaying: move === 'play' && hasNextStep(moment) });
-  return showData({ ...next, live, moment, flash: null }, { ...moment, status: toShownStatus(moment.status, moment.wall) });
+  return showData(
+    { ...next, live, moment, flash: null },
+    { ...moment, status: toShownStatus(moment.status, moment.wall) },
+  );
 }
 
 export function returnToLive(state: State): State {
   const { live } = state;
   if (live === null) return state;
   return emit(
-    showData({ ...playback.reset(state), moment: null, live: null }, { ...live, events: withoutDuplicateFaults(live.events) }),
+    showData(
+      { ...playback.reset(state), moment: null, live: null },
+      { ...live, events: withoutDuplicateFaults(live.events) },
+    ),
     {
       type: 'present',
     },
@@ -136,5 +193,13 @@ export function returnToLive(state: State): State {
 
 function showData(state: State, { status, checks, events }: NonNullable<State['live']>): State {
   const roundTrips = steadyRoundTrips(new Map(), status);
-  return onVisibleNode(logEntries.reset({ ...state, status, checks, roundTrips, events: { ...state.events, items: events } }));
+  return onVisibleNode(
+    logEntries.reset({
+      ...state,
+      status,
+      checks,
+      roundTrips,
+      events: { ...state.events, items: events },
+    }),
+  );
 }

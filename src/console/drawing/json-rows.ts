@@ -1,4 +1,7 @@
-/** Renders a stored value in a limited number of rows. JSON is indented, bytes are shown in hex, and text is escaped. */
+/**
+ * Renders a stored value in a limited number of rows. JSON is indented, bytes are shown in hex, and
+ * text is escaped.
+ */
 
 import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
@@ -31,20 +34,29 @@ export function valueRows(value: string, width: number): ValueRows {
   if (!canIndentJson(value)) return textRows(value, width);
   const lines = indentJson(value, MAX_ROWS);
   const rows = lines.slice(0, MAX_ROWS).flatMap((line) => wrapJson(line, width));
-  return { kind: 'JSON', rows: rows.slice(0, MAX_ROWS), cut: rows.length > MAX_ROWS || lines.length > MAX_ROWS };
+  return {
+    kind: 'JSON',
+    rows: rows.slice(0, MAX_ROWS),
+    cut: rows.length > MAX_ROWS || lines.length > MAX_ROWS,
+  };
 }
 
 export function summarizeValue(value: string, width: number): string {
   const object = parseKubernetesObjectName(value);
   if (object !== null) return sanitizeUntrustedText(formatKubernetesObject(object), width);
-  return isNonUtf8ByteText(value) ? `(${describeStoredBinaryValue(value)})` : sanitizeUntrustedText(value, width);
+  return isNonUtf8ByteText(value)
+    ? `(${describeStoredBinaryValue(value)})`
+    : sanitizeUntrustedText(value, width);
 }
 
-/** Renders a stored value that is not text as a description and a hex dump: `0010  89 50 4e 47 …  .PNG`. */
+/**
+ * Renders a stored value that is not text as a description and a hex dump:
+ * `0010  89 50 4e 47 …  .PNG`.
+ */
 function byteRows(value: string, width: number): ValueRows {
   const bytes = textToBytes(value);
-  // Number of bytes in one row of a hex dump. A row has the offset, three cells per byte for the hex digits, two spaces, and one
-  // cell per byte for its character.
+  // Number of bytes in one row of a hex dump. A row has the offset, three cells per byte for the
+  // hex digits, two spaces, and one cell per byte for its character.
   const perRow = width >= OFFSET_CELLS + 4 * 16 ? 16 : 8;
   const rows: Row[] = [[span(describeStoredBinaryValue(value))]];
   for (let at = 0; at < bytes.length && rows.length < MAX_ROWS; at += perRow) {
@@ -71,14 +83,19 @@ function objectRows({ apiVersion, kind, name, namespace }: KubernetesObjectName)
     ['namespace', namespace ?? 'none'],
     ['name', name],
   ] as const;
-  return fields.map(([label, text]) => [span(label.padEnd(11), 'title'), span(escapeForTerminal(text))]);
+  return fields.map(([label, text]) => [
+    span(label.padEnd(11), 'title'),
+    span(escapeForTerminal(text)),
+  ]);
 }
 
 function textRows(value: string, width: number): ValueRows {
   const head = value.slice(0, MAX_TEXT);
   const lines = head
     .split('\n')
-    .flatMap((line) => (line === '' ? [''] : wrapTextByGrapheme(escapeForTerminal(line), width, MAX_ROWS)));
+    .flatMap((line) =>
+      line === '' ? [''] : wrapTextByGrapheme(escapeForTerminal(line), width, MAX_ROWS),
+    );
   const cut = head.length < value.length || lines.length > MAX_ROWS;
   return { kind: 'text', rows: lines.slice(0, MAX_ROWS).map((line) => [span(line)]), cut };
 }

@@ -1,7 +1,14 @@
-/** Terminal rows as data: spans of text with semantic styles instead of colours, and functions that combine and truncate them. */
+/**
+ * Terminal rows as data: spans of text with semantic styles instead of colours, and functions that
+ * combine and truncate them.
+ */
 import type { NodeId } from '../../base/brand.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { isSingleWidthText, measureTextWidth, textPrefixOfWidth } from '../../base/text/cell-width.ts';
+import {
+  isSingleWidthText,
+  measureTextWidth,
+  textPrefixOfWidth,
+} from '../../base/text/cell-width.ts';
 
 export type Style =
   | 'plain'
@@ -38,7 +45,10 @@ export interface Span {
   readonly isTextCursor?: true;
 }
 
-/** The target of a click on a span. `row`: a position in the view's list; `item`: one in an open menu or page. */
+/**
+ * The target of a click on a span. `row`: a position in the view's list; `item`: one in an open
+ * menu or page.
+ */
 export type ClickTarget =
   | { readonly type: 'view'; readonly view: string }
   | { readonly type: 'node'; readonly node: NodeId; readonly to?: NodeId }
@@ -50,19 +60,34 @@ export type Row = readonly Span[];
 
 export const EMPTY_ROW: Row = [];
 
-/** Creates a span of escaped text. All spans are created here, so that drawn text contains no control characters. */
+/**
+ * Creates a span of escaped text. All spans are created here, so that drawn text contains no
+ * control characters.
+ */
 export function span(text: string, style: Style = 'plain', strong = false): Span {
-  if (isSingleWidthText(text)) return { text, cells: text.length, style, strong, selected: false, inverse: false };
+  if (isSingleWidthText(text))
+    return { text, cells: text.length, style, strong, selected: false, inverse: false };
   const harmless = escapeForTerminal(text);
-  return { text: harmless, cells: measureTextWidth(harmless), style, strong, selected: false, inverse: false };
+  return {
+    text: harmless,
+    cells: measureTextWidth(harmless),
+    style,
+    strong,
+    selected: false,
+    inverse: false,
+  };
 }
 
 export const dim = (text: string): Span => span(text, 'dim');
 
-/** Marks where typed text appears, and takes no cell. The terminal's cursor goes there, and an input method shows its candidates. */
+/**
+ * Marks where typed text appears, and takes no cell. The terminal's cursor goes there, and an input
+ * method shows its candidates.
+ */
 export const TEXT_CURSOR: Span = { ...span(''), isTextCursor: true };
 
-export const withoutTextCursor = (line: Row): Row => line.filter(({ isTextCursor }) => !isTextCursor);
+export const withoutTextCursor = (line: Row): Row =>
+  line.filter(({ isTextCursor }) => !isTextCursor);
 
 export function withText(each: Span, text: string): Span {
   return { ...each, text, cells: measureTextWidth(text) };
@@ -97,7 +122,9 @@ export function rowWidth(line: Row): number {
   return sum;
 }
 
-/** Truncates a terminal row to `width` cells. If text is cut off, the last cell shows `ellipsis`. */
+/**
+ * Truncates a terminal row to `width` cells. If text is cut off, the last cell shows `ellipsis`.
+ */
 export function truncateRow(line: Row, width: number, ellipsis: string): Row {
   if (width <= 0) return EMPTY_ROW;
   if (rowWidth(line) <= width) return line;
@@ -114,7 +141,10 @@ export function truncateRow(line: Row, width: number, ellipsis: string): Row {
   return visible;
 }
 
-/** Leaves out an index or revision of a restored cluster that does not fit: its first digits would read as another number. */
+/**
+ * Leaves out an index or revision of a restored cluster that does not fit: its first digits would
+ * read as another number.
+ */
 function cutText(text: string, width: number, ellipsis: string): string {
   const visible = textPrefixOfWidth(text, width);
   const start = visible.lastIndexOf(' ') + 1;
@@ -133,7 +163,10 @@ export function fitRow(line: Row, width: number, ellipsis: string): Row {
   return [...cut, target === undefined ? blanks : { ...blanks, target }];
 }
 
-/** Places `left` and `right` at the two ends of a row of `width` cells. If both do not fit, only `left` is shown. */
+/**
+ * Places `left` and `right` at the two ends of a row of `width` cells. If both do not fit, only
+ * `left` is shown.
+ */
 export function spread(left: Row, right: Row, width: number, ellipsis: string): Row {
   const need = rowWidth(right);
   if (need === 0 || rowWidth(left) + need + 2 > width) return truncateRow(left, width, ellipsis);
@@ -151,7 +184,8 @@ export function sideBySide(
   line: DividerGlyphs,
 ): readonly Row[] {
   const height = Math.max(0, ...panels.map((panel) => panel.rows.length));
-  const isRule = (span: Span | undefined, text: string | undefined): boolean => span?.style === 'dim' && text === line.horizontal;
+  const isRule = (span: Span | undefined, text: string | undefined): boolean =>
+    span?.style === 'dim' && text === line.horizontal;
   return Array.from({ length: height }, (_, y) =>
     panels.reduce((before: Row, panel, x) => {
       const cells = fitRow(panel.rows[y] ?? EMPTY_ROW, panel.width, line.ellipsis);

@@ -1,4 +1,7 @@
-/** Tables, and lists with a cursor. Where a table is too wide, its least important columns are left out. */
+/**
+ * Tables, and lists with a cursor. Where a table is too wide, its least important columns are left
+ * out.
+ */
 import { type Area, scrollTop } from './layout.ts';
 import { clickable, dim, fitRow, highlight, type Row, rowWidth, type Style, span } from './rows.ts';
 import type { Glyphs } from './theme.ts';
@@ -20,11 +23,21 @@ export interface Column<T> {
 
 type Options = Pick<Column<unknown>, 'style' | 'shrinkTo' | 'minWidth' | 'growTo'>;
 
-export function column<T>(title: string, keep: number, cell: Column<T>['cell'], options?: Options): Column<T> {
+export function column<T>(
+  title: string,
+  keep: number,
+  cell: Column<T>['cell'],
+  options?: Options,
+): Column<T> {
   return { title, align: 'left', keep, cell, ...options };
 }
 
-export function rightColumn<T>(title: string, keep: number, cell: Column<T>['cell'], options?: Options): Column<T> {
+export function rightColumn<T>(
+  title: string,
+  keep: number,
+  cell: Column<T>['cell'],
+  options?: Options,
+): Column<T> {
   return { title, align: 'right', keep, cell, ...options };
 }
 
@@ -33,7 +46,10 @@ export const DIM: Options = { style: 'dim' };
 /** `false` represents a column that is not needed. */
 export type Columns<T> = readonly (Column<T> | false)[];
 
-/** Draws the header, and then one row for each item. With a `cursor`, the first column marks that item. */
+/**
+ * Draws the header, and then one row for each item. With a `cursor`, the first column marks that
+ * item.
+ */
 export function table<T>(
   items: readonly T[],
   columns: Columns<T>,
@@ -43,17 +59,22 @@ export function table<T>(
 ): readonly Row[] {
   let visible = columns
     .filter((each) => each !== false)
-    .map(({ title, cell, style, minWidth = 0, growTo = Infinity, shrinkTo = Infinity, ...rest }, x) => {
-      const isMarked = x === 0 && cursor !== undefined;
-      const cells = items.map((item, y): Row => {
-        const drawn = cell(item, y === cursor);
-        const row = typeof drawn === 'string' ? [span(drawn, style)] : drawn;
-        return isMarked ? [span(y === cursor ? `${glyphs.cursor} ` : '  ', 'key'), ...row] : row;
-      });
-      cells.unshift([dim(isMarked ? `  ${title}` : title)]);
-      const natural = Math.min(growTo, Math.max(minWidth, ...cells.map(rowWidth)));
-      return { ...rest, cells, natural, least: Math.min(natural, shrinkTo) };
-    });
+    .map(
+      (
+        { title, cell, style, minWidth = 0, growTo = Infinity, shrinkTo = Infinity, ...rest },
+        x,
+      ) => {
+        const isMarked = x === 0 && cursor !== undefined;
+        const cells = items.map((item, y): Row => {
+          const drawn = cell(item, y === cursor);
+          const row = typeof drawn === 'string' ? [span(drawn, style)] : drawn;
+          return isMarked ? [span(y === cursor ? `${glyphs.cursor} ` : '  ', 'key'), ...row] : row;
+        });
+        cells.unshift([dim(isMarked ? `  ${title}` : title)]);
+        const natural = Math.min(growTo, Math.max(minWidth, ...cells.map(rowWidth)));
+        return { ...rest, cells, natural, least: Math.min(natural, shrinkTo) };
+      },
+    );
   const needed = (): number => visible.reduce((sum, { least }) => sum + least + 2, -2);
   while (visible.length > 1 && needed() > width) {
     const lowest = Math.min(...visible.map(({ keep }) => keep));
@@ -97,8 +118,15 @@ export function listTable<T>(
 ): readonly Row[] {
   const room = Math.max(1, height - 1);
   const top = scrollTop(items.length, cursor - first, room);
-  return table(items.slice(top, top + room), columns, width, glyphs, cursor - first - top).map((row, y) => {
-    const index = first + top + y - 1;
-    return y === 0 ? row : clickable(index === cursor ? highlight(row, width, glyphs.ellipsis) : row, { type: target, index });
-  });
+  return table(items.slice(top, top + room), columns, width, glyphs, cursor - first - top).map(
+    (row, y) => {
+      const index = first + top + y - 1;
+      return y === 0
+        ? row
+        : clickable(index === cursor ? highlight(row, width, glyphs.ellipsis) : row, {
+            type: target,
+            index,
+          });
+    },
+  );
 }

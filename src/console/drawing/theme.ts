@@ -1,21 +1,30 @@
-/** Maps semantic styles to colours and glyphs. Every state also has its own glyph or word, so colour is never the only sign. */
+/**
+ * Maps semantic styles to colours and glyphs. Every state also has its own glyph or word, so colour
+ * is never the only sign.
+ */
 import stringWidth from 'string-width';
-import { isSingleWidthText, measureTextWidth, splitByWidthCertainty } from '../../base/text/cell-width.ts';
+import {
+  isSingleWidthText,
+  measureTextWidth,
+  splitByWidthCertainty,
+} from '../../base/text/cell-width.ts';
 import type { ThemeName } from '../../ops/commands/command.ts';
 import type { DividerGlyphs, Row, Span, Style } from './rows.ts';
 
 /** SGR parameters (ECMA-48 §8.3.117), which set colours and bold text, for each semantic style. */
 export interface Theme {
   readonly styles: Readonly<Record<Style, string>>;
-  /** SGR parameters that highlight the row under the cursor. A style's own colours take precedence. */
+  /**
+   * SGR parameters that highlight the row under the cursor. A style's own colours take precedence.
+   */
   readonly selected: string;
   /** Replacements for the styles that would be hard to read on that row. */
   readonly selectedStyles?: Readonly<Partial<Record<Style, string>>>;
 }
 
 /**
- * Each colour has one meaning: green is healthy, yellow is at risk, red is broken, and cyan marks keys and the selection. Terms
- * and plots have colours of their own, and nothing else has any.
+ * Each colour has one meaning: green is healthy, yellow is at risk, red is broken, and cyan marks
+ * keys and the selection. Terms and plots have colours of their own, and nothing else has any.
  */
 const MONO: Theme = {
   styles: {
@@ -41,7 +50,11 @@ const MONO: Theme = {
   selected: '1',
 };
 
-const themeOf = (base: Theme, styles: Partial<Theme['styles']>, selected = base.selected): Theme => ({
+const themeOf = (
+  base: Theme,
+  styles: Partial<Theme['styles']>,
+  selected = base.selected,
+): Theme => ({
   styles: { ...base.styles, ...styles },
   selected,
 });
@@ -49,7 +62,13 @@ const themeOf = (base: Theme, styles: Partial<Theme['styles']>, selected = base.
 /** The SGR parameters of a text colour from the palette of 256. */
 const ink = (colour: number): string => `38;5;${colour}`;
 
-const termsOf = (a: string, b: string, c: string, d: string, e: string): Partial<Theme['styles']> => ({
+const termsOf = (
+  a: string,
+  b: string,
+  c: string,
+  d: string,
+  e: string,
+): Partial<Theme['styles']> => ({
   term0: a,
   term1: b,
   term2: c,
@@ -57,7 +76,14 @@ const termsOf = (a: string, b: string, c: string, d: string, e: string): Partial
   term4: e,
 });
 
-const SIGNALS = { active: '1;30;46', key: '1;36', good: '32', warn: '33', bad: '1;31', leader: '1;32' };
+const SIGNALS = {
+  active: '1;30;46',
+  key: '1;36',
+  good: '32',
+  warn: '33',
+  bad: '1;31',
+  leader: '1;32',
+};
 
 const DARK_BASE = themeOf(
   MONO,
@@ -75,7 +101,10 @@ const DARK_BASE = themeOf(
 
 const BRIGHT_GREYS = { dim: ink(250), ghost: ink(248) };
 
-/** On the row under the cursor, each colour has a contrast of at least 4.5 to 1. The terminal's own red and green may be too dark. */
+/**
+ * On the row under the cursor, each colour has a contrast of at least 4.5 to 1. The terminal's own
+ * red and green may be too dark.
+ */
 const DARK: Theme = {
   ...DARK_BASE,
   selectedStyles: {
@@ -90,7 +119,10 @@ const DARK: Theme = {
   },
 };
 
-/** Each colour has a contrast of at least 4.5 to 1 on white, on cream and on the row under the cursor. */
+/**
+ * Each colour has a contrast of at least 4.5 to 1 on white, on cream and on the row under the
+ * cursor.
+ */
 const LIGHT = themeOf(
   DARK,
   {
@@ -108,10 +140,20 @@ const LIGHT = themeOf(
   `${ink(232)};48;5;254`,
 );
 
-/** The 16 standard colours, which users can redefine in their terminal. The row under the cursor is underlined. */
-const SIXTEEN = themeOf(MONO, { ...SIGNALS, band: '1;97;41', plot: '34', ...termsOf('', '94', '95', '34', '35') }, '1;4');
+/**
+ * The 16 standard colours, which users can redefine in their terminal. The row under the cursor is
+ * underlined.
+ */
+const SIXTEEN = themeOf(
+  MONO,
+  { ...SIGNALS, band: '1;97;41', plot: '34', ...termsOf('', '94', '95', '34', '35') },
+  '1;4',
+);
 
-/** After Okabe and Ito, in the nearest of 256 colours: no red against green. Blue is healthy, so no term is blue. */
+/**
+ * After Okabe and Ito, in the nearest of 256 colours: no red against green. Blue is healthy, so no
+ * term is blue.
+ */
 const COLOUR_BLIND_BASE = themeOf(DARK, {
   good: ink(74),
   warn: ink(227),
@@ -146,8 +188,15 @@ const THEMES: Readonly<Record<ThemeName, Readonly<Record<Background, Theme>>>> =
   mono: { dark: MONO, light: MONO },
 };
 
-/** Returns the theme for a background. `noColor` (NO_COLOR) removes colours but keeps bold and inverse, which show the cursor. */
-export function selectTheme(name: ThemeName, noColor: boolean, background: Background = 'dark'): Theme {
+/**
+ * Returns the theme for a background. `noColor` (NO_COLOR) removes colours but keeps bold and
+ * inverse, which show the cursor.
+ */
+export function selectTheme(
+  name: ThemeName,
+  noColor: boolean,
+  background: Background = 'dark',
+): Theme {
   return noColor ? MONO : THEMES[name][background];
 }
 
@@ -157,7 +206,8 @@ export function toAnsi(line: Row, theme: Theme): string {
   let open = '';
   let visible = false;
   for (const each of line) {
-    // Spaces show no text colour. The style in effect is kept for them, which saves control sequences.
+    // Spaces show no text colour. The style in effect is kept for them, which saves control
+    // sequences.
     const own = sgrOf(each, theme);
     const wanted = own !== open && !visible && isBlank(each) ? open : own;
     visible = showsOnBlanks(each);
@@ -171,7 +221,11 @@ export function toAnsi(line: Row, theme: Theme): string {
 /** Appends spaces to text that some terminals draw wider than Ink measures it. */
 function reserveCells(text: string): string {
   return splitByWidthCertainty(text)
-    .map((part) => (part.isCertain ? part.text : part.text + ' '.repeat(measureTextWidth(part.text) - stringWidth(part.text))))
+    .map((part) =>
+      part.isCertain
+        ? part.text
+        : part.text + ' '.repeat(measureTextWidth(part.text) - stringWidth(part.text)),
+    )
     .join('');
 }
 
@@ -184,7 +238,10 @@ function showsOnBlanks({ style, selected, inverse }: Span): boolean {
   return selected || inverse || style === 'active' || style === 'band';
 }
 
-/** SGR sequences cached by theme and text style: a screen needs thousands, with a few dozen different values. */
+/**
+ * SGR sequences cached by theme and text style: a screen needs thousands, with a few dozen
+ * different values.
+ */
 const SGRS = new WeakMap<Theme, Map<Style, string[]>>();
 
 function sgrOf(each: Span, theme: Theme): string {
@@ -208,10 +265,15 @@ function sgrsOf(theme: Theme, style: Style): string[] {
 function sgrText({ style, strong, selected, inverse }: Span, theme: Theme): string {
   const own = (selected ? theme.selectedStyles?.[style] : undefined) ?? theme.styles[style];
   // Later parameters win, so a label keeps its own background on the selected row.
-  return [selected ? theme.selected : '', own, strong ? '1' : '', inverse ? '7' : ''].filter((part) => part !== '').join(';');
+  return [selected ? theme.selected : '', own, strong ? '1' : '', inverse ? '7' : '']
+    .filter((part) => part !== '')
+    .join(';');
 }
 
-/** Symbols that the console draws for node roles, states and marks. Each is one cell wide in every terminal. */
+/**
+ * Symbols that the console draws for node roles, states and marks. Each is one cell wide in every
+ * terminal.
+ */
 export interface Glyphs extends DividerGlyphs {
   readonly leader: string;
   readonly follower: string;
@@ -324,7 +386,10 @@ export const ASCII_GLYPHS: Glyphs = {
   isUnicode: false,
 };
 
-/** The escape sequence that changes from one list of SGR parameters to another. An empty list is the plain style. */
+/**
+ * The escape sequence that changes from one list of SGR parameters to another. An empty list is the
+ * plain style.
+ */
 function switchStyle(from: string, to: string): string {
   if (from === '') return `\x1b[${to}m`;
   return to === '' ? '\x1b[0m' : `\x1b[0;${to}m`;

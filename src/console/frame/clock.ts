@@ -12,11 +12,14 @@ const FRAME_MS = 100;
 /** Null when nothing on the screen depends on time. */
 export function nextRedrawDelayMs(state: State): number | null {
   const { status, now } = state;
-  // While a past moment is displayed, only its age changes, once a second. In an opened recording even that stays the same.
+  // While a past moment is displayed, only its age changes, once a second. In an opened recording
+  // even that stays the same.
   if (state.moment !== null) return state.replay && state.flash === null ? null : SECOND_MS;
   if (status.nodes.some((node) => electionTimer(node, now) !== null)) return FRAME_MS;
   const waits = [
-    state.flash !== null && state.flash.until !== Number.POSITIVE_INFINITY ? state.flash.until - now : null,
+    state.flash !== null && state.flash.until !== Number.POSITIVE_INFINITY
+      ? state.flash.until - now
+      : null,
     state.quitArmedUntil === null ? null : state.quitArmedUntil - now,
     state.rate.perSecond > 0 || state.rate.samples.length > 1 ? SECOND_MS : null,
     status.faults.length > 0 ? SECOND_MS : null,
@@ -30,7 +33,12 @@ export function nextRedrawDelayMs(state: State): number | null {
 
 /** Whether the screen shows ages or measurements, which change without events. */
 export function isTimeDependent(state: State): boolean {
-  return viewOf(state).isLive || overlayOf(state)?.isLive || state.moment !== null || state.rate.perSecond > 0;
+  return (
+    viewOf(state).isLive ||
+    overlayOf(state)?.isLive ||
+    state.moment !== null ||
+    state.rate.perSecond > 0
+  );
 }
 
 function silentIn({ status, now }: State): number | null {

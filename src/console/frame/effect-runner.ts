@@ -1,4 +1,7 @@
-/** Executes the console's effects. No other module of the console calls the driver; results return as messages. */
+/**
+ * Executes the console's effects. No other module of the console calls the driver; results return
+ * as messages.
+ */
 
 import { assertUnreachable } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
@@ -60,7 +63,13 @@ export interface EffectContext {
 
 const MAX_SHOWN = 200;
 
-const STOPPED_WHILE_WAITING = failedResult('FAILED', 'definite', 'Stopped before it was sent.', null, 1);
+const STOPPED_WHILE_WAITING = failedResult(
+  'FAILED',
+  'definite',
+  'Stopped before it was sent.',
+  null,
+  1,
+);
 
 export class EffectRunner {
   readonly traffic: TrafficGenerator;
@@ -109,7 +118,9 @@ export class EffectRunner {
     if (name !== null && name !== 'ls') await this.traffic.stop();
   }
 
-  /** Traffic deletes its keys before the gate closes. The console refuses other changes meanwhile. */
+  /**
+   * Traffic deletes its keys before the gate closes. The console refuses other changes meanwhile.
+   */
   #openGate(on: boolean): void {
     const { driver, state } = this.#deps;
     if (on || !this.traffic.isRunning) driver.gate?.setOpen(on);
@@ -173,21 +184,36 @@ export class EffectRunner {
     this.#tasks.set(task.name, running);
     const label = task.journeyLabel;
     const followed =
-      label === undefined ? null : this.journeys.follow((journey) => this.#reportJourney({ id: null, label, journey }));
+      label === undefined
+        ? null
+        : this.journeys.follow((journey) => this.#reportJourney({ id: null, label, journey }));
     const context = { driver: followed?.driver ?? driver, signal: running.signal, openEditor };
     const run = (): Promise<unknown> => task.run(context);
     const onStage = (stage: CommandStage | null): void => this.#reportStage(null, stage);
-    const result = await (followed === null ? run() : this.#faultOrder.run({ action: null, usesKeys: true, run, onStage }));
+    const result = await (followed === null
+      ? run()
+      : this.#faultOrder.run({ action: null, usesKeys: true, run, onStage }));
     followed?.end();
-    const message = { type: 'task-done', task, result, now: clock.now(), wall: clock.wall() } as const;
+    const message = {
+      type: 'task-done',
+      task,
+      result,
+      now: clock.now(),
+      wall: clock.wall(),
+    } as const;
     this.#deps[task.isBackground && isUnderSteadyLoad(state()) ? 'take' : 'dispatch'](message);
   }
 
-  /** Draws only if the offer appears or a page is open. A frame at the start of a write would delay it. */
+  /**
+   * Draws only if the offer appears or a page is open. A frame at the start of a write would delay
+   * it.
+   */
   #reportJourney(write: TypedWrite): void {
     defer(() => {
       const state = this.#deps.state();
-      const isVisible = write.journey !== 'pending' && (lastWrite.get(state).journey === 'pending' || state.overlay !== null);
+      const isVisible =
+        write.journey !== 'pending' &&
+        (lastWrite.get(state).journey === 'pending' || state.overlay !== null);
       this.#deps[isVisible ? 'dispatch' : 'take']({ type: 'journey', write });
     });
   }
@@ -213,7 +239,10 @@ export class EffectRunner {
     this.#cancelNextStep = null;
   }
 
-  /** The election waits while something covers it. The timer also runs during a pause, since that key may be taken back. */
+  /**
+   * The election waits while something covers it. The timer also runs during a pause, since that
+   * key may be taken back.
+   */
   #scheduleNextStep(): void {
     this.#cancelNextStep = this.#deps.clock.after(PLAY_STEP_MS, () => {
       const state = this.#deps.state();
@@ -232,7 +261,9 @@ export class EffectRunner {
     defer(() => this.#showMoves());
   }
 
-  /** Keys that arrive together all move, but only the moment that they reach is restored and drawn. */
+  /**
+   * Keys that arrive together all move, but only the moment that they reach is restored and drawn.
+   */
   #showMoves(): void {
     const { navigator, dispatch } = this.#deps;
     const { begins } = navigator;
@@ -240,15 +271,20 @@ export class EffectRunner {
     this.#unshownMoves = [];
 
     const lastSuccess = moves.findLast(({ hasMoved }) => hasMoved);
-    if (lastSuccess !== undefined) dispatch({ type: 'moment', move: lastSuccess.move, moment: navigator.restore(), begins });
+    if (lastSuccess !== undefined)
+      dispatch({ type: 'moment', move: lastSuccess.move, moment: navigator.restore(), begins });
 
     const last = moves.at(-1);
-    if (last?.hasMoved === false) dispatch({ type: 'moment', move: last.move, moment: null, begins });
+    if (last?.hasMoved === false)
+      dispatch({ type: 'moment', move: last.move, moment: null, begins });
   }
 
   async #save(file: string | null): Promise<void> {
     const notice = await this.#deps.saveRecording(file).then(
-      (path) => ({ text: `Saved. To open it: raftkv-tui replay ${quoteForUserShell(path)}`, severity: 'info' as const }),
+      (path) => ({
+        text: `Saved. To open it: raftkv-tui replay ${quoteForUserShell(path)}`,
+        severity: 'info' as const,
+      }),
       (error: unknown) => ({
         text: `Not saved: ${errorMessageOf(error)}`,
         severity: 'error' as const,
@@ -262,9 +298,16 @@ export class EffectRunner {
     this.#deps.dispatch({ type: 'completed', line, completion });
   }
 
-  #context(marked: readonly NodeId[], cursor: NodeId | null, present: ClusterDriver = this.#deps.driver): CommandContext {
+  #context(
+    marked: readonly NodeId[],
+    cursor: NodeId | null,
+    present: ClusterDriver = this.#deps.driver,
+  ): CommandContext {
     const { moment, status, events, lastFailure, ...state } = this.#deps.state();
-    const driver = moment === null ? present : recordedDriver(status, events.items, clientAt(state, moment, present.kv));
+    const driver =
+      moment === null
+        ? present
+        : recordedDriver(status, events.items, clientAt(state, moment, present.kv));
     const reason = readOnlyReason({ ...state, moment });
     return {
       driver,
@@ -276,8 +319,12 @@ export class EffectRunner {
       console: this.#controls,
       output: this.#output,
       isInteractive: true,
-      ...(moment === null ? { lastFailure } : { wall: moment.wall, lastFailure: recentFailure(moment.wall, lastFailure) }),
-      ...(present.debugger === undefined ? { journal: keyJournal.get(state).entries } : { wall: state.wall }),
+      ...(moment === null
+        ? { lastFailure }
+        : { wall: moment.wall, lastFailure: recentFailure(moment.wall, lastFailure) }),
+      ...(present.debugger === undefined
+        ? { journal: keyJournal.get(state).entries }
+        : { wall: state.wall }),
       ...(reason === null ? {} : { readOnlyReason: reason }),
     };
   }
@@ -287,16 +334,36 @@ export class EffectRunner {
     const asked = this.#asked;
     this.#asked = null;
     if (effect.isConfirmed && asked?.id === id) return asked.run();
-    const batcher = new OutputBatcher((lines) => this.#deps.dispatch({ type: 'output', id, lines }));
+    const batcher = new OutputBatcher((lines) =>
+      this.#deps.dispatch({ type: 'output', id, lines }),
+    );
     const { moment } = this.#deps.state();
-    const followed = this.journeys.follow((journey) => this.#reportJourney({ id, label: redactCommand(line, false), journey }));
+    const followed = this.journeys.follow((journey) =>
+      this.#reportJourney({ id, label: redactCommand(line, false), journey }),
+    );
     const late = new LateQuestion();
     const { confirmUnsaved } = late;
-    const context = { ...this.#context(effect.marked, effect.cursor, followed.driver), emit: batcher.emit, confirmUnsaved };
+    const context = {
+      ...this.#context(effect.marked, effect.cursor, followed.driver),
+      emit: batcher.emit,
+      confirmUnsaved,
+    };
     const prepared = parseShellLineToCommand(line, context);
-    const finish = (result: CommandResult, change: string | null = null, action: ClusterAction | null = null): void =>
+    const finish = (
+      result: CommandResult,
+      change: string | null = null,
+      action: ClusterAction | null = null,
+    ): void =>
       this.#deps.dispatch(
-        late.toMessage({ id, line, action, where }) ?? { type: 'finished', id, line, result, where, change, action },
+        late.toMessage({ id, line, action, where }) ?? {
+          type: 'finished',
+          id,
+          line,
+          result,
+          where,
+          change,
+          action,
+        },
       );
     if (!prepared.ok) return defer(() => finish(prepared.problem));
     const { action, question, spec } = prepared.command;
@@ -304,13 +371,19 @@ export class EffectRunner {
       const changes = prepared.command.effect !== 'reads' && spec?.group !== 'views';
       if (spec?.name === 'watch' && where !== 'shell' && moment === null) this.#reportTarget(line);
       const usesKeys = spec?.group === 'keys and values';
-      const result = await this.#runInOrder(id, { action, usesKeys, run: () => runTypedLine(prepared.command, line, context) });
+      const result = await this.#runInOrder(id, {
+        action,
+        usesKeys,
+        run: () => runTypedLine(prepared.command, line, context),
+      });
       batcher.flush();
       followed.onResult(prepared.command, result);
       const hidesValues = this.#deps.driver.dialect?.hidesValues === true && usesKeys;
       finish(
         markAsPast(result, spec, moment, this.#deps.state().wall),
-        changes && (result.toEdit ?? result.toRevert) === undefined ? redactCommand(nameChange(line, action), hidesValues) : null,
+        changes && (result.toEdit ?? result.toRevert) === undefined
+          ? redactCommand(nameChange(line, action), hidesValues)
+          : null,
         action,
       );
     };
@@ -320,9 +393,16 @@ export class EffectRunner {
     defer(() => this.#deps.dispatch({ type: 'ask', id, line, action, consequence, where }));
   }
 
-  #runInOrder(id: number, work: Pick<OrderedWork<CommandResult>, 'action' | 'usesKeys' | 'run'>): Promise<CommandResult> {
+  #runInOrder(
+    id: number,
+    work: Pick<OrderedWork<CommandResult>, 'action' | 'usesKeys' | 'run'>,
+  ): Promise<CommandResult> {
     const stop = { signal: this.#running.signal, result: STOPPED_WHILE_WAITING };
-    return this.#faultOrder.run({ ...work, stop, onStage: (stage) => this.#reportStage(id, stage) });
+    return this.#faultOrder.run({
+      ...work,
+      stop,
+      onStage: (stage) => this.#reportStage(id, stage),
+    });
   }
 
   #reportStage(id: number | null, stage: CommandStage | null): void {
@@ -335,21 +415,37 @@ export class EffectRunner {
     defer(() => dispatch({ type: 'flash', text, severity: 'info' }));
   }
 
-  async #act({ id, line, action, where, discardsUnsaved }: Effect & { type: 'act' }): Promise<void> {
+  async #act({
+    id,
+    line,
+    action,
+    where,
+    discardsUnsaved,
+  }: Effect & { type: 'act' }): Promise<void> {
     const late = new LateQuestion();
     const options = discardsUnsaved === true ? {} : { confirmUnsaved: late.confirmUnsaved };
     const run = (): Promise<CommandResult> =>
-      runAction(this.#deps.driver, action, {}, options).catch((error: unknown) => commandResultFromError(error, true));
+      runAction(this.#deps.driver, action, {}, options).catch((error: unknown) =>
+        commandResultFromError(error, true),
+      );
     const result = await this.#runInOrder(id, { action, usesKeys: false, run });
     const command = { id, line, action, where };
-    this.#deps.dispatch(late.toMessage(command) ?? { type: 'finished', ...command, result, change: nameChange(line, action) });
+    this.#deps.dispatch(
+      late.toMessage(command) ?? {
+        type: 'finished',
+        ...command,
+        result,
+        change: nameChange(line, action),
+      },
+    );
   }
 
   #preview({ line, marked, cursor }: Effect & { type: 'preview' }): void {
     const notice = (text: string, severity: 'info' | 'warn'): void =>
       defer(() => this.#deps.dispatch({ type: 'previewed', line, text, severity }));
     const hint = remainingArgumentsHint(line, 'console');
-    const prepared = line.trim() === '' ? null : parseShellLineToCommand(line, this.#context(marked, cursor));
+    const prepared =
+      line.trim() === '' ? null : parseShellLineToCommand(line, this.#context(marked, cursor));
     if (prepared?.ok === true && prepared.command.consequence !== null) {
       const { level, text } = prepared.command.consequence;
       notice(withTargets(line, prepared.command.action, text), level > 0 ? 'warn' : 'info');
@@ -357,22 +453,35 @@ export class EffectRunner {
   }
 }
 
-/** Returns the last failed command, which the command `why` explains, unless it failed after the displayed past moment. */
+/**
+ * Returns the last failed command, which the command `why` explains, unless it failed after the
+ * displayed past moment.
+ */
 function recentFailure(wall: number, failure: LastFailure | null): LastFailure | null {
   return failure !== null && failure.time <= wall ? failure : null;
 }
 
-/** Runs a callback after the current dispatch: effects may run while the store is dispatching, and their messages must wait. */
+/**
+ * Runs a callback after the current dispatch: effects may run while the store is dispatching, and
+ * their messages must wait.
+ */
 function defer(run: () => void): void {
   queueMicrotask(run);
 }
 
-/** The event list is recorded, so it omits the value of a command that is secret, and all values if the driver asks for that. */
+/**
+ * The event list is recorded, so it omits the value of a command that is secret, and all values if
+ * the driver asks for that.
+ */
 function redactCommand(line: string, hidesValues: boolean): string {
   const words = line.trim().split(/\s+/);
   const isSecret =
     /^\s/.test(line) ||
     /\s--secret\b/.test(line) ||
-    (hidesValues && words.length > 2 && !/^(del|lease|revert|copy|cp|rename|mv)$/.test(words[0] ?? ''));
-  return isSecret ? `${words.slice(0, words[0] === 'txn' ? 1 : 2).join(' ')} ...` : line.slice(0, MAX_SHOWN);
+    (hidesValues &&
+      words.length > 2 &&
+      !/^(del|lease|revert|copy|cp|rename|mv)$/.test(words[0] ?? ''));
+  return isSecret
+    ? `${words.slice(0, words[0] === 'txn' ? 1 : 2).join(' ')} ...`
+    : line.slice(0, MAX_SHOWN);
 }

@@ -1,7 +1,7 @@
 /**
- * Healing and the use of keys wait for the faults that were asked for before them, because a fault is drawn before the nodes have
- * it. The effect runner passes each command to `run`. A fault can wait for seconds for the cluster's lock, so the user is told of a
- * longer wait, and can end it.
+ * Healing and the use of keys wait for the faults that were asked for before them, because a fault
+ * is drawn before the nodes have it. The effect runner passes each command to `run`. A fault can
+ * wait for seconds for the cluster's lock, so the user is told of a longer wait, and can end it.
  */
 
 import type { ClusterAction } from '../../ops/cluster/driver.ts';

@@ -1,11 +1,16 @@
 /**
- * Forwards changes from the cluster driver to the console's state: at most ten times a second, less often while only numbers
- * change, and never while idle.
+ * Forwards changes from the cluster driver to the console's state: at most ten times a second, less
+ * often while only numbers change, and never while idle.
  */
 
 import { LIMITS } from '../../base/limits.ts';
 import { clamp } from '../../base/numbers.ts';
-import type { ClusterDriver, ClusterEvent, ClusterStatus, SafetyChecks } from '../../ops/cluster/driver.ts';
+import type {
+  ClusterDriver,
+  ClusterEvent,
+  ClusterStatus,
+  SafetyChecks,
+} from '../../ops/cluster/driver.ts';
 import type { Timers } from '../state/pane.ts';
 import { isUnderSteadyLoad } from '../state/rate.ts';
 import { isTimeDependent, nextRedrawDelayMs } from './clock.ts';
@@ -15,13 +20,22 @@ import type { Store } from './store.ts';
 const FRAME_MS = 100;
 /** Minimum interval between frames while only counters change. */
 const RUNNING_MS = 250;
-/** Under steady load: a little shorter than the interval of busy nodes, to keep in step. Every second status is drawn. */
+/**
+ * Under steady load: a little shorter than the interval of busy nodes, to keep in step. Every
+ * second status is drawn.
+ */
 const STEADY_MS = 450;
 /** Busy nodes send their statuses within this time of each other. */
 const STATUS_SPREAD_MS = 110;
-/** For this many milliseconds after an event, the console draws at its normal interval, even if only counters change. */
+/**
+ * For this many milliseconds after an event, the console draws at its normal interval, even if only
+ * counters change.
+ */
 const ACTIVE_MS = 5_000;
-/** The interval between updates while only measurements change, and between frames in views that show none. */
+/**
+ * The interval between updates while only measurements change, and between frames in views that
+ * show none.
+ */
 const QUIET_MS = 1_000;
 const DRAW_QUIET_MS = 5_000;
 /** The interval between frames is this many times their cost, which limits the processor time. */
@@ -38,7 +52,8 @@ export const SYSTEM_TIMERS: Timers = {
   wall: () => Date.now(),
   after: (delayMs, run) => {
     let turn: NodeJS.Immediate | null = null;
-    // A timer's callback runs in a later phase of the event loop, so that a pressed key is processed first.
+    // A timer's callback runs in a later phase of the event loop, so that a pressed key is
+    // processed first.
     const timer = setTimeout(() => {
       turn = setImmediate(run);
     }, delayMs);
@@ -49,8 +64,14 @@ export const SYSTEM_TIMERS: Timers = {
   },
 };
 
-/** Combines several requests to call `run` into one timer, which fires at the earliest requested time. */
-function alarm(timers: Timers, run: () => void): { readonly by: (due: number) => void; readonly cancel: () => void } {
+/**
+ * Combines several requests to call `run` into one timer, which fires at the earliest requested
+ * time.
+ */
+function alarm(
+  timers: Timers,
+  run: () => void,
+): { readonly by: (due: number) => void; readonly cancel: () => void } {
   let waiting: { readonly due: number; readonly cancel: () => void } | null = null;
   const cancel = (): void => {
     waiting?.cancel();
@@ -112,12 +133,22 @@ export function startFeed(
     flushed = status;
     hasChanged = false;
     record(status, events, now, wall, checks);
-    const message = { type: 'data', status, ownsNodes, checks, events, dropped, now, wall } as const;
+    const message = {
+      type: 'data',
+      status,
+      ownsNodes,
+      checks,
+      events,
+      dropped,
+      now,
+      wall,
+    } as const;
     if (isDrawn) {
       drawnAt = now;
       store.dispatch(message);
     } else store.take(message);
-    // New data also set the time that the console shows, so the timer that redraws ages and countdowns starts again.
+    // New data also set the time that the console shows, so the timer that redraws ages and
+    // countdowns starts again.
     clock.rewind();
   };
   const next = alarm(timers, flush);
@@ -127,7 +158,8 @@ export function startFeed(
   };
   const scheduleIdle = (): void => {
     if (isActive()) next.by(flushedAt + intervalMs());
-    else if (isUnderSteadyLoad(store.state)) next.by(Math.max(flushedAt + STEADY_MS, timers.now() + STATUS_SPREAD_MS));
+    else if (isUnderSteadyLoad(store.state))
+      next.by(Math.max(flushedAt + STEADY_MS, timers.now() + STATUS_SPREAD_MS));
     else next.by(flushedAt + runningInterval(intervalMs()));
   };
   const observe = (): void => {
@@ -143,7 +175,12 @@ export function startFeed(
     activeUntil = Math.max(activeUntil, timers.now() - ageMs + ACTIVE_MS);
     soon();
   };
-  const stops = [driver.onStatus?.(observe), driver.checks?.onChange?.(soon), driver.onEvent(take), clock.stop];
+  const stops = [
+    driver.onStatus?.(observe),
+    driver.checks?.onChange?.(soon),
+    driver.onEvent(take),
+    clock.stop,
+  ];
   flush();
   return () => {
     for (const stop of stops) stop?.();
@@ -171,8 +208,15 @@ class WaitingEvents {
   }
 }
 
-/** Redraws ages and countdowns only while some are shown, so that an idle console uses no processor time. */
-function startClock(store: Store, timers: Timers, intervalMs: () => number): { rewind(): void; stop(): void } {
+/**
+ * Redraws ages and countdowns only while some are shown, so that an idle console uses no processor
+ * time.
+ */
+function startClock(
+  store: Store,
+  timers: Timers,
+  intervalMs: () => number,
+): { rewind(): void; stop(): void } {
   let cancel: (() => void) | null = null;
   const wind = (): void => {
     const interval = nextRedrawDelayMs(store.state);

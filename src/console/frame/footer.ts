@@ -26,45 +26,76 @@ export function renderFooter(state: State, width: number, glyphs: Glyphs): Row {
       note.severity === 'info' ? 'dim' : NOTICE_STYLES[note.severity],
     );
   }
-  if (view.onKey !== undefined) return renderHints(view.hints?.(state, []) ?? [], [], width, glyphs);
+  if (view.onKey !== undefined)
+    return renderHints(view.hints?.(state, []) ?? [], [], width, glyphs);
   const pinned = activeBindings(state).filter(({ isPinned }) => isPinned);
   const chinese = registry.get(state).docks.find((dock) => dock.isChinese?.(state));
   if (chinese !== undefined) {
-    const fixed = pinned.flatMap((each) => hintOf({ ...each, hint: each.chineseHint ?? each.hint }));
+    const fixed = pinned.flatMap((each) =>
+      hintOf({ ...each, hint: each.chineseHint ?? each.hint }),
+    );
     return renderHints(chinese.hints(state), fixed, width, glyphs);
   }
   const usual = withReplayHint(state, defaultHints(state, view));
-  return renderHints([...leadingHints(state), ...(view.hints?.(state, usual) ?? usual)], pinned.flatMap(hintOf), width, glyphs);
+  return renderHints(
+    [...leadingHints(state), ...(view.hints?.(state, usual) ?? usual)],
+    pinned.flatMap(hintOf),
+    width,
+    glyphs,
+  );
 }
 
 const keysFor = ({ keymap }: State, ...actions: readonly string[]): string =>
   actions.map((each) => keyFor(keymap, each)).join(' ');
 
 function defaultHints(state: State, { isLong }: View): readonly Hint[] {
-  const offered = activeBindings(state).filter((each) => !each.isPinned && each.isOffered?.(state) !== false);
-  const sorted = isLong ? offered : offered.toSorted((a, b) => Number(a.action === 'filter') - Number(b.action === 'filter'));
+  const offered = activeBindings(state).filter(
+    (each) => !each.isPinned && each.isOffered?.(state) !== false,
+  );
+  const sorted = isLong
+    ? offered
+    : offered.toSorted((a, b) => Number(a.action === 'filter') - Number(b.action === 'filter'));
   const has = (action: string): boolean => offered.some((each) => each.action === action);
-  const move = has('left') && !isLong ? keysFor(state, 'left', 'down', 'up', 'right') : keysFor(state, 'down', 'up');
+  const move =
+    has('left') && !isLong
+      ? keysFor(state, 'left', 'down', 'up', 'right')
+      : keysFor(state, 'down', 'up');
   return [...sorted.flatMap(hintOf), ...(has('down') ? [[move, 'move'] as const] : [])];
 }
 
-/** An election is over before the user has seen it. The key that plays it takes the place of the most obvious hint. */
+/**
+ * An election is over before the user has seen it. The key that plays it takes the place of the
+ * most obvious hint.
+ */
 function withReplayHint(state: State, hints: readonly Hint[]): readonly Hint[] {
-  if (state.view !== homeOf(state) || state.moment !== null || state.debug !== null || state.lesson !== null) return hints;
+  if (
+    state.view !== homeOf(state) ||
+    state.moment !== null ||
+    state.debug !== null ||
+    state.lesson !== null
+  )
+    return hints;
   const led = state.metrics.phases.filter(({ term }) => term > 0);
   const elected = led.find(({ term }) => term === led.at(-1)?.term);
-  if (elected === undefined || elected === led[0] || state.wall - elected.at > REPLAY_HINT_MS) return hints;
+  if (elected === undefined || elected === led[0] || state.wall - elected.at > REPLAY_HINT_MS)
+    return hints;
   const key = findPlayKey(state);
-  const hint: Hint = key === null ? [keysFor(state, 'election-back'), 'last election'] : [key, 'play election'];
+  const hint: Hint =
+    key === null ? [keysFor(state, 'election-back'), 'last election'] : [key, 'play election'];
   return [hint, ...hints.filter(([, text]) => text !== OPEN.hint)];
 }
 
-/** The hints for a lesson, for time travel and for a read-only console come before those of the view. */
+/**
+ * The hints for a lesson, for time travel and for a read-only console come before those of the
+ * view.
+ */
 function leadingHints(state: State): readonly Hint[] {
   const all = registry.get(state).docks.flatMap((dock) => dock.hints(state));
   if (state.moment !== null) return [...all, ...travelHints(state)];
-  if (state.debug !== null && viewOf(state).isStart?.(state) !== true) all.push(...debugHints(state.keymap));
-  if (!state.writable && !state.replay && state.torture === null) all.push([keysFor(state, 'write'), 'allow changes']);
+  if (state.debug !== null && viewOf(state).isStart?.(state) !== true)
+    all.push(...debugHints(state.keymap));
+  if (!state.writable && !state.replay && state.torture === null)
+    all.push([keysFor(state, 'write'), 'allow changes']);
   return all;
 }
 
@@ -72,19 +103,31 @@ function travelHints(state: State): readonly Hint[] {
   const key = findPlayKey(state);
   const isAtStep = state.moment?.election !== undefined;
   const action = isAtStep && !hasNextStep(state.moment) ? 'play again' : 'play';
-  const play: Hint[] = key === null ? [] : [[key, playback.get(state).isPlaying ? 'pause' : action]];
+  const play: Hint[] =
+    key === null ? [] : [[key, playback.get(state).isPlaying ? 'pause' : action]];
   const live: Hint[] = state.replay ? [] : [['Esc', 'live']];
   const moves = keysFor(state, 'event-back', 'event-on');
   const elections: Hint = [keysFor(state, 'election-back', 'election-on'), 'election'];
   if (isAtStep) return [...play, [moves, 'step'], ...live, elections];
-  return [[moves, 'event'], elections, ...play, ...live, [keysFor(state, 'time-back', 'time-on'), 'second']];
+  return [
+    [moves, 'event'],
+    elections,
+    ...play,
+    ...live,
+    [keysFor(state, 'time-back', 'time-on'), 'second'],
+  ];
 }
 
 function hintOf({ hint, keys }: KeyBinding): readonly Hint[] {
   return hint === null || keys[0] === undefined ? [] : [[keyLabel(keys[0]), hint]];
 }
 
-function renderHints(pairs: readonly Hint[], fixed: readonly Hint[], width: number, glyphs: Glyphs): Row {
+function renderHints(
+  pairs: readonly Hint[],
+  fixed: readonly Hint[],
+  width: number,
+  glyphs: Glyphs,
+): Row {
   const needs = ([key, text]: Hint): number => key.length + measureTextWidth(text) + 3;
   const drawn = ([key, text]: Hint): Row => [span(` ${key}`, 'key'), dim(` ${text} `)];
   let room = width - fixed.reduce((sum, hint) => sum + needs(hint), 0);

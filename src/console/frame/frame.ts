@@ -21,11 +21,15 @@ const VIEW_STEP_ROWS = 3;
 /** At a past moment, all ages are relative to that moment. */
 export function renderParts(live: State, glyphs: Glyphs): Parts<Row> {
   const { moment } = live;
-  const state = moment === null ? withFreshNodes(live) : { ...live, now: moment.wall, wall: moment.wall };
+  const state =
+    moment === null ? withFreshNodes(live) : { ...live, now: moment.wall, wall: moment.wall };
   const { columns, rows } = state.size;
   if (sizeClass(state.size) === 'tiny') return { ...NO_PARTS, body: renderTooSmall(state, glyphs) };
   const docks = renderDocks(state, glyphs);
-  const body = renderBody(docks.length === 0 ? state : { ...state, size: { columns, rows: rows - docks.length } }, glyphs);
+  const body = renderBody(
+    docks.length === 0 ? state : { ...state, size: { columns, rows: rows - docks.length } },
+    glyphs,
+  );
   const status = renderStatusLine(state, columns, glyphs, live.wall);
   const parts = {
     header: [renderHeader(state, columns, glyphs)],
@@ -35,7 +39,9 @@ export function renderParts(live: State, glyphs: Glyphs): Parts<Row> {
     footer: [status, renderFooter(state, columns, glyphs)],
     cursor: null,
   };
-  const fitted = mapParts(parts, (lines) => lines.map((row) => truncateRow(row, columns, glyphs.ellipsis)));
+  const fitted = mapParts(parts, (lines) =>
+    lines.map((row) => truncateRow(row, columns, glyphs.ellipsis)),
+  );
   return { ...fitted, cursor: findTextCursor(PART_NAMES.flatMap((name) => fitted[name])) };
 }
 
@@ -54,7 +60,10 @@ export function renderFrame(state: State, glyphs: Glyphs): Drawing {
   return { rows: PART_NAMES.flatMap((name) => parts[name]), cursor: parts.cursor };
 }
 
-/** The view and the overlay get a frame each. An overlay at the bottom covers the last rows of the view. */
+/**
+ * The view and the overlay get a frame each. An overlay at the bottom covers the last rows of the
+ * view.
+ */
 function renderBody(state: State, glyphs: Glyphs): readonly Row[] {
   const body = { width: state.size.columns, height: bodyRows(state.size) };
   const area = innerArea(state.size);
@@ -63,7 +72,10 @@ function renderBody(state: State, glyphs: Glyphs): readonly Row[] {
     border === 0 ? fitRows(rows, height) : framePanel(rows, body.width, height, glyphs);
   const view = viewOf(state);
   const overlay = overlayOf(state);
-  const own = (state.overlay && overlay?.render?.(state, state.overlay, area, glyphs).slice(0, area.height)) ?? [];
+  const own =
+    (state.overlay &&
+      overlay?.render?.(state, state.overlay, area, glyphs).slice(0, area.height)) ??
+    [];
   if (overlay?.isFull) return framed(own, body.height);
   const panel = own.length === 0 ? [] : framed(own, own.length + border);
   const rows = view.render(state, view.hasFrames ? body : area, glyphs);
@@ -72,8 +84,11 @@ function renderBody(state: State, glyphs: Glyphs): readonly Row[] {
   const isCut = panel.length > 0 && rows[height - 1]?.some(({ style }) => style === 'title');
   const used = view.history === undefined ? height : measureView(state, rows, height);
   const rest = { width: body.width, height: height - used };
-  const history = rest.height === 0 ? [] : drawHistoryPanels(state, rest, glyphs, view.history ?? []);
-  const above = view.hasFrames ? rows.slice(0, isCut ? height - 1 : height) : [...framed(rows, used), ...history];
+  const history =
+    rest.height === 0 ? [] : drawHistoryPanels(state, rest, glyphs, view.history ?? []);
+  const above = view.hasFrames
+    ? rows.slice(0, isCut ? height - 1 : height)
+    : [...framed(rows, used), ...history];
   return [...fitRows(above, height), ...panel];
 }
 
@@ -88,7 +103,10 @@ function measureView(state: State, rows: readonly Row[], height: number): number
 function renderTooSmall(state: State, glyphs: Glyphs): readonly Row[] {
   const { columns, rows } = state.size;
   const size = `${MIN_SIZE.columns}x${MIN_SIZE.rows} needed, have ${columns}x${rows}; q quits`;
-  const text = (state.overlay && overlayOf(state)?.tinyText?.(state.overlay)) ?? state.flash?.text ?? size;
-  const lines = wrapTextByWord(escapeForTerminal(text), columns, glyphs.ellipsis).map((line) => textRow(line));
+  const text =
+    (state.overlay && overlayOf(state)?.tinyText?.(state.overlay)) ?? state.flash?.text ?? size;
+  const lines = wrapTextByWord(escapeForTerminal(text), columns, glyphs.ellipsis).map((line) =>
+    textRow(line),
+  );
   return fitRows(lines, rows);
 }

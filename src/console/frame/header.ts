@@ -22,13 +22,19 @@ import { renderDebugLabel } from './virtual-time.ts';
 
 const RATE_NOUN = ' commits';
 
-/** Draws the cluster summary, as a red band while writes are stopped. On a narrow screen, the last parts are omitted. */
+/**
+ * Draws the cluster summary, as a red band while writes are stopped. On a narrow screen, the last
+ * parts are omitted.
+ */
 export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
   const { status } = state;
   const name = span(` ${sanitizeUntrustedText(status.name, 20)}`, 'bold');
   if (status.isReplaced) return spread([name], [span('REPLACED ', 'bad')], width, glyphs.ellipsis);
   const label = state.debug === null ? renderLiveness(state) : renderDebugLabel(state.debug);
-  const faults = status.faults.length === 0 ? [] : [span(`${formatCountWithNoun(status.faults.length, 'fault')}  `, 'warn')];
+  const faults =
+    status.faults.length === 0
+      ? []
+      : [span(`${formatCountWithNoun(status.faults.length, 'fault')}  `, 'warn')];
   const broken = isViolated(state) ? [span(`${glyphs.broken} INVARIANT VIOLATED`, 'bad')] : [];
   const outage = shownOutage(state);
   // In the debugger, an election is the subject and not an alarm.
@@ -38,21 +44,37 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
       since === null || state.wall - since < 1_000
         ? ''
         : ` for ${outage.isExact ? '' : 'at least '}${formatAge(state.wall - since)}`;
-    const parts = [name, ...broken, span(`WRITES STOPPED${length}: ${sanitizeUntrustedText(outage.reason, width)}`)];
+    const parts = [
+      name,
+      ...broken,
+      span(`WRITES STOPPED${length}: ${sanitizeUntrustedText(outage.reason, width)}`),
+    ];
     const left = parts.flatMap((part) => [part, span('  ')]).slice(0, -1);
     const isLive = plainText(label) === 'LIVE ';
     const right =
-      [[...faults, ...label], ...(isLive ? [faults] : [])].find((each) => rowWidth([...left, ...each]) + 2 <= width) ?? label;
+      [[...faults, ...label], ...(isLive ? [faults] : [])].find(
+        (each) => rowWidth([...left, ...each]) + 2 <= width,
+      ) ?? label;
     const room = width - rowWidth(right) - 1;
-    return [...fitRow(left, room, glyphs.ellipsis), span(' '), ...right].map((each) => ({ ...each, style: 'band' }));
+    return [...fitRow(left, room, glyphs.ellipsis), span(' '), ...right].map((each) => ({
+      ...each,
+      style: 'band',
+    }));
   }
   const right = width < 80 ? label : [...faults, ...label];
-  const parts = [...broken, ...alarmPart(state), ...readablePart(state), ...summaryParts(state, glyphs)];
+  const parts = [
+    ...broken,
+    ...alarmPart(state),
+    ...readablePart(state),
+    ...summaryParts(state, glyphs),
+  ];
   const missing = rowWidth([name, ...parts, ...right]) + 2 * parts.length + 2 - width;
   // The rate loses its noun if the last part fits then.
   const isTight = missing > 0 && missing <= RATE_NOUN.length;
   let line: Row = [name];
-  for (const part of isTight ? parts.map((each) => withText(each, each.text.replace(`${RATE_NOUN}/s`, '/s'))) : parts)
+  for (const part of isTight
+    ? parts.map((each) => withText(each, each.text.replace(`${RATE_NOUN}/s`, '/s')))
+    : parts)
     if (rowWidth([...line, part, ...right]) + 4 <= width) line = [...line, span('  '), part];
   return spread(line, right, width, glyphs.ellipsis);
 }
@@ -60,7 +82,9 @@ export function renderHeader(state: State, width: number, glyphs: Glyphs): Row {
 /** Names the keys that a limited token can see. */
 function readablePart({ status }: State): Row {
   const prefixes = new Set(status.limitedToken?.rules.map(({ prefix }) => prefix) ?? ['']);
-  return prefixes.has('') ? [] : [span(`only ${sanitizeUntrustedText([...prefixes].join(' '), 24)}`, 'warn')];
+  return prefixes.has('')
+    ? []
+    : [span(`only ${sanitizeUntrustedText([...prefixes].join(' '), 24)}`, 'warn')];
 }
 
 function summaryParts(state: State, glyphs: Glyphs): Row {
@@ -72,7 +96,10 @@ function summaryParts(state: State, glyphs: Glyphs): Row {
   const others = `${starting === 0 ? '' : `, ${starting} starting`}${silent === 0 ? '' : `, ${silent} not answering`}`;
   const leader = findLeaderNode(status);
   return [
-    span(`${up}/${status.nodes.length} up${others}${formatUnknownCount(status)}`, up === status.nodes.length ? 'plain' : 'warn'),
+    span(
+      `${up}/${status.nodes.length} up${others}${formatUnknownCount(status)}`,
+      up === status.nodes.length ? 'plain' : 'warn',
+    ),
     leader === null
       ? span(formatLeader(status), findNamedLeader(status) === null ? 'warn' : 'leader')
       : span(
@@ -81,15 +108,22 @@ function summaryParts(state: State, glyphs: Glyphs): Row {
         ),
     ...(state.view === homeOf(state) ? [] : [span(`commit ${clusterCommit(state)}`)]),
     // The rate describes the present.
-    ...(moment === null && rate.perSecond >= 1 ? [span(`${formatWithCommas(rate.perSecond)}${RATE_NOUN}/s`)] : []),
-    ...(checks?.traffic.verdict === 'linearizable' ? [span(`${glyphs.holds} linearizable`, 'good')] : []),
+    ...(moment === null && rate.perSecond >= 1
+      ? [span(`${formatWithCommas(rate.perSecond)}${RATE_NOUN}/s`)]
+      : []),
+    ...(checks?.traffic.verdict === 'linearizable'
+      ? [span(`${glyphs.holds} linearizable`, 'good')]
+      : []),
   ];
 }
 
 /** Whether any invariant is violated, so that the header must show an alarm; view 9 shows which. */
 function isViolated({ checks }: State): boolean {
   if (checks === null) return false;
-  return checks.traffic.verdict === 'not-linearizable' || checks.promises.some(({ state }) => state === 'broken');
+  return (
+    checks.traffic.verdict === 'not-linearizable' ||
+    checks.promises.some(({ state }) => state === 'broken')
+  );
 }
 
 /** Names of the errors that the other parts of the header do not show. */
@@ -104,11 +138,16 @@ const ALARMS: Partial<Record<FindingKind, string>> = {
 
 /** The header keeps an error visible while a prompt or a message takes the status line. */
 function alarmPart(state: State): Row {
-  const [label] = findingsOf(state).flatMap(({ kind, severity }) => (severity === 'error' ? (ALARMS[kind] ?? []) : []));
+  const [label] = findingsOf(state).flatMap(({ kind, severity }) =>
+    severity === 'error' ? (ALARMS[kind] ?? []) : [],
+  );
   return label === undefined ? [] : [span(label, 'bad')];
 }
 
-/** Returns the label in the console's header that says whether the displayed data are live, outdated or from the past. */
+/**
+ * Returns the label in the console's header that says whether the displayed data are live, outdated
+ * or from the past.
+ */
 function renderLiveness({ status, now, moment, replay, writable }: State): Row {
   if (moment !== null) return [span(replay ? 'REPLAY ' : 'PAST ', 'warn')];
   const only: Row = writable ? [] : [span('read-only  ', 'warn')];

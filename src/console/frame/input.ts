@@ -28,16 +28,21 @@ export function takeKey(state: State, key: LineEditorInputEvent): State {
 
 function hasFunction(state: State, name: string): boolean {
   if (state.keymap.some(({ keys }) => keys.includes(name))) return true;
-  return isInField(state) ? isEditingKey(name) : registry.get(state).docks.some((dock) => dock.onKey(state, name) !== null);
+  return isInField(state)
+    ? isEditingKey(name)
+    : registry.get(state).docks.some((dock) => dock.onKey(state, name) !== null);
 }
 
 /** No key has come until `typingDueAt`. */
 export function takePause(state: State): State {
   const { dueAt } = strokes.get(state);
-  return dueAt === null ? endTypingPause(state) : drainKeys(state, Math.max(dueAt, state.now), handleKey);
+  return dueAt === null
+    ? endTypingPause(state)
+    : drainKeys(state, Math.max(dueAt, state.now), handleKey);
 }
 
-const takeOneKey = (state: State, key: LineEditorInputEvent): State => queueKey(state, key, handleKey);
+const takeOneKey = (state: State, key: LineEditorInputEvent): State =>
+  queueKey(state, key, handleKey);
 
 function handleKey(before: State, key: LineEditorInputEvent): State {
   // An error stays on the status line until the next key.
@@ -48,7 +53,10 @@ function handleKey(before: State, key: LineEditorInputEvent): State {
   return sizeClass(state.size) === 'tiny' ? tinyKey(state, key) : takeTypedKey(state, key);
 }
 
-/** On a tiny screen only quitting and answering a visible question are possible, so that nothing happens unseen. */
+/**
+ * On a tiny screen only quitting and answering a visible question are possible, so that nothing
+ * happens unseen.
+ */
 function tinyKey(state: State, key: LineEditorInputEvent): State {
   const name = keyName(key);
   const isVisible = overlayOf(state)?.tinyText !== undefined;
@@ -57,7 +65,10 @@ function tinyKey(state: State, key: LineEditorInputEvent): State {
   return name === 'q' ? askToQuit(closed(state)) : state;
 }
 
-/** A click selects what is drawn there. It never changes the cluster, and never leaves a prompt or a question. */
+/**
+ * A click selects what is drawn there. It never changes the cluster, and never leaves a prompt or a
+ * question.
+ */
 export function takeClick(before: State, x: number, y: number): State {
   // The click would move the cursor under a key that was pressed before it.
   if (strokes.get(before).waiting.length > 0) return before;
@@ -66,7 +77,11 @@ export function takeClick(before: State, x: number, y: number): State {
   if (target === null || overlayOf(state)?.kind === 'prompt') return state;
   if (target.type === 'view') return perform(closed(state), `view-${target.view}`);
   if (state.overlay === null)
-    return intercepted(state, 'click', (next) => viewOf(next).click?.(next, target) ?? select(next, target));
+    return intercepted(
+      state,
+      'click',
+      (next) => viewOf(next).click?.(next, target) ?? select(next, target),
+    );
   if (target.type !== 'item') return closed(state);
   return overlayOf(state)?.list?.(state, state.overlay).select(target.index, false) ?? state;
 }
@@ -74,6 +89,7 @@ export function takeClick(before: State, x: number, y: number): State {
 function select(state: State, target: Exclude<ClickTarget, { type: 'view' }>): State {
   if (target.type === 'node') return { ...state, nodeCursor: target.node };
   if (target.type === 'key') return show(state, 'key', target);
-  if (target.type === 'event') return show({ ...state, filters: { ...state.filters, events: '' } }, 'event', target);
+  if (target.type === 'event')
+    return show({ ...state, filters: { ...state.filters, events: '' } }, 'event', target);
   return viewOf(state).list?.(state).select(target.index, false) ?? state;
 }

@@ -1,14 +1,18 @@
 /**
- * Passes keys to their handler in the order of their arrival, and nearly always at once. input.ts calls `queueKey` for each key.
- * If a key must wait, all later keys wait too, and input.ts calls `drainKeys` again at the time `dueAt`.
+ * Passes keys to their handler in the order of their arrival, and nearly always at once. input.ts
+ * calls `queueKey` for each key. If a key must wait, all later keys wait too, and input.ts calls
+ * `drainKeys` again at the time `dueAt`.
  *
  * A key waits in three cases:
  *
- * 1. It repeats the previous key, and could answer an open question. Terminals do not report that a key is held down, so it waits
- *    to see whether another repeat follows at once. If so, both are marked as held, and the question ignores them.
- * 2. It is a letter, and a confirmed change, such as a delete, has not finished. The letter is meant for the view after the change.
- * 3. The work of the previous key began late, and is still running. If the user left 200 ms between the two keys, that work still
- *    gets its 200 ms. Work begins late if its key has waited here, or if take-back.ts has held it in case a command was being typed.
+ * 1. It repeats the previous key, and could answer an open question. Terminals do not report that a
+ *    key is held down, so it waits to see whether another repeat follows at once. If so, both are
+ *    marked as held, and the question ignores them.
+ * 2. It is a letter, and a confirmed change, such as a delete, has not finished. The letter is
+ *    meant for the view after the change.
+ * 3. The work of the previous key began late, and is still running. If the user left 200 ms between
+ *    the two keys, that work still gets its 200 ms. Work begins late if its key has waited here, or
+ *    if take-back.ts has held it in case a command was being typed.
  */
 
 import type { LineEditorInputEvent as Key } from '../../ops/shell/line-editor.ts';
@@ -21,10 +25,16 @@ import type { State } from '../state/state.ts';
 import { type Stroke, strokes } from '../state/strokes.ts';
 import { isLetter, word } from '../state/word.ts';
 
-/** By default, the common systems repeat a held key after at most 660 ms, and then at least every 90 ms. */
+/**
+ * By default, the common systems repeat a held key after at most 660 ms, and then at least every
+ * 90 ms.
+ */
 const FIRST_REPEAT_MS = 700;
 const NEXT_REPEAT_MS = 100;
-/** A key waits at most this long for a change or for earlier work, so that a slow cluster does not block the keyboard. */
+/**
+ * A key waits at most this long for a change or for earlier work, so that a slow cluster does not
+ * block the keyboard.
+ */
 const MAX_WAIT_MS = 1_000;
 /** The work that a key waits for may end early, so the queue is checked this often. */
 const POLL_MS = 25;
@@ -67,7 +77,10 @@ function createStroke(state: State, key: Key): Stroke {
   };
 }
 
-function compareWithPreviousKey(state: State, key: Key): Pick<Stroke, 'gapMs' | 'isRepeat' | 'isHeld'> {
+function compareWithPreviousKey(
+  state: State,
+  key: Key,
+): Pick<Stroke, 'gapMs' | 'isRepeat' | 'isHeld'> {
   const { current, waiting } = strokes.get(state);
   const previous = waiting.at(-1) ?? current;
   if (previous === null) return { gapMs: Infinity, isRepeat: false, isHeld: false };
@@ -84,7 +97,10 @@ function couldAnswerQuestion(state: State, key: Key): boolean {
   return isLetter(key) && !isInField(state) && !isMoveKey(state, key);
 }
 
-/** The first repeat of a held key looks like a second press. Only the quick repeat after it shows what it was. */
+/**
+ * The first repeat of a held key looks like a second press. Only the quick repeat after it shows
+ * what it was.
+ */
 function markLastRepeatAsHeld(waiting: readonly Stroke[]): readonly Stroke[] {
   const last = waiting.at(-1);
   return last?.isRepeat ? waiting.with(-1, { ...last, isHeld: true }) : waiting;
@@ -92,9 +108,11 @@ function markLastRepeatAsHeld(waiting: readonly Stroke[]): readonly Stroke[] {
 
 /** `notBefore` covers case 1, and the two conditions are cases 2 and 3. */
 function findDueTime(state: State, { arrivedAt, followsChange, notBefore, gapMs }: Stroke): number {
-  if (followsChange && isChangeUnfinished(state)) return Math.max(notBefore, arrivedAt + MAX_WAIT_MS);
+  if (followsChange && isChangeUnfinished(state))
+    return Math.max(notBefore, arrivedAt + MAX_WAIT_MS);
   const { lateStart } = strokes.get(state);
-  if (lateStart !== null && isBusy(state)) return Math.max(notBefore, lateStart + Math.min(gapMs, MAX_WAIT_MS));
+  if (lateStart !== null && isBusy(state))
+    return Math.max(notBefore, lateStart + Math.min(gapMs, MAX_WAIT_MS));
   return notBefore;
 }
 
@@ -105,7 +123,8 @@ function handleFirstStroke(state: State, stroke: Stroke, handle: KeyHandler): St
     lateStart: startsLate(state, stroke) ? state.now : null,
   });
   const handled = handle(dequeued, stroke.key);
-  // A new question ignores keys for a moment, except for an answer that directly follows the shortcut that asked it.
+  // A new question ignores keys for a moment, except for an answer that directly follows the
+  // shortcut that asked it.
   const hasAsked = isShortcut(state, stroke.key) && mayLeadToQuestion(state, handled);
   return strokes.set(handled, { hasAsked });
 }
@@ -139,7 +158,10 @@ function isSendingChange(state: State): boolean {
   return state.overlay !== null && overlayOf(state)?.isFinishing?.(state.overlay) === true;
 }
 
-/** Whether a question is open or a view is loading. Text that is typed into a field does not wait for either. */
+/**
+ * Whether a question is open or a view is loading. Text that is typed into a field does not wait
+ * for either.
+ */
 function isBusy(state: State): boolean {
   if (isInField(state)) return false;
   return isQuestionOpen(state) || [...state.slots.values()].some(isLoading);

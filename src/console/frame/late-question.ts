@@ -1,6 +1,6 @@
 /**
- * An action may find out only while it runs that a node cannot be saved. The console cannot wait for an answer there, so it declines,
- * and then asks. A yes runs the action again.
+ * An action may find out only while it runs that a node cannot be saved. The console cannot wait
+ * for an answer there, so it declines, and then asks. A yes runs the action again.
  */
 import type { ActionConsequence } from '../../ops/explain/consequence.ts';
 import type { Message, Question } from '../state/messages.ts';
@@ -16,6 +16,8 @@ export class LateQuestion {
   /** Null if the action has not asked. */
   toMessage(command: Omit<Question, 'consequence'>): Message | null {
     const consequence = this.#consequence;
-    return consequence === null ? null : { type: 'ask', ...command, consequence, discardsUnsaved: true };
+    return consequence === null
+      ? null
+      : { type: 'ask', ...command, consequence, discardsUnsaved: true };
   }
 }

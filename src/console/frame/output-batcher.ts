@@ -1,11 +1,14 @@
 /**
- * Batches the output lines of a long-running command and displays them a few times a second, so that many lines do not cause many
- * frames of the console.
+ * Batches the output lines of a long-running command and displays them a few times a second, so
+ * that many lines do not cause many frames of the console.
  */
 import type { PartialCommandResult } from '../../ops/commands/command.ts';
 
 const EVERY_MS = 50;
-/** Maximum number of output lines that a command may print between two updates of the screen; a faster command has to wait. */
+/**
+ * Maximum number of output lines that a command may print between two updates of the screen; a
+ * faster command has to wait.
+ */
 const MAX_WAITING = 500;
 
 export class OutputBatcher {

@@ -1,4 +1,7 @@
-/** The parts of the screen, from top to bottom. `frame.ts` draws their rows, and `terminal/layout.tsx` places them. */
+/**
+ * The parts of the screen, from top to bottom. `frame.ts` draws their rows, and
+ * `terminal/layout.tsx` places them.
+ */
 
 import type { Drawing } from '../state/pane.ts';
 
@@ -8,7 +11,14 @@ type PartName = (typeof PART_NAMES)[number];
 
 export type Parts<Line> = Readonly<Record<PartName, readonly Line[]>> & Pick<Drawing, 'cursor'>;
 
-export const NO_PARTS: Parts<never> = { header: [], tabs: [], body: [], docks: [], footer: [], cursor: null };
+export const NO_PARTS: Parts<never> = {
+  header: [],
+  tabs: [],
+  body: [],
+  docks: [],
+  footer: [],
+  cursor: null,
+};
 
 export function mapParts<From, To>(
   parts: Parts<From>,

@@ -14,11 +14,19 @@ import { inVirtualTime } from './virtual-time.ts';
 export function register({ views, overlays, docks }: Panes): Registry {
   const all = [...docks, ...views, ...overlays];
   const tabs = views.filter(({ parent }) => parent === undefined);
-  const globalKeys = [...tabs.map(viewKey), ...all.flatMap((pane) => pane.globalKeys ?? []), ...GENERAL_KEYS];
-  const bindings = new Map([...tabs.flatMap(({ keys }) => keys), ...globalKeys].map((each) => [each.action, each]));
+  const globalKeys = [
+    ...tabs.map(viewKey),
+    ...all.flatMap((pane) => pane.globalKeys ?? []),
+    ...GENERAL_KEYS,
+  ];
+  const bindings = new Map(
+    [...tabs.flatMap(({ keys }) => keys), ...globalKeys].map((each) => [each.action, each]),
+  );
   const keymap = [...bindings.values()].map((binding): KeyBinding => {
     const { action, keys, hint, summary, needs, inVirtualTime } = binding;
-    const users = tabs.filter((view) => view.keys.some((each) => each.action === action)).map(({ id }) => id);
+    const users = tabs
+      .filter((view) => view.keys.some((each) => each.action === action))
+      .map(({ id }) => id);
     return {
       action,
       keys,
@@ -46,9 +54,29 @@ const viewKey = ({ id, key, title, note }: View): Binding => ({
 export interface StateOptions
   extends Pick<
       State,
-      'size' | 'status' | 'capabilities' | 'ownsNodes' | 'replay' | 'writable' | 'theme' | 'history' | 'now' | 'wall'
+      | 'size'
+      | 'status'
+      | 'capabilities'
+      | 'ownsNodes'
+      | 'replay'
+      | 'writable'
+      | 'theme'
+      | 'history'
+      | 'now'
+      | 'wall'
     >,
-    Partial<Pick<State, 'clusterFlags' | 'pinned' | 'torture' | 'keymap' | 'isColonRequired' | 'metrics' | 'predictions'>> {}
+    Partial<
+      Pick<
+        State,
+        | 'clusterFlags'
+        | 'pinned'
+        | 'torture'
+        | 'keymap'
+        | 'isColonRequired'
+        | 'metrics'
+        | 'predictions'
+      >
+    > {}
 
 export function createState(panes: Registry, start: StateOptions): State {
   const { keymap = panes.keymap, pinned = null } = start;
@@ -88,5 +116,8 @@ export function createState(panes: Registry, start: StateOptions): State {
     flash: null,
     quitArmedUntil: null,
   };
-  return registry.set({ ...state, view: panes.views.find((view) => view.isStart?.(state))?.id ?? home }, panes);
+  return registry.set(
+    { ...state, view: panes.views.find((view) => view.isStart?.(state))?.id ?? home },
+    panes,
+  );
 }

@@ -20,11 +20,15 @@ export function routeKey(state: State, key: LineEditorInputEvent): State | null 
 function passKey(state: State, key: LineEditorInputEvent): State | null {
   const name = keyName(key);
   if (name === 'ctrl-c') return interrupt(state);
-  if (name === 'f1') return overlayOf(state)?.kind === 'prompt' ? state : perform(closed(state), 'help');
-  if (name === 'wheel-up' || name === 'wheel-down') return onWheel(state, name === 'wheel-up' ? -1 : 1);
+  if (name === 'f1')
+    return overlayOf(state)?.kind === 'prompt' ? state : perform(closed(state), 'help');
+  if (name === 'wheel-up' || name === 'wheel-down')
+    return onWheel(state, name === 'wheel-up' ? -1 : 1);
   if (state.overlay !== null) {
     const next = overlayKey(state, state.overlay, key);
-    return next === state && overlayOf(state)?.kind === 'page' && !isMoveKey(state, key) ? null : next;
+    return next === state && overlayOf(state)?.kind === 'page' && !isMoveKey(state, key)
+      ? null
+      : next;
   }
   const typed = viewOf(state).onKey?.(state, key) ?? null;
   if (typed !== null) return typed;
@@ -44,7 +48,8 @@ export function overlayKey(state: State, own: OverlayState, key: LineEditorInput
     // The key that opens a page also closes it.
     return next.overlay?.type === own.type ? closed(state) : next;
   }
-  if (binding?.action === 'copy') return copy(state, overlay?.copy?.(state, own) ?? viewOf(state).copy?.(state));
+  if (binding?.action === 'copy')
+    return copy(state, overlay?.copy?.(state, own) ?? viewOf(state).copy?.(state));
   return overlay?.onKey(state, own, key) ?? state;
 }
 
@@ -55,6 +60,15 @@ function onWheel(state: State, direction: 1 | -1): State {
   const overlay = overlayOf(state);
   const view = viewOf(state);
   if (state.overlay !== null)
-    return scroll(overlay?.list?.(state, state.overlay), overlay?.kind === 'page' || overlay?.isFull === true) ?? state;
-  return intercepted(state, 'wheel', (next) => scroll(view.list?.(next), view.isLong === true) ?? next);
+    return (
+      scroll(
+        overlay?.list?.(state, state.overlay),
+        overlay?.kind === 'page' || overlay?.isFull === true,
+      ) ?? state
+    );
+  return intercepted(
+    state,
+    'wheel',
+    (next) => scroll(view.list?.(next), view.isLong === true) ?? next,
+  );
 }

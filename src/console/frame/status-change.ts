@@ -1,14 +1,26 @@
-/** Classifies a change of status, to decide how soon the console redraws. Small fluctuations are ignored. */
+/**
+ * Classifies a change of status, to decide how soon the console redraws. Small fluctuations are
+ * ignored.
+ */
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { type MemberStatus, problemSignature, whyNotServing } from '../../store/replica/status.ts';
 
-/** `counters`: only indexes and counters have grown. `state`: a leader, term, role, fault or connection has changed. */
+/**
+ * `counters`: only indexes and counters have grown. `state`: a leader, term, role, fault or
+ * connection has changed.
+ */
 export type Motion = 'none' | 'counters' | 'state';
 
 export function classifyStatusChange(before: ClusterStatus | null, after: ClusterStatus): Motion {
-  if (before === null || before.leader !== after.leader || before.term !== after.term || before.faults !== after.faults)
+  if (
+    before === null ||
+    before.leader !== after.leader ||
+    before.term !== after.term ||
+    before.faults !== after.faults
+  )
     return 'state';
-  if (before.nodes.length !== after.nodes.length || before.isReplaced !== after.isReplaced) return 'state';
+  if (before.nodes.length !== after.nodes.length || before.isReplaced !== after.isReplaced)
+    return 'state';
   if (before.endedFaults !== after.endedFaults) return 'state';
   let motion: Motion = 'none';
   for (const [i, node] of after.nodes.entries()) {
@@ -20,14 +32,28 @@ export function classifyStatusChange(before: ClusterStatus | null, after: Cluste
 }
 
 function nodeMotion(before: ObservedNode | undefined, after: ObservedNode): Motion {
-  if (before === undefined || before.id !== after.id || before.state !== after.state || before.pid !== after.pid) return 'state';
+  if (
+    before === undefined ||
+    before.id !== after.id ||
+    before.state !== after.state ||
+    before.pid !== after.pid
+  )
+    return 'state';
   if (before.unknown !== after.unknown || before.exitReason !== after.exitReason) return 'state';
-  if (before.silence !== after.silence || before.alarms?.length !== after.alarms?.length) return 'state';
-  if (before.status === null || after.status === null) return before.status === after.status ? 'none' : 'state';
+  if (before.silence !== after.silence || before.alarms?.length !== after.alarms?.length)
+    return 'state';
+  if (before.status === null || after.status === null)
+    return before.status === after.status ? 'none' : 'state';
   return statusMotion(before.status, after.status);
 }
 
-const STANDING = ['role', 'term', 'leader', 'repairing', 'transferTo'] as const satisfies readonly (keyof MemberStatus)[];
+const STANDING = [
+  'role',
+  'term',
+  'leader',
+  'repairing',
+  'transferTo',
+] as const satisfies readonly (keyof MemberStatus)[];
 const RUNNING = [
   'lastIndex',
   'commitIndex',

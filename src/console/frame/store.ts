@@ -1,4 +1,7 @@
-/** Holds the console's state, runs the reducer, and notifies the renderer only if the screen changes. */
+/**
+ * Holds the console's state, runs the reducer, and notifies the renderer only if the screen
+ * changes.
+ */
 import type { Effect, Message } from '../state/messages.ts';
 import type { State } from '../state/state.ts';
 import { mapParts, PART_NAMES, type Parts } from './parts.ts';
@@ -30,7 +33,9 @@ export class Store {
     this.#refresh();
   }
 
-  /** Applies messages to the console's state without drawing; the next `dispatch` draws the result. */
+  /**
+   * Applies messages to the console's state without drawing; the next `dispatch` draws the result.
+   */
   take(...messages: readonly Message[]): void {
     const effects: Effect[] = [];
     for (const message of messages) {
@@ -41,8 +46,8 @@ export class Store {
     for (const effect of effects) this.#carryOut(effect);
   }
 
-  // `subscribe` and `screen` are passed to React's useSyncExternalStore as plain functions. They are arrow functions, so that
-  // they keep their `this`.
+  // `subscribe` and `screen` are passed to React's useSyncExternalStore as plain functions. They
+  // are arrow functions, so that they keep their `this`.
   readonly subscribe = (listener: () => void): (() => void) => {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -51,7 +56,9 @@ export class Store {
 
   #refresh(): void {
     const before = this.#screen;
-    const next = mapParts(this.#draw(this.#state), (lines, name) => (areEqual(lines, before[name]) ? before[name] : lines));
+    const next = mapParts(this.#draw(this.#state), (lines, name) =>
+      areEqual(lines, before[name]) ? before[name] : lines,
+    );
     if (isSame(next, before)) return;
     this.#screen = next;
     for (const listener of this.#listeners) listener();
@@ -62,4 +69,6 @@ const areEqual = (a: readonly string[], b: readonly string[]): boolean =>
   a.length === b.length && a.every((line, i) => line === b[i]);
 
 const isSame = (a: Screen, b: Screen): boolean =>
-  a.cursor?.x === b.cursor?.x && a.cursor?.y === b.cursor?.y && PART_NAMES.every((name) => a[name] === b[name]);
+  a.cursor?.x === b.cursor?.x &&
+  a.cursor?.y === b.cursor?.y &&
+  PART_NAMES.every((name) => a[name] === b[name]);

@@ -1,4 +1,7 @@
-/** The reducer: computes the next state and its effects from a message. Pure, since messages carry the time. */
+/**
+ * The reducer: computes the next state and its effects from a message. Pure, since messages carry
+ * the time.
+ */
 
 import { appendOutput, ask, finishCommand } from '../actions/commands.ts';
 import { showStage } from '../actions/progress.ts';
@@ -24,10 +27,15 @@ import { applyDebugStatus } from './virtual-time.ts';
 const DATA_MESSAGES: readonly Message['type'][] = ['data', 'clock', 'moment', 'task-done'];
 
 export function update(before: State, message: Message): Step {
-  const timed = 'now' in message ? expireNotice({ ...before, now: message.now, wall: message.wall }) : before;
+  const timed =
+    'now' in message ? expireNotice({ ...before, now: message.now, wall: message.wall }) : before;
   let state = takeResult(timed, message, apply);
-  for (const pane of registry.get(state).all) state = pane.update?.(state, message, before) ?? state;
-  const isNew = DATA_MESSAGES.includes(message.type) || state.view !== before.view || state.moment !== before.moment;
+  for (const pane of registry.get(state).all)
+    state = pane.update?.(state, message, before) ?? state;
+  const isNew =
+    DATA_MESSAGES.includes(message.type) ||
+    state.view !== before.view ||
+    state.moment !== before.moment;
   state = viewOf(state).load?.(state, isNew) ?? state;
   if (state.overlay !== null) state = overlayOf(state)?.load?.(state, state.overlay) ?? state;
   return takeEffects(state);
@@ -46,7 +54,9 @@ function apply(state: State, message: Message): State {
     case 'click':
       return takeClick(state, message.x, message.y);
     case 'trace':
-      return message.debug === undefined ? state : applyDebugStatus(state, message.debug.status, message.debug.events);
+      return message.debug === undefined
+        ? state
+        : applyDebugStatus(state, message.debug.status, message.debug.events);
     case 'resize':
       return { ...state, size: message.size };
     case 'flash':
@@ -92,11 +102,21 @@ function takeData(before: State, message: Message & { type: 'data' }): State {
     ...before,
     ownsNodes,
     // Nodes in virtual time are never late.
-    metrics: addMetricsSample(before.metrics, status, wall, present, before.debug === null ? now : 0),
+    metrics: addMetricsSample(
+      before.metrics,
+      status,
+      wall,
+      present,
+      before.debug === null ? now : 0,
+    ),
     predictions: updatePredictions(before.predictions, status, wall),
-    events: items === before.events.items && dropped === 0 ? before.events : { items, dropped: before.events.dropped + dropped },
+    events:
+      items === before.events.items && dropped === 0
+        ? before.events
+        : { items, dropped: before.events.dropped + dropped },
   };
-  if (live !== null) return { ...state, live: { status, events: present, checks: checks ?? live.checks } };
+  if (live !== null)
+    return { ...state, live: { status, events: present, checks: checks ?? live.checks } };
   const isMember = (id: string): boolean => status.nodes.some((node) => node.id === id);
   const settles = now - state.settledAt >= RTT_REFRESH_MS;
   const next = {

@@ -12,22 +12,45 @@ import { NO_METRICS } from '../state/metrics.ts';
 import { NO_PREDICTIONS } from '../state/predictions.ts';
 import { isRewound, type State } from '../state/state.ts';
 
-export function applyDebugStatus(before: State, debug: DebuggerStatus, items: readonly ClusterEvent[]): State {
-  const state = { ...before, debug, narration: debug.narration, events: { ...before.events, items } };
+export function applyDebugStatus(
+  before: State,
+  debug: DebuggerStatus,
+  items: readonly ClusterEvent[],
+): State {
+  const state = {
+    ...before,
+    debug,
+    narration: debug.narration,
+    events: { ...before.events, items },
+  };
   if (!isRewound(state, before)) return state;
-  const cleared: State = { ...state, metrics: NO_METRICS, predictions: NO_PREDICTIONS, rate: { perSecond: 0, samples: [] } };
+  const cleared: State = {
+    ...state,
+    metrics: NO_METRICS,
+    predictions: NO_PREDICTIONS,
+    rate: { perSecond: 0, samples: [] },
+  };
   return forgetLogs(leaseData.reset(keyDetail.reset(cleared)));
 }
 
 /** Nodes in virtual time are never late, and their timers do not run with the real clock. */
 export function withFreshNodes(state: State): State {
   if (state.debug === null) return state;
-  return { ...state, status: { ...state.status, nodes: state.status.nodes.map((node) => ({ ...node, seenAt: state.now })) } };
+  return {
+    ...state,
+    status: {
+      ...state.status,
+      nodes: state.status.nodes.map((node) => ({ ...node, seenAt: state.now })),
+    },
+  };
 }
 
 export function renderDebugLabel({ isRunning, speed, step, lastStep }: DebuggerStatus): Row {
   const position = `step ${formatWithCommas(step)}${lastStep > step ? `/${formatWithCommas(lastStep)}` : ''}`;
-  return textRow(`${position} ${isRunning ? `RUNS ${speed}x` : 'PAUSED'} `, isRunning ? 'good' : 'warn');
+  return textRow(
+    `${position} ${isRunning ? `RUNS ${speed}x` : 'PAUSED'} `,
+    isRunning ? 'good' : 'warn',
+  );
 }
 
 export function debugHints(keymap: Keymap): readonly (readonly [string, string])[] {

@@ -2,7 +2,10 @@
 
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 
-/** Special keys that Ink reports as flags, each with its name in the key map. The first flag that is set counts. */
+/**
+ * Special keys that Ink reports as flags, each with its name in the key map. The first flag that is
+ * set counts.
+ */
 const FLAGS = [
   ['upArrow', 'up'],
   ['downArrow', 'down'],
@@ -17,9 +20,18 @@ const FLAGS = [
   ['escape', 'escape'],
 ] as const;
 
-const CONTROL_NAMES: Readonly<Record<number, string>> = { 13: 'enter', 10: 'enter', 9: 'tab', 8: 'backspace', 127: 'backspace' };
+const CONTROL_NAMES: Readonly<Record<number, string>> = {
+  13: 'enter',
+  10: 'enter',
+  9: 'tab',
+  8: 'backspace',
+  127: 'backspace',
+};
 
-/** Fast typing and unmarked pastes arrive as one event, so the text is split. Unknown keys, such as F-keys, are ignored. */
+/**
+ * Fast typing and unmarked pastes arrive as one event, so the text is split. Unknown keys, such as
+ * F-keys, are ignored.
+ */
 export function parseKeyPresses(input: string, key: KeyFlags): readonly LineEditorInputEvent[] {
   // These keys have no function with Alt, so the terminal has joined them with an Esc before them.
   if (key.meta && (key.return || key.tab || key.upArrow || key.downArrow))
@@ -55,7 +67,10 @@ function splitText(input: string): readonly LineEditorInputEvent[] {
   });
 }
 
-/** Full-width punctuation that Chinese and Japanese input methods send, and the ASCII key that is meant. */
+/**
+ * Full-width punctuation that Chinese and Japanese input methods send, and the ASCII key that is
+ * meant.
+ */
 const FULL_WIDTH_KEYS: Readonly<Record<string, string>> = { '：': ':', '？': '?', '／': '/' };
 
 /** These keys differ from the plain ones only in typed text. */
@@ -66,13 +81,21 @@ const PLAIN_KEYS: Readonly<Record<string, string>> = {
   'alt-right': 'right',
 };
 
-/** Returns the name of a key in the key map: the character itself, `space`, or a name such as `escape`. */
+/**
+ * Returns the name of a key in the key map: the character itself, `space`, or a name such as
+ * `escape`.
+ */
 export function keyName(key: LineEditorInputEvent): string | null {
   if (key.type === 'paste') return null;
   if (key.type === 'key') return PLAIN_KEYS[key.name] ?? key.name;
   return key.text === ' ' ? 'space' : (FULL_WIDTH_KEYS[key.text] ?? key.text);
 }
 
-/** A new question ignores keys for this long, so that a key that is still held down does not answer it. */
+/**
+ * A new question ignores keys for this long, so that a key that is still held down does not answer
+ * it.
+ */
 export const QUESTION_DEAD_MS = 200;
-export type KeyFlags = Readonly<Record<(typeof FLAGS)[number][0] | 'return' | 'tab' | 'shift' | 'ctrl' | 'meta', boolean>>;
+export type KeyFlags = Readonly<
+  Record<(typeof FLAGS)[number][0] | 'return' | 'tab' | 'shift' | 'ctrl' | 'meta', boolean>
+>;

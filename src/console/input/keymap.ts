@@ -23,9 +23,14 @@ export type Keymap = readonly KeyBinding[];
 /** Actions whose keys cannot be changed, because menus, questions and prompts rely on them. */
 export const FIXED_ACTIONS: readonly string[] = ['interrupt', 'suspend', 'back'];
 
-export function bindingsIn(keymap: Keymap, view: string, capabilities: ReadonlySet<DriverCapability>): readonly KeyBinding[] {
+export function bindingsIn(
+  keymap: Keymap,
+  view: string,
+  capabilities: ReadonlySet<DriverCapability>,
+): readonly KeyBinding[] {
   return keymap.filter(
-    ({ views, needs }) => (views === null || views.includes(view)) && (needs === undefined || capabilities.has(needs)),
+    ({ views, needs }) =>
+      (views === null || views.includes(view)) && (needs === undefined || capabilities.has(needs)),
   );
 }
 

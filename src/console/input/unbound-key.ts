@@ -10,7 +10,10 @@ const FOREIGN_SCRIPTS: readonly (readonly [RegExp, string])[] = [
   [/\p{Script=Hebrew}/u, 'a Hebrew letter'],
   [/\p{Script=Arabic}/u, 'an Arabic letter'],
   [FULL_WIDTH, 'a full-width character'],
-  [/\p{Script=Hiragana}|\p{Script=Katakana}|\p{Script=Han}|\p{Script=Hangul}|\p{Script=Bopomofo}/u, 'text of an input method'],
+  [
+    /\p{Script=Hiragana}|\p{Script=Katakana}|\p{Script=Han}|\p{Script=Hangul}|\p{Script=Bopomofo}/u,
+    'text of an input method',
+  ],
   [/\p{L}/u, 'a letter of another layout'],
 ];
 
@@ -18,7 +21,10 @@ export function explainUnboundKey(key: LineEditorInputEvent, helpKey: string): s
   const help = `Press ${helpKey} for all keys.`;
   if (key.type === 'paste') return `Pasted text is ignored here. Open the prompt first. ${help}`;
   if (key.type === 'key') return `${keyLabel(key.name)} does nothing here. ${help}`;
-  const script = /^[\x20-\x7e]$/.test(key.text) ? undefined : FOREIGN_SCRIPTS.find(([pattern]) => pattern.test(key.text));
-  if (script === undefined) return `${key.text === ' ' ? 'Space' : key.text} does nothing here. ${help}`;
+  const script = /^[\x20-\x7e]$/.test(key.text)
+    ? undefined
+    : FOREIGN_SCRIPTS.find(([pattern]) => pattern.test(key.text));
+  if (script === undefined)
+    return `${key.text === ' ' ? 'Space' : key.text} does nothing here. ${help}`;
   return `${key.text} is ${script[1]}, but shortcuts use Latin letters: switch the keyboard layout. ${help}`;
 }

@@ -10,8 +10,15 @@ import type { CliIo } from '../../ops/terminal/io.ts';
 
 const EXIT_ON: Partial<Record<NodeJS.Signals, number>> = { SIGTERM: 143, SIGHUP: 129 };
 
-/** Prints the state of the cluster, then its events. Resolves with the exit code after SIGINT (0), SIGTERM or SIGHUP. */
-export async function streamEvents(io: CliIo, driver: ClusterDriver, plain: boolean): Promise<number> {
+/**
+ * Prints the state of the cluster, then its events. Resolves with the exit code after SIGINT (0),
+ * SIGTERM or SIGHUP.
+ */
+export async function streamEvents(
+  io: CliIo,
+  driver: ClusterDriver,
+  plain: boolean,
+): Promise<number> {
   const interrupt = installInterruptHandler();
   const status = driver.status();
   const first = plain
@@ -25,16 +32,25 @@ export async function streamEvents(io: CliIo, driver: ClusterDriver, plain: bool
   return EXIT_ON[signal] ?? 0;
 }
 
-export function formatEventLine(event: ClusterEvent, plain: boolean, now: number = Date.now()): string {
+export function formatEventLine(
+  event: ClusterEvent,
+  plain: boolean,
+  now: number = Date.now(),
+): string {
   if (plain) return eventText(event, now);
   return stringifyTerminalSafeJson({ type: 'event', ...toPublishedEvent(event) });
 }
 
-/** Times are in UTC, so the day is that of UTC too. It comes last, since scripts may rely on the columns. */
+/**
+ * Times are in UTC, so the day is that of UTC too. It comes last, since scripts may rely on the
+ * columns.
+ */
 function eventText(event: ClusterEvent, now: number): string {
   const stamp = new Date(event.time).toISOString();
   const day = stamp.slice(0, 10);
   const time = stamp.slice(11, 23);
   const date = new Date(now).toISOString().startsWith(day) ? '' : ` (${day})`;
-  return escapeForTerminal(`${time} ${(event.node ?? '--').padEnd(3)} ${event.kind.padEnd(8)} ${event.text}${date}`);
+  return escapeForTerminal(
+    `${time} ${(event.node ?? '--').padEnd(3)} ${event.kind.padEnd(8)} ${event.text}${date}`,
+  );
 }

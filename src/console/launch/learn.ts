@@ -40,9 +40,15 @@ export async function runLessonCommand(invocation: CliCommandInvocation<'learn'>
   if (word === null) return 0;
   let exercise: string | undefined = findExercise(word);
   if (exercise === undefined) {
-    const exit = await runLesson(invocation, findLesson(word, EXERCISES), progress, language, (name) => {
-      exercise = name;
-    });
+    const exit = await runLesson(
+      invocation,
+      findLesson(word, EXERCISES),
+      progress,
+      language,
+      (name) => {
+        exercise = name;
+      },
+    );
     if (exercise === undefined || exit !== 0) return exit;
   }
   return (await import('./debug.ts')).runDebugCommand(invocation, exercise);
@@ -60,7 +66,10 @@ async function list(
   return 0;
 }
 
-/** Lists the lessons and asks the user to choose one. Null without a terminal, or if the user chose none. */
+/**
+ * Lists the lessons and asks the user to choose one. Null without a terminal, or if the user chose
+ * none.
+ */
 async function choose(
   invocation: CliCommandInvocation<'learn'>,
   progress: LessonProgressStore,
@@ -96,13 +105,22 @@ async function runLesson(
   const interrupt = installInterruptHandler();
   try {
     io.err.write(
-      bilingual(`starting ${formatCountWithNoun(lesson.nodes, 'node')}\n`, `正在启动 ${lesson.nodes} 个节点\n`)[language],
+      bilingual(
+        `starting ${formatCountWithNoun(lesson.nodes, 'node')}\n`,
+        `正在启动 ${lesson.nodes} 个节点\n`,
+      )[language],
     );
     const env = await openEnvironment(invocation, lesson, interrupt.signal);
     try {
       if (isPlain) {
         const { runPlainTextLesson } = await import('../../lab/commands/learn-plain.ts');
-        return await runPlainTextLesson(invocation, { lesson, env, progress, language, signal: interrupt.signal });
+        return await runPlainTextLesson(invocation, {
+          lesson,
+          env,
+          progress,
+          language,
+          signal: interrupt.signal,
+        });
       }
       const { runLessonInConsole } = await import('./learn-console.ts');
       return await runLessonInConsole(invocation, lesson, env, language, onExercise);
@@ -123,7 +141,9 @@ async function openEnvironment(
   lesson: Lesson,
   signal: AbortSignal,
 ): Promise<LiveEnvironment> {
-  const { adoptClusterForScenario, startScenarioCluster } = await import('../../lab/scenario/live-cluster.ts');
+  const { adoptClusterForScenario, startScenarioCluster } = await import(
+    '../../lab/scenario/live-cluster.ts'
+  );
   const shape = { nodes: lesson.nodes, snapshotEntries: null };
   if (globals.named?.cluster == null) return startScenarioCluster(shape, signal);
   const driver = await io.open(globals, { watch: true });

@@ -1,4 +1,7 @@
-/** Runs lessons in the console, one at a time, on the console's cluster. Their modules are loaded with the first one. */
+/**
+ * Runs lessons in the console, one at a time, on the console's cluster. Their modules are loaded
+ * with the first one.
+ */
 
 import { toError } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -18,7 +21,8 @@ import type { ConsoleScenarioPlayer } from './scenario-player.ts';
 
 type ShowPage = (shown: LessonPage | null) => void;
 
-const onOwnCluster = (name: string): string => `start it on a cluster of its own: raftkv-tui learn ${name}`;
+const onOwnCluster = (name: string): string =>
+  `start it on a cluster of its own: raftkv-tui learn ${name}`;
 
 interface ActiveLesson {
   readonly run: LessonRun;
@@ -30,10 +34,16 @@ interface ActiveLesson {
 }
 
 export interface LessonControllerOptions {
-  /** Called when a lesson in the console has ended, with the error that stopped it; null if it was not stopped by one. */
+  /**
+   * Called when a lesson in the console has ended, with the error that stopped it; null if it was
+   * not stopped by one.
+   */
   readonly onOver?: (lesson: Lesson, error: Error | null) => void;
   readonly scenarios?: ConsoleScenarioPlayer | null;
-  /** Called when the learner chooses a lesson's exercise, just before the console quits. Without it, none is offered. */
+  /**
+   * Called when the learner chooses a lesson's exercise, just before the console quits. Without it,
+   * none is offered.
+   */
   readonly onExercise?: (name: string) => void;
 }
 
@@ -61,9 +71,12 @@ export class ConsoleLessonController implements LessonController {
 
   #player(): ConsoleScenarioPlayer {
     if (this.#scenarios === null)
-      throw new UsageError('scenarios are not available in a cluster that was started for a lesson', {
-        next: 'raftkv-tui scenario ls',
-      });
+      throw new UsageError(
+        'scenarios are not available in a cluster that was started for a lesson',
+        {
+          next: 'raftkv-tui scenario ls',
+        },
+      );
     return this.#scenarios;
   }
 
@@ -79,7 +92,8 @@ export class ConsoleLessonController implements LessonController {
   };
 
   #assertSize({ name, nodes, anySize }: Lesson): void {
-    if (anySize !== true) assertVoterCount(this.#driver.status(), nodes, 'the lesson', onOwnCluster(name));
+    if (anySize !== true)
+      assertVoterCount(this.#driver.status(), nodes, 'the lesson', onOwnCluster(name));
   }
 
   readonly playScenario = async (name: string | null): Promise<string> => {
@@ -116,7 +130,10 @@ export class ConsoleLessonController implements LessonController {
     const { LessonProgressStore } = await import('../../lab/commands/lesson-progress-store.ts');
     const progress = new LessonProgressStore(this.#invocation.io.env);
     const language = resolveLessonLanguage(this.#invocation);
-    if (name === 'ls') return (await import('../../lab/commands/lesson-list.ts')).formatLessonList(progress, language).join('\n');
+    if (name === 'ls')
+      return (await import('../../lab/commands/lesson-list.ts'))
+        .formatLessonList(progress, language)
+        .join('\n');
     const lesson = findLesson(name);
     await this.leave();
     await this.#scenarios?.stop();
@@ -124,7 +141,11 @@ export class ConsoleLessonController implements LessonController {
     return '';
   };
 
-  async #begin(lesson: Lesson, progress: InstanceType<ProgressStore>, language: LessonLanguage): Promise<void> {
+  async #begin(
+    lesson: Lesson,
+    progress: InstanceType<ProgressStore>,
+    language: LessonLanguage,
+  ): Promise<void> {
     const leaving = new AbortController();
     assertPlayable(this.#driver, 'lesson', onOwnCluster(lesson.name));
     this.#assertSize(lesson);
@@ -136,9 +157,15 @@ export class ConsoleLessonController implements LessonController {
       lesson,
       env,
       language,
-      progress: this.#invocation.flags.restart ? { ...INITIAL_LESSON_PROGRESS, done: saved.done } : saved,
+      progress: this.#invocation.flags.restart
+        ? { ...INITIAL_LESSON_PROGRESS, done: saved.done }
+        : saved,
       signal: leaving.signal,
-      onShown: (shown) => this.#publish({ ...shown, ...(this.#onExercise && lesson.debug && { exercise: lesson.debug }) }),
+      onShown: (shown) =>
+        this.#publish({
+          ...shown,
+          ...(this.#onExercise && lesson.debug && { exercise: lesson.debug }),
+        }),
       onProgress: (updated) => progress.save(lesson.name, updated),
     });
     const voters = listVoters(this.#driver.status()).length;
@@ -163,7 +190,8 @@ export class ConsoleLessonController implements LessonController {
 }
 
 type LessonInvocation = CliCommandInvocation & { readonly flags: Partial<ProgramFlags['learn']> };
-type ProgressStore = typeof import('../../lab/commands/lesson-progress-store.ts').LessonProgressStore;
+type ProgressStore =
+  typeof import('../../lab/commands/lesson-progress-store.ts').LessonProgressStore;
 
 export function resolveLessonLanguage({ io, flags }: LessonInvocation): LessonLanguage {
   return detectUserLanguage(flags.lang ?? readUserSettings(io.env).lang, io.env);

@@ -17,7 +17,10 @@ export class Narrator {
   #line: string | null = null;
   #seq = 0;
 
-  /** Creates a narrator that shows scenarios in the console. `signal` ends the pauses between the scenario's sentences. */
+  /**
+   * Creates a narrator that shows scenarios in the console. `signal` ends the pauses between the
+   * scenario's sentences.
+   */
   constructor(speed: number, signal: AbortSignal) {
     this.#speed = speed;
     this.#signal = signal;
@@ -50,7 +53,10 @@ export class Narrator {
     };
   };
 
-  /** Merges the cluster's events with the scenario's sentences for the console's event list, and numbers them again. */
+  /**
+   * Merges the cluster's events with the scenario's sentences for the console's event list, and
+   * numbers them again.
+   */
   eventsOf(driver: ClusterDriver): ClusterDriver['onEvent'] {
     return (listener) => {
       for (const note of this.#notes) listener(note);
@@ -65,7 +71,9 @@ export class Narrator {
 
   /** Shows the scenario's result in the console. `failure` is null if the scenario succeeded. */
   end(failure: Error | null): void {
-    const [first = ''] = (failure?.message ?? 'The scenario has ended with the expected results.').split('\n');
+    const [first = ''] = (
+      failure?.message ?? 'The scenario has ended with the expected results.'
+    ).split('\n');
     this.#say(first);
     this.#note(first, failure === null ? 'info' : 'error');
   }
@@ -93,7 +101,15 @@ export class Narrator {
   }
 
   #note(text: string, severity: ClusterEvent['severity'] = 'info'): void {
-    const event: ClusterEvent = { seq: this.#next(), time: Date.now(), node: null, kind: 'note', severity, text, fault: null };
+    const event: ClusterEvent = {
+      seq: this.#next(),
+      time: Date.now(),
+      node: null,
+      kind: 'note',
+      severity,
+      text,
+      fault: null,
+    };
     this.#notes.push(event);
     for (const listener of this.#listeners) listener(event);
   }

@@ -1,4 +1,7 @@
-/** Opens the console. Only this file loads the console and Ink, its UI library, so all other commands start without them. */
+/**
+ * Opens the console. Only this file loads the console and Ink, its UI library, so all other
+ * commands start without them.
+ */
 
 import { z } from 'zod';
 import { overrideVariable } from '../../base/caller-environment.ts';
@@ -16,7 +19,10 @@ import { ConsoleLessonController } from './lesson-controller.ts';
 import { loadInk } from './load-ink.ts';
 import { ConsoleScenarioPlayer } from './scenario-player.ts';
 
-/** Loading the console's modules takes half of the start-up time, so it begins in advance where possible. */
+/**
+ * Loading the console's modules takes half of the start-up time, so it begins in advance where
+ * possible.
+ */
 async function importConsoleModule(): Promise<typeof import('../terminal/run.tsx')> {
   // With DEV=true, Ink would look for development tools and print a warning.
   overrideVariable('DEV', undefined);
@@ -38,7 +44,10 @@ function whyNoScreen({ io }: CliCommandInvocation): string | null {
   return io.env['TERM'] === 'dumb' ? 'TERM is dumb' : null;
 }
 
-/** Tells a user who has expected the console why lines appear instead, and how to get a command that returns. */
+/**
+ * Tells a user who has expected the console why lines appear instead, and how to get a command that
+ * returns.
+ */
 export function explainMissingScreen(invocation: ConsoleInvocation, advice: string): void {
   const cause = whyNoScreen(invocation);
   if (cause === null || invocation.globals.json || invocation.flags.plain === true) return;
@@ -47,23 +56,32 @@ export function explainMissingScreen(invocation: ConsoleInvocation, advice: stri
   );
 }
 
-/** Whether the user works with a screen reader: the option --screen-reader or Ink's variable INK_SCREEN_READER is set. */
+/**
+ * Whether the user works with a screen reader: the option --screen-reader or Ink's variable
+ * INK_SCREEN_READER is set.
+ */
 function isSpoken({ io, flags }: ConsoleInvocation): boolean {
   return flags.screenReader === true || io.env['INK_SCREEN_READER'] === 'true';
 }
 
 /** Loads the console's modules early. A failed load is reported when the console opens. */
 export async function preloadConsole(invocation: CliCommandInvocation): Promise<void> {
-  // Disables the compiled validators of zod: they pay off only after about a hundred values, and frequent messages are checked by
-  // hand.
+  // Disables the compiled validators of zod: they pay off only after about a hundred values, and
+  // frequent messages are checked by hand.
   z.config({ jitless: true });
   if (hasInteractiveTerminal(invocation) && !invocation.globals.json && !isSpoken(invocation))
     await importConsoleModule().catch(() => {});
 }
 
-/** Milliseconds for which the console waits for the status of all nodes before it opens without the missing ones. */
+/**
+ * Milliseconds for which the console waits for the status of all nodes before it opens without the
+ * missing ones.
+ */
 const FIRST_STATUS_MS = 150;
-/** A local process without a status counts as starting, so a busy machine gets the time to deliver the answers. */
+/**
+ * A local process without a status counts as starting, so a busy machine gets the time to deliver
+ * the answers.
+ */
 const FIRST_LOCAL_STATUS_MS = 2_000;
 
 export async function waitForInitialClusterStatus(driver: ClusterDriver): Promise<void> {
@@ -73,7 +91,10 @@ export async function waitForInitialClusterStatus(driver: ClusterDriver): Promis
       stop?.();
       resolve();
     };
-    const timer = setTimeout(settle, driver.status().dir === null ? FIRST_STATUS_MS : FIRST_LOCAL_STATUS_MS);
+    const timer = setTimeout(
+      settle,
+      driver.status().dir === null ? FIRST_STATUS_MS : FIRST_LOCAL_STATUS_MS,
+    );
     const stop = driver.onStatus?.(() => {
       if (hasStatus(driver)) settle();
     });
@@ -81,15 +102,22 @@ export async function waitForInitialClusterStatus(driver: ClusterDriver): Promis
   });
 }
 
-/** Whether the first cluster status is complete enough for the console to open: every node that may run has reported. */
+/**
+ * Whether the first cluster status is complete enough for the console to open: every node that may
+ * run has reported.
+ */
 function hasStatus(driver: ClusterDriver): boolean {
   const { nodes, dir } = driver.status();
   return nodes.every(
-    ({ silence, state, status }) => status !== null || silence !== undefined || (dir !== null && state !== 'up'),
+    ({ silence, state, status }) =>
+      status !== null || silence !== undefined || (dir !== null && state !== 'up'),
   );
 }
 
-/** Uses lines if there is no terminal. Closes the driver when the user leaves, and resolves with the exit code. */
+/**
+ * Uses lines if there is no terminal. Closes the driver when the user leaves, and resolves with the
+ * exit code.
+ */
 export async function showClusterUntilExit(
   invocation: ConsoleInvocation,
   driver: ClusterDriver,
@@ -98,11 +126,16 @@ export async function showClusterUntilExit(
   const { io, globals, flags } = invocation;
   const hasScreen = hasInteractiveTerminal(invocation) && !globals.json;
   // The full-screen console runs its own traffic.
-  const traffic = more.startsTraffic && (!hasScreen || isSpoken(invocation)) ? new TrafficGenerator(driver.kv) : null;
+  const traffic =
+    more.startsTraffic && (!hasScreen || isSpoken(invocation))
+      ? new TrafficGenerator(driver.kv)
+      : null;
   let exitCode: number | null = null;
   try {
     traffic?.start();
-    exitCode = await (hasScreen ? showOnScreen(invocation, driver, more) : streamEvents(io, driver, flags.plain === true));
+    exitCode = await (hasScreen
+      ? showOnScreen(invocation, driver, more)
+      : streamEvents(io, driver, flags.plain === true));
     return exitCode;
   } finally {
     await traffic?.stop();
@@ -111,19 +144,42 @@ export async function showClusterUntilExit(
   }
 }
 
-async function showOnScreen(invocation: ConsoleInvocation, driver: ClusterDriver, more: ModeOptions): Promise<number> {
+async function showOnScreen(
+  invocation: ConsoleInvocation,
+  driver: ClusterDriver,
+  more: ModeOptions,
+): Promise<number> {
   if (!isSpoken(invocation)) return showWithLessons(invocation, driver, more);
   const { runScreenReaderConsole } = await import('./screen-reader-announcer.ts');
   return runScreenReaderConsole(invocation, driver, more.writable !== false);
 }
 
-/** The nodes keep running if one of them cannot be saved, and the user does not want to lose its data. */
-async function closeDriver({ io, globals }: ConsoleInvocation, driver: ClusterDriver, hasQuit: boolean): Promise<void> {
-  if (driver.ownsNodes?.() !== true || driver.saveLastCopies === undefined || driver.detach === undefined) return driver.close();
+/**
+ * The nodes keep running if one of them cannot be saved, and the user does not want to lose its
+ * data.
+ */
+async function closeDriver(
+  { io, globals }: ConsoleInvocation,
+  driver: ClusterDriver,
+  hasQuit: boolean,
+): Promise<void> {
+  if (
+    driver.ownsNodes?.() !== true ||
+    driver.saveLastCopies === undefined ||
+    driver.detach === undefined
+  )
+    return driver.close();
 
   try {
     const copies = await driver.saveLastCopies(null);
-    if (await stopAfterSaving(copies, { io, mayAsk: hasQuit && !globals.yes, stop: () => driver.close() })) return;
+    if (
+      await stopAfterSaving(copies, {
+        io,
+        mayAsk: hasQuit && !globals.yes,
+        stop: () => driver.close(),
+      })
+    )
+      return;
     driver.detach();
     io.err.write('The nodes keep running.\n');
   } finally {
@@ -133,18 +189,36 @@ async function closeDriver({ io, globals }: ConsoleInvocation, driver: ClusterDr
 
 type ModeOptions = Pick<
   ConsoleOptions,
-  'writable' | 'startsTraffic' | 'warning' | 'replay' | 'narration' | 'torture' | 'lessons' | 'timers'
+  | 'writable'
+  | 'startsTraffic'
+  | 'warning'
+  | 'replay'
+  | 'narration'
+  | 'torture'
+  | 'lessons'
+  | 'timers'
 >;
 
-/** Shows the console with lessons and scenarios. Heals the faults that these have injected before the cluster driver closes. */
-async function showWithLessons(invocation: CliCommandInvocation, driver: ClusterDriver, more: ModeOptions): Promise<number> {
+/**
+ * Shows the console with lessons and scenarios. Heals the faults that these have injected before
+ * the cluster driver closes.
+ */
+async function showWithLessons(
+  invocation: CliCommandInvocation,
+  driver: ClusterDriver,
+  more: ModeOptions,
+): Promise<number> {
   if (more.replay !== undefined) return runFullScreenConsole(invocation, driver, more);
   const scenarios = new ConsoleScenarioPlayer(driver);
   const lessons = new ConsoleLessonController(invocation, driver, { scenarios });
   // Adds the scenario's texts to the cluster's events, so that the console lists both.
   const shown = { ...driver, onEvent: scenarios.narrator.eventsOf(driver) };
   try {
-    return await runFullScreenConsole(invocation, shown, { lessons, narration: scenarios.narrator.narration, ...more });
+    return await runFullScreenConsole(invocation, shown, {
+      lessons,
+      narration: scenarios.narrator.narration,
+      ...more,
+    });
   } finally {
     await lessons.leave();
     await scenarios.stop();
@@ -158,7 +232,10 @@ export async function runFullScreenConsole(
 ): Promise<number> {
   const settings = readUserSettings(io.env);
   if (io.input.isTTY) io.input.setRawMode(true);
-  const [{ runConsole }, { buildKeymap }] = await Promise.all([importConsoleModule(), import('../terminal/key-preferences.ts')]);
+  const [{ runConsole }, { buildKeymap }] = await Promise.all([
+    importConsoleModule(),
+    import('../terminal/key-preferences.ts'),
+  ]);
 
   const { exitCode, reason } = await runConsole(driver, {
     ascii: flags.ascii === true || (settings.ascii ?? needsAscii(io.env)),

@@ -1,10 +1,17 @@
-/** `replay FILE`: shows a recorded run in the console, or prints its events as lines without a terminal. */
+/**
+ * `replay FILE`: shows a recorded run in the console, or prints its events as lines without a
+ * terminal.
+ */
 
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
 import { recordedDriver } from '../../ops/cluster/recording/past-driver.ts';
 import type { ClusterRecording } from '../../ops/cluster/recording/recording.ts';
-import { InvalidRecordingError, loadClusterRecording, type OnStatus } from '../../ops/cluster/recording/recording-file.ts';
+import {
+  InvalidRecordingError,
+  loadClusterRecording,
+  type OnStatus,
+} from '../../ops/cluster/recording/recording-file.ts';
 import { type CliCommandInvocation, writeWithBackpressure } from '../../ops/terminal/io.ts';
 import { addEvents } from '../state/events.ts';
 import { addMetricsSample, NO_METRICS } from '../state/metrics.ts';
@@ -12,7 +19,9 @@ import { NO_PREDICTIONS, updatePredictions } from '../state/predictions.ts';
 import { formatEventLine } from './event-stream.ts';
 import { hasInteractiveTerminal, runFullScreenConsole } from './open-console.ts';
 
-export async function runReplayRecordingCommand(invocation: CliCommandInvocation<'replay'>): Promise<number> {
+export async function runReplayRecordingCommand(
+  invocation: CliCommandInvocation<'replay'>,
+): Promise<number> {
   const { io, globals, args, flags } = invocation;
   const file = args[0] ?? '';
   let metrics = NO_METRICS;
@@ -25,7 +34,8 @@ export async function runReplayRecordingCommand(invocation: CliCommandInvocation
   });
   const events = recording.events().map(({ event }) => event);
   if (!hasInteractiveTerminal(invocation) || globals.json) {
-    for (const event of events) await writeWithBackpressure(io.out, `${formatEventLine(event, flags.plain)}\n`);
+    for (const event of events)
+      await writeWithBackpressure(io.out, `${formatEventLine(event, flags.plain)}\n`);
     return 0;
   }
   const end = recording.span?.to ?? 0;
@@ -37,7 +47,8 @@ async function loadRecording(file: string, onStatus: OnStatus): Promise<ClusterR
   try {
     return await loadClusterRecording(file, onStatus);
   } catch (error) {
-    if (!(error instanceof InvalidRecordingError) && !(error instanceof Error && 'code' in error)) throw error;
+    if (!(error instanceof InvalidRecordingError) && !(error instanceof Error && 'code' in error))
+      throw error;
     throw new UsageError(`${file} cannot be replayed: ${error.message}`, {
       next: 'record save in the console writes such a file',
     });

@@ -1,4 +1,7 @@
-/** Plays a scenario in the console. Each sentence is shown above the keys and among the events, then executed. */
+/**
+ * Plays a scenario in the console. Each sentence is shown above the keys and among the events, then
+ * executed.
+ */
 
 import { toError } from '../../base/cluster-error.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
@@ -17,7 +20,10 @@ export interface ConsoleScenarioOptions {
   readonly leaving: AbortController;
 }
 
-/** Plays a scenario in the console. Resolves when the user leaves the console. An unfinished scenario has no report. */
+/**
+ * Plays a scenario in the console. Resolves when the user leaves the console. An unfinished
+ * scenario has no report.
+ */
 export async function runScenarioInConsole(
   invocation: CliCommandInvocation,
   script: ScenarioScript,
@@ -30,7 +36,10 @@ export async function runScenarioInConsole(
   const narrator = new Narrator(speed, leaving.signal);
   const driver = { ...withoutDetach(env.driver), onEvent: narrator.eventsOf(env.driver) };
   try {
-    const playing = runScenarioScript(script, () => Promise.resolve(env), { audience: narrator.audience, keepsEnv: true });
+    const playing = runScenarioScript(script, () => Promise.resolve(env), {
+      audience: narrator.audience,
+      keepsEnv: true,
+    });
     playing.then(
       ({ failure }) => narrator.end(failure),
       (error: unknown) => narrator.end(toError(error)),
@@ -38,7 +47,8 @@ export async function runScenarioInConsole(
     await runFullScreenConsole(invocation, driver, { narration: narrator.narration });
     leaving.abort();
     const result = await playing.catch((error: unknown): ScenarioResult => {
-      if (error instanceof Error && error.name === 'AbortError') return { outputs: [], failure: null };
+      if (error instanceof Error && error.name === 'AbortError')
+        return { outputs: [], failure: null };
       throw error;
     });
     if (result.failure !== null) io.err.write(`${result.failure.message}\n`);

@@ -1,4 +1,7 @@
-/** `:scenario` in the console: plays a scenario on the console's cluster. Its modules are loaded on first use. */
+/**
+ * `:scenario` in the console: plays a scenario on the console's cluster. Its modules are loaded on
+ * first use.
+ */
 
 import { toError } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -28,14 +31,19 @@ export class ConsoleScenarioPlayer {
     this.narrator = new Narrator(1, new AbortController().signal);
   }
 
-  /** Resolves once the scenario runs. With `ls`, returns the scenarios for this cluster size. Throws a UsageError. */
+  /**
+   * Resolves once the scenario runs. With `ls`, returns the scenarios for this cluster size. Throws
+   * a UsageError.
+   */
   async play(name: string): Promise<string> {
     const { loadBundledScenarios, readScenarioScript, scenarioNameFromPath } = await import(
       '../../lab/commands/scenario-files.ts'
     );
     if (name === 'ls') {
       const count = listVoters(this.#driver.status()).length;
-      const fitting = loadBundledScenarios().filter(({ shape }) => shape.nodes === count && shape.snapshotEntries === null);
+      const fitting = loadBundledScenarios().filter(
+        ({ shape }) => shape.nodes === count && shape.snapshotEntries === null,
+      );
       return fitting.map(({ file, title }) => `${scenarioNameFromPath(file)}  ${title}`).join('\n');
     }
     const { script } = readScenarioScript(name, null);
@@ -45,9 +53,13 @@ export class ConsoleScenarioPlayer {
     return '';
   }
 
-  /** Says what a scenario would do to the console's cluster. Throws a UsageError if it does not fit. */
+  /**
+   * Says what a scenario would do to the console's cluster. Throws a UsageError if it does not fit.
+   */
   async preview(name: string): Promise<string> {
-    const { describeChanges, readScenarioScript } = await import('../../lab/commands/scenario-files.ts');
+    const { describeChanges, readScenarioScript } = await import(
+      '../../lab/commands/scenario-files.ts'
+    );
     const { script } = readScenarioScript(name, null);
     const status = this.#driver.status();
     assertSuitable(this.#driver, 'scenario', onOwnCluster(name));
@@ -76,7 +88,9 @@ export class ConsoleScenarioPlayer {
     const next = onOwnCluster(name);
     assertVoterCount(this.#driver.status(), shape.nodes, 'the scenario', next);
     if (shape.snapshotEntries !== null)
-      throw new UsageError('the scenario needs a cluster that takes snapshots after few entries', { next });
+      throw new UsageError('the scenario needs a cluster that takes snapshots after few entries', {
+        next,
+      });
     assertPlayable(this.#driver, 'scenario', next);
   }
 
@@ -100,10 +114,12 @@ export class ConsoleScenarioPlayer {
         else this.#end(failure);
         if (driver.status().faults.length > 0) await driver.act({ type: 'heal', fault: null });
       })
-      // Errors while healing a scenario's faults are ignored: a cluster that no longer exists has no faults to heal.
+      // Errors while healing a scenario's faults are ignored: a cluster that no longer exists has
+      // no faults to heal.
       .catch(() => {});
     this.#running = { leaving, over };
   }
 }
 
-const onOwnCluster = (name: string): string => `play it on a cluster of its own: raftkv-tui scenario ${name} --live`;
+const onOwnCluster = (name: string): string =>
+  `play it on a cluster of its own: raftkv-tui scenario ${name} --live`;

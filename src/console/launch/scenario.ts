@@ -16,7 +16,11 @@ import {
   NO_NARRATION_DELAY,
 } from '../../lab/commands/scenario-pace.ts';
 import type { ScenarioEnvironmentFactory } from '../../lab/scenario/environment.ts';
-import { runScenarioScript, type ScenarioCallbacks, type ScenarioResult } from '../../lab/scenario/run.ts';
+import {
+  runScenarioScript,
+  type ScenarioCallbacks,
+  type ScenarioResult,
+} from '../../lab/scenario/run.ts';
 import { replaceExpectedOutputs, type ScenarioScript } from '../../lab/scenario/script.ts';
 import { ScenarioScriptError } from '../../lab/scenario/script-error.ts';
 import { VirtualEnvironment } from '../../lab/scenario/virtual-environment.ts';
@@ -42,7 +46,9 @@ interface Playback {
   readonly signal: AbortSignal;
 }
 
-export async function runScenarioCommand(invocation: CliCommandInvocation<'scenario'>): Promise<number> {
+export async function runScenarioCommand(
+  invocation: CliCommandInvocation<'scenario'>,
+): Promise<number> {
   const { io, args, flags } = invocation;
   if (args.length === 1 && args[0] === 'ls') return list(invocation);
   const stepping = flags.step ? createEnterPacer(io) : null;
@@ -52,7 +58,11 @@ export async function runScenarioCommand(invocation: CliCommandInvocation<'scena
       const leaving = new AbortController();
       const { script } = readScenarioScript(args[0] ?? '', flags.nodes);
       const open = await openerOf(invocation, AbortSignal.any([interrupt.signal, leaving.signal]));
-      const result = await runScenarioInConsole(invocation, script, { open, speed: flags.speed ?? 1, leaving });
+      const result = await runScenarioInConsole(invocation, script, {
+        open,
+        speed: flags.speed ?? 1,
+        leaving,
+      });
       return exitCodeOf([{ result }]);
     }
     const open = await openerOf(invocation, interrupt.signal);
@@ -67,11 +77,15 @@ export async function runScenarioCommand(invocation: CliCommandInvocation<'scena
   }
 }
 
-async function playAll(invocation: CliCommandInvocation<'scenario'>, playback: Playback): Promise<number> {
+async function playAll(
+  invocation: CliCommandInvocation<'scenario'>,
+  playback: Playback,
+): Promise<number> {
   const { io, globals, args, flags } = invocation;
   const update = flags.update;
   const read = args.map((name) => readScenarioScript(name, flags.nodes));
-  const builtIn = update && isExecutable() ? read.find((_, at) => !isScenarioPath(args[at] ?? '')) : undefined;
+  const builtIn =
+    update && isExecutable() ? read.find((_, at) => !isScenarioPath(args[at] ?? '')) : undefined;
   if (builtIn !== undefined)
     throw new UsageError('--update cannot change a scenario inside the executable', {
       next: `run raftkv-tui unpack, and name its copy ${builtIn.script.file}`,
@@ -86,7 +100,8 @@ async function playAll(invocation: CliCommandInvocation<'scenario'>, playback: P
     });
     const one = { script, result, tookMs: performance.now() - startedAt };
     runs.push(one);
-    if (update && result.failure === null) writeFileSync(script.file, replaceExpectedOutputs(script, text, result.outputs));
+    if (update && result.failure === null)
+      writeFileSync(script.file, replaceExpectedOutputs(script, text, result.outputs));
     if (!globals.json) await printLinesOrJson(io, globals, summaryLines(one), null);
   }
   if (globals.json) await printLinesOrJson(io, globals, [], { scenarios: runs.map(runJson) });
@@ -105,12 +120,18 @@ async function openerOf(
   signal: AbortSignal,
 ): Promise<ScenarioEnvironmentFactory> {
   if (!flags.live) return (shape) => VirtualEnvironment.open(shape);
-  const { adoptClusterForScenario, startScenarioCluster } = await import('../../lab/scenario/live-cluster.ts');
+  const { adoptClusterForScenario, startScenarioCluster } = await import(
+    '../../lab/scenario/live-cluster.ts'
+  );
   if (globals.named?.cluster == null) return (shape) => startScenarioCluster(shape, signal);
-  return async (shape) => adoptClusterForScenario(await io.open(globals, { watch: true }), shape, signal);
+  return async (shape) =>
+    adoptClusterForScenario(await io.open(globals, { watch: true }), shape, signal);
 }
 
-/** --speed sets the pauses between sentences. Without it, only --live on a terminal pauses, at reading speed. */
+/**
+ * --speed sets the pauses between sentences. Without it, only --live on a terminal pauses, at
+ * reading speed.
+ */
 function createPacer({ io, flags }: CliCommandInvocation<'scenario'>): NarrationPacer {
   if (flags.speed !== null) return createReadingPacer(flags.speed);
   return flags.live && io.out.isTTY === true ? createReadingPacer(1) : NO_NARRATION_DELAY;
@@ -125,12 +146,19 @@ function createCallbacks(
     onSentence: async (sentence) => {
       signal.throwIfAborted();
       const { statement, text } = sentence;
-      if (prints) await printLinesOrJson(io, globals, [statement.type === 'say' ? statement.text : `> ${text}`], null);
+      if (prints)
+        await printLinesOrJson(
+          io,
+          globals,
+          [statement.type === 'say' ? statement.text : `> ${text}`],
+          null,
+        );
       if (statement.type === 'say') await pace(statement.text, statement.asks, signal);
     },
     onParagraph: (lines) => pace(lines.join(' '), false, signal),
     onOutput: async (lines) => {
-      if (prints) await printLinesOrJson(io, globals, [...lines.map((line) => `    ${line}`)], null);
+      if (prints)
+        await printLinesOrJson(io, globals, [...lines.map((line) => `    ${line}`)], null);
     },
   };
 }
@@ -138,9 +166,16 @@ function createCallbacks(
 async function list({ io, globals }: CliCommandInvocation<'scenario'>): Promise<number> {
   const scripts = loadBundledScenarios();
   const width = Math.max(0, ...scripts.map(({ file }) => scenarioNameFromPath(file).length));
-  const lines = scripts.map(({ file, title }) => `${scenarioNameFromPath(file).padEnd(width)}  ${title}`);
+  const lines = scripts.map(
+    ({ file, title }) => `${scenarioNameFromPath(file).padEnd(width)}  ${title}`,
+  );
   await printLinesOrJson(io, globals, lines, {
-    scenarios: scripts.map(({ file, title, shape: { nodes } }) => ({ name: scenarioNameFromPath(file), title, nodes, file })),
+    scenarios: scripts.map(({ file, title, shape: { nodes } }) => ({
+      name: scenarioNameFromPath(file),
+      title,
+      nodes,
+      file,
+    })),
   });
   return 0;
 }
@@ -153,7 +188,13 @@ function summaryLines({ script, result: { failure }, tookMs }: ScenarioRun): rea
 function runJson({ script, result: { failure }, tookMs }: ScenarioRun): object {
   const { file, title, shape } = script;
   const problem =
-    failure === null ? null : { line: failure.line, problem: failure.problem, seen: 'seen' in failure ? failure.seen : [] };
+    failure === null
+      ? null
+      : {
+          line: failure.line,
+          problem: failure.problem,
+          seen: 'seen' in failure ? failure.seen : [],
+        };
   return {
     name: scenarioNameFromPath(file),
     file,

@@ -18,7 +18,10 @@ import { SpokenJourney } from './spoken-journey.ts';
 import { announceStaleKeys } from './spoken-keys.ts';
 import { createPredictionAnnouncer, type PredictionAnnouncer } from './spoken-predictions.ts';
 
-/** Milliseconds for which a change of the cluster state must last before the screen reader announces it. */
+/**
+ * Milliseconds for which a change of the cluster state must last before the screen reader announces
+ * it.
+ */
 const SETTLE_MS = 1_000;
 
 export async function runScreenReaderConsole(
@@ -32,13 +35,24 @@ export async function runScreenReaderConsole(
     if (/^(p|play)$/i.test(line)) return describeLastElection(driver);
     return /^(j|journey)$/i.test(line) ? journey.answer() : null;
   };
-  const session: ShellSession = new ShellSession(io, { ...globals, color: false }, driver, shellHistoryPath(io.env), {
-    ...limits,
-    spoken: true,
-    answerLine,
-    observeCommand: () => journey.observeCommand(),
-  });
-  const speaker = new ScreenReaderAnnouncer(driver, (text) => session.announce(text), Date.now, globals.clusterFlags);
+  const session: ShellSession = new ShellSession(
+    io,
+    { ...globals, color: false },
+    driver,
+    shellHistoryPath(io.env),
+    {
+      ...limits,
+      spoken: true,
+      answerLine,
+      observeCommand: () => journey.observeCommand(),
+    },
+  );
+  const speaker = new ScreenReaderAnnouncer(
+    driver,
+    (text) => session.announce(text),
+    Date.now,
+    globals.clusterFlags,
+  );
   speaker.start();
   try {
     return await session.run();
@@ -48,7 +62,10 @@ export async function runScreenReaderConsole(
   }
 }
 
-/** Announces important events and each lasting change. A fault has three announcements: forecast, outcome and new state. */
+/**
+ * Announces important events and each lasting change. A fault has three announcements: forecast,
+ * outcome and new state.
+ */
 export class ScreenReaderAnnouncer {
   readonly #driver: ClusterDriver;
   readonly #clusterFlags: TypedFlags;
@@ -61,7 +78,12 @@ export class ScreenReaderAnnouncer {
   #offer: 'not yet' | 'due' | 'made' = 'not yet';
   #timer: NodeJS.Timeout | null = null;
 
-  constructor(driver: ClusterDriver, say: (text: string) => void, wall: () => number = Date.now, clusterFlags: TypedFlags = {}) {
+  constructor(
+    driver: ClusterDriver,
+    say: (text: string) => void,
+    wall: () => number = Date.now,
+    clusterFlags: TypedFlags = {},
+  ) {
     this.#driver = driver;
     this.#clusterFlags = clusterFlags;
     this.#say = say;
@@ -70,7 +92,8 @@ export class ScreenReaderAnnouncer {
 
   start(): void {
     this.#sayState();
-    // True while `onEvent` replays earlier events to the new listener; the screen reader does not announce those.
+    // True while `onEvent` replays earlier events to the new listener; the screen reader does not
+    // announce those.
     let past = true;
     this.#stops.push(
       this.#driver.onEvent((event) => {
@@ -98,7 +121,11 @@ export class ScreenReaderAnnouncer {
   }
 
   #settle(): void {
-    if (this.#timer !== null || (this.#pending.length === 0 && this.#diagnosis() === this.#lastSpoken)) return;
+    if (
+      this.#timer !== null ||
+      (this.#pending.length === 0 && this.#diagnosis() === this.#lastSpoken)
+    )
+      return;
     this.#timer = setTimeout(() => {
       this.#timer = null;
       this.#announce();
@@ -109,7 +136,8 @@ export class ScreenReaderAnnouncer {
     const unexpected = this.#pending.filter(({ time }) => !this.#predictions.explains(time));
     this.#pending = [];
     for (const event of unexpected) this.#say(describeEvent(event));
-    // While the outcome of a fault is pending, the screen reader announces the cluster state only after it.
+    // While the outcome of a fault is pending, the screen reader announces the cluster state only
+    // after it.
     if (this.#predictions.isMeasuring()) {
       this.#settle();
       return;
@@ -134,7 +162,8 @@ export class ScreenReaderAnnouncer {
     const { leader, term } = context.status;
     // The screen has these facts in its first line and on its cards.
     if (first === undefined || severity === 'info') return texts[0];
-    if (!isOutage(first)) return leader === null ? texts[0] : `${leader} leads term ${term}. ${texts[0]}`;
+    if (!isOutage(first))
+      return leader === null ? texts[0] : `${leader} leads term ${term}. ${texts[0]}`;
     const causes = listCauses(first, findings).map(({ text }) => text);
     return [describeFinding(first), ...causes, nextStepOf(context, first)].join(' ');
   }
@@ -150,7 +179,12 @@ export class ScreenReaderAnnouncer {
 /** Votes and new followers are details, which `why` explains. */
 function isAnnounced({ kind, severity, raft }: ClusterEvent): boolean {
   if (kind === 'vote') return false;
-  return severity !== 'info' || kind === 'fault' || kind === 'note' || (raft?.type === 'role' && raft.role === 'leader');
+  return (
+    severity !== 'info' ||
+    kind === 'fault' ||
+    kind === 'note' ||
+    (raft?.type === 'role' && raft.role === 'leader')
+  );
 }
 
 function describeEvent({ time, node, kind, text }: ClusterEvent): string {

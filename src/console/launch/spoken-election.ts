@@ -1,4 +1,6 @@
-/** For screen readers: the steps of the last election, which the screen plays one after the other. */
+/**
+ * For screen readers: the steps of the last election, which the screen plays one after the other.
+ */
 
 import type { ClusterDriver, ClusterEvent } from '../../ops/cluster/driver.ts';
 import { sortByCause } from '../../ops/explain/causal-order.ts';
@@ -15,7 +17,14 @@ export function describeLastElection(driver: ClusterDriver): readonly string[] {
   if (!doesClusterReportLogEntries(status)) return [NO_VOTES];
   const events: ClusterEvent[] = [];
   driver.onEvent((event) => events.push(event))();
-  const steps = listLastElectionSteps(sortByCause(events), listVoters(status).length, findCommittedTerm(status));
+  const steps = listLastElectionSteps(
+    sortByCause(events),
+    listVoters(status).length,
+    findCommittedTerm(status),
+  );
   if (steps.length === 0) return ['No election is recorded.'];
-  return ['The last election:', ...steps.map(({ text }, i) => `Step ${i + 1} of ${steps.length}. ${text}`)];
+  return [
+    'The last election:',
+    ...steps.map(({ text }, i) => `Step ${i + 1} of ${steps.length}. ${text}`),
+  ];
 }

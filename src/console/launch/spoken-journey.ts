@@ -8,7 +8,10 @@ import type { Timers } from '../state/pane.ts';
 
 const OFFER = 'To hear how your last write was replicated, type J and press Enter.';
 
-/** For screen readers: the sentences of the last typed write's journey. They are offered once, after the first write that has one. */
+/**
+ * For screen readers: the sentences of the last typed write's journey. They are offered once, after
+ * the first write that has one.
+ */
 export class SpokenJourney {
   readonly #recorder: JourneyRecorder;
   readonly #feed: MessageFeed | undefined;
@@ -34,7 +37,9 @@ export class SpokenJourney {
     const found = this.#found;
     this.#isAwaited = found === 'pending';
     if (!isJourney(found)) return [NO_JOURNEY_TEXTS[found]];
-    const steps = describeJourney(found).map((text, i, all) => `Step ${i + 1} of ${all.length}. ${text}`);
+    const steps = describeJourney(found).map(
+      (text, i, all) => `Step ${i + 1} of ${all.length}. ${text}`,
+    );
     return [`The journey of entry ${found.index}:`, ...steps, ...describeTimes(found)];
   }
 
@@ -59,5 +64,8 @@ function describeTimes({ commit, legs, endMs }: Journey): readonly string[] {
       ? `The trace ends at ${formatPreciseTime(endMs)}, before an answer from ${node}.`
       : `${node} answered after ${formatPreciseTime(answeredMs)}.`,
   );
-  return [`The commit took ${commit.cause === 'answer' ? '' : 'at most '}${formatPreciseTime(commit.atMs)}.`, ...answers];
+  return [
+    `The commit took ${commit.cause === 'answer' ? '' : 'at most '}${formatPreciseTime(commit.atMs)}.`,
+    ...answers,
+  ];
 }

@@ -1,4 +1,7 @@
-/** For screen readers: says which values differ on nodes that are cut off or far behind, as the first view shows them. */
+/**
+ * For screen readers: says which values differ on nodes that are cut off or far behind, as the
+ * first view shows them.
+ */
 
 import { sanitizeUntrustedText } from '../../base/text/cell-width.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
@@ -19,7 +22,10 @@ import { groupByAnswers, type NodeKeys, valueOn } from '../state/stale-keys.ts';
 import { isTrafficKey } from '../state/traffic-generator.ts';
 
 const READ_EVERY_MS = 1_000;
-/** Each key is announced once, and only so many until the nodes agree again. A busy store would drown everything else. */
+/**
+ * Each key is announced once, and only so many until the nodes agree again. A busy store would
+ * drown everything else.
+ */
 const MAX_ANNOUNCED = 8;
 const TEXT_CELLS = 60;
 
@@ -38,8 +44,18 @@ export function announceStaleKeys(driver: ClusterDriver, say: (text: string) => 
     metrics = addMetricsSample(metrics, status, wall);
     const source = findKeySource({ status, metrics, moment: null, now: performance.now(), wall });
     if (source?.stale.length === 0) announced.clear();
-    if (source === null || source.stale.length === 0 || isSameSource(source, read) || announced.size >= MAX_ANNOUNCED) return 0;
-    const comparison = await compareKeys(driver.kv, { ...source, isPast: false, known: null }, copies);
+    if (
+      source === null ||
+      source.stale.length === 0 ||
+      isSameSource(source, read) ||
+      announced.size >= MAX_ANNOUNCED
+    )
+      return 0;
+    const comparison = await compareKeys(
+      driver.kv,
+      { ...source, isPast: false, known: null },
+      copies,
+    );
     read = isIncomplete(comparison) ? null : source;
     copies = comparison.copies;
     for (const [key, sentence] of describeDifferences(comparison, source.node)) {
@@ -60,12 +76,18 @@ export function announceStaleKeys(driver: ClusterDriver, say: (text: string) => 
   };
 }
 
-function describeDifferences(comparison: KeyComparison, node: string): readonly (readonly [key: string, sentence: string])[] {
-  const describe = (kv: KeyValue | null): string => (kv === null ? 'not there' : `"${summarizeValue(kv.value, TEXT_CELLS)}"`);
+function describeDifferences(
+  comparison: KeyComparison,
+  node: string,
+): readonly (readonly [key: string, sentence: string])[] {
+  const describe = (kv: KeyValue | null): string =>
+    kv === null ? 'not there' : `"${summarizeValue(kv.value, TEXT_CELLS)}"`;
   return listKeys(comparison).flatMap(({ key, kv }) => {
     const others = groupByAnswers(comparison.copies, [key]).flatMap((side) => {
       const own = valueOn(side, key);
-      return own === undefined || own?.value === kv?.value ? [] : `${describe(own)} on ${joinWithConjunction(side.nodes)}`;
+      return own === undefined || own?.value === kv?.value
+        ? []
+        : `${describe(own)} on ${joinWithConjunction(side.nodes)}`;
     });
     const sentence = `The key ${sanitizeUntrustedText(key, TEXT_CELLS)} is ${describe(kv)} on ${node}, but ${others.join(', and ')}.`;
     return others.length === 0 || isTrafficKey(key) ? [] : [[key, sentence] as const];

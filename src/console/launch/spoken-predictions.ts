@@ -1,4 +1,7 @@
-/** For screen readers: announces the forecast of each injected fault, and its outcome as soon as it is known. */
+/**
+ * For screen readers: announces the forecast of each injected fault, and its outcome as soon as it
+ * is known.
+ */
 
 import type { ClusterEvent, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { formatFaultForecast } from '../../ops/explain/forecast.ts';
@@ -14,14 +17,23 @@ const MAX_EVENTS = 1_024;
 export interface PredictionAnnouncer {
   status(status: ClusterStatus): void;
   event(event: ClusterEvent): void;
-  /** Whether the outcome of an announced fault is not known yet. The screen reader then announces no cluster state. */
+  /**
+   * Whether the outcome of an announced fault is not known yet. The screen reader then announces no
+   * cluster state.
+   */
   isMeasuring(): boolean;
-  /** Whether an event at this time is an effect of an announced fault, and so is not announced itself. */
+  /**
+   * Whether an event at this time is an effect of an announced fault, and so is not announced
+   * itself.
+   */
   explains(time: number): boolean;
   stop(): void;
 }
 
-/** The period in which cluster events are effects of one fault. `to` is null until the fault's outcome is known. */
+/**
+ * The period in which cluster events are effects of one fault. `to` is null until the fault's
+ * outcome is known.
+ */
 interface MeasuredPeriod {
   readonly from: number;
   readonly to: number | null;
@@ -30,7 +42,10 @@ interface MeasuredPeriod {
 /** A process exit can be seen before the fault that caused it is recorded. */
 const CLOCK_TOLERANCE_MS = 1_000;
 
-export function createPredictionAnnouncer(say: (text: string) => void, wall: () => number = Date.now): PredictionAnnouncer {
+export function createPredictionAnnouncer(
+  say: (text: string) => void,
+  wall: () => number = Date.now,
+): PredictionAnnouncer {
   let predictions = NO_PREDICTIONS;
   let events: readonly ClusterEvent[] = [];
   let phases: readonly Phase[] = [];
@@ -42,19 +57,27 @@ export function createPredictionAnnouncer(say: (text: string) => void, wall: () 
       const period = periods.get(prediction.fault.id);
       if (period === undefined || period.to !== null) continue;
       const isOpen =
-        canOutcomeChange(prediction, wall()) && evaluatePrediction(prediction, { events, phases }, wall()).verdict === 'open';
-      if (prediction.reported !== null || !isOpen) periods.set(prediction.fault.id, { ...period, to: wall() });
+        canOutcomeChange(prediction, wall()) &&
+        evaluatePrediction(prediction, { events, phases }, wall()).verdict === 'open';
+      if (prediction.reported !== null || !isOpen)
+        periods.set(prediction.fault.id, { ...period, to: wall() });
     }
   };
   const observe = (): void => {
-    for (const { prediction, outcome, verdict } of unreportedOutcomes(predictions, { events, phases }, wall())) {
+    for (const { prediction, outcome, verdict } of unreportedOutcomes(
+      predictions,
+      { events, phases },
+      wall(),
+    )) {
       predictions = markReported(predictions, prediction, verdict);
       say(`Outcome ${formatOutcome(prediction, outcome)}.`);
     }
     closePeriods();
     if (
       timer !== null ||
-      !predictions.list.some((prediction) => prediction.reported === null && canOutcomeChange(prediction, wall()))
+      !predictions.list.some(
+        (prediction) => prediction.reported === null && canOutcomeChange(prediction, wall()),
+      )
     )
       return;
     timer = setTimeout(() => {
@@ -66,7 +89,10 @@ export function createPredictionAnnouncer(say: (text: string) => void, wall: () 
 
   return {
     status: (status) => {
-      phases = addPhase(phases, status, wall(), { events, previousAt: predictions.statuses.at(-1)?.at ?? wall() });
+      phases = addPhase(phases, status, wall(), {
+        events,
+        previousAt: predictions.statuses.at(-1)?.at ?? wall(),
+      });
       const before = predictions.list;
       predictions = updatePredictions(predictions, status, wall());
       for (const { fault, forecast } of predictions.list) {
@@ -83,7 +109,10 @@ export function createPredictionAnnouncer(say: (text: string) => void, wall: () 
       closePeriods();
       return [...periods.values()].some(({ to }) => to === null);
     },
-    explains: (time) => [...periods.values()].some(({ from, to }) => time >= from && time <= (to ?? Number.POSITIVE_INFINITY)),
+    explains: (time) =>
+      [...periods.values()].some(
+        ({ from, to }) => time >= from && time <= (to ?? Number.POSITIVE_INFINITY),
+      ),
     stop: () => {
       if (timer !== null) clearTimeout(timer);
     },

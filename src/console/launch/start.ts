@@ -34,10 +34,14 @@ const EXIT_INTERRUPTED = 130;
 const RESPONSE_TIMEOUT_MS = 3_000;
 const RETRY_MS = 20;
 const EMPTIED = 'No node had any data, so the store is empty.';
-const OLDER_THAN_SAVED = 'A saved backup has writes that the store lacks. Quit to see how to restore it.';
-const EMPTIED_ADVICE = 'If you did not intend that, stop the cluster, and put its data folders back or restore a backup.';
+const OLDER_THAN_SAVED =
+  'A saved backup has writes that the store lacks. Quit to see how to restore it.';
+const EMPTIED_ADVICE =
+  'If you did not intend that, stop the cluster, and put its data folders back or restore a backup.';
 
-export async function runStartClusterCommand(invocation: CliCommandInvocation<'start'>): Promise<number> {
+export async function runStartClusterCommand(
+  invocation: CliCommandInvocation<'start'>,
+): Promise<number> {
   const { io, globals, flags } = invocation;
   if (flags.traffic && flags.detach)
     throw new UsageError('--traffic needs the console, and --detach opens none', {
@@ -52,7 +56,12 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   let started: StartedCluster;
   try {
     started = await startCluster(
-      { ...wanted, detach, signal: interrupt.signal, beforeChange: () => assertClusterNotReadOnly(io.env, globals.cluster) },
+      {
+        ...wanted,
+        detach,
+        signal: interrupt.signal,
+        beforeChange: () => assertClusterNotReadOnly(io.env, globals.cluster),
+      },
       progressReporter(line, () => void preload(invocation, detach).catch(() => {})),
     );
   } catch (error) {
@@ -73,8 +82,10 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   if (started.wasEmptied) io.err.write(`warning: ${EMPTIED} ${EMPTIED_ADVICE}\n`);
   const isOlderThanSaved = await warnIfOlderThanSaved(invocation, started);
   if (detach) return printSummary(invocation, started);
-  for (const problem of started.problems) io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
-  if (started.hold?.ownsNodes !== true) io.err.write('The nodes were already running and will keep running.\n');
+  for (const problem of started.problems)
+    io.err.write(`${escapeForTerminal(`${problem.node} ${problem.reason}`)}\n`);
+  if (started.hold?.ownsNodes !== true)
+    io.err.write('The nodes were already running and will keep running.\n');
   // On a busy machine this takes seconds.
   if (line.isLive) line.show(`${started.leader} leads term ${started.term}; opening the console`);
   const driver = await prepareConsole(invocation, started).finally(() => line.end());
@@ -87,7 +98,10 @@ export async function runStartClusterCommand(invocation: CliCommandInvocation<'s
   });
 }
 
-/** Resolves with whether it has warned. A usual start has no saved files, and must not wait for their reader to load. */
+/**
+ * Resolves with whether it has warned. A usual start has no saved files, and must not wait for
+ * their reader to load.
+ */
 async function warnIfOlderThanSaved(
   { io }: CliCommandInvocation<'start'>,
   { dir, file, revision }: StartedCluster,
@@ -99,17 +113,25 @@ async function warnIfOlderThanSaved(
   return lines.length > 0;
 }
 
-async function prepareConsole(invocation: CliCommandInvocation<'start'>, started: StartedCluster): Promise<ClusterDriver> {
-  const [{ openAnyLocalCluster }, { preloadConsole, waitForInitialClusterStatus }] = await importConsole();
+async function prepareConsole(
+  invocation: CliCommandInvocation<'start'>,
+  started: StartedCluster,
+): Promise<ClusterDriver> {
+  const [{ openAnyLocalCluster }, { preloadConsole, waitForInitialClusterStatus }] =
+    await importConsole();
   const loaded = preloadConsole(invocation);
-  const opened = await openAnyLocalCluster(started.file.name, { ...homeOption(invocation.globals), ...started.hold });
+  const opened = await openAnyLocalCluster(started.file.name, {
+    ...homeOption(invocation.globals),
+    ...started.hold,
+  });
   const driver = protectWrites(opened, { env: invocation.io.env, isOpen: true });
   await Promise.all([waitForInitialClusterStatus(driver), loaded]);
   return driver;
 }
 
 /** Loads the console's modules while the nodes start: both take about the same time. */
-const importConsole = () => Promise.all([import('../../ops/terminal/open-local.ts'), import('./open-console.ts')]);
+const importConsole = () =>
+  Promise.all([import('../../ops/terminal/open-local.ts'), import('./open-console.ts')]);
 
 async function preload(invocation: CliCommandInvocation<'start'>, detach: boolean): Promise<void> {
   if (!detach) await (await importConsole())[1].preloadConsole(invocation);
@@ -119,18 +141,33 @@ async function preload(invocation: CliCommandInvocation<'start'>, detach: boolea
 const NON_ETCD_OPTIONS = ['leaseReads', 'history', 'operationLog', 'etcdApi'] as const;
 
 /** Selects etcd as the engine if `--engine etcd` is given, or if the existing cluster runs etcd. */
-async function engineOption({ globals, flags }: CliCommandInvocation<'start'>): Promise<Pick<StartClusterOptions, 'engine'>> {
+async function engineOption({
+  globals,
+  flags,
+}: CliCommandInvocation<'start'>): Promise<Pick<StartClusterOptions, 'engine'>> {
   const wanted = flags.engine;
-  const found = wanted === 'etcd' ? null : await readClusterConfig(resolveClusterDir(clusterSelectionFromOptions(globals)));
+  const found =
+    wanted === 'etcd'
+      ? null
+      : await readClusterConfig(resolveClusterDir(clusterSelectionFromOptions(globals)));
   if (wanted !== 'etcd' && found?.engine !== 'etcd') return {};
   const foreign = NON_ETCD_OPTIONS.find((name) => flags[name] !== null && flags[name] !== false);
-  if (foreign !== undefined) throw new UsageError(`etcd has no such option: ${foreign}`, { next: 'start --engine etcd --help' });
-  const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import('../../ops/etcd/local-etcd.ts');
+  if (foreign !== undefined)
+    throw new UsageError(`etcd has no such option: ${foreign}`, {
+      next: 'start --engine etcd --help',
+    });
+  const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import(
+    '../../ops/etcd/local-etcd.ts'
+  );
   assertEtcdInstalled();
   return { engine: LOCAL_ETCD_CLUSTER_ENGINE };
 }
 
-function startOptions({ globals, args: [count], flags }: CliCommandInvocation<'start'>): StartClusterOptions {
+function startOptions({
+  globals,
+  args: [count],
+  flags,
+}: CliCommandInvocation<'start'>): StartClusterOptions {
   const { basePort, snapshotEntries, history, operationLog } = flags;
   return {
     ...clusterSelectionFromOptions(globals),
@@ -147,8 +184,14 @@ function homeOption(globals: CliCommandInvocation['globals']): { readonly home?:
   return globals.home === null ? {} : { home: globals.home };
 }
 
-/** Returns a callback that prints the progress of a cluster start. It calls `onSpawned` once all nodes are launched. */
-function progressReporter(line: StatusLine, onSpawned: () => void): (progress: ClusterStartProgress) => void {
+/**
+ * Returns a callback that prints the progress of a cluster start. It calls `onSpawned` once all
+ * nodes are launched.
+ */
+function progressReporter(
+  line: StatusLine,
+  onSpawned: () => void,
+): (progress: ClusterStartProgress) => void {
   let total = 0;
   let spawned = 0;
   const loading = new Map<string, string>();
@@ -169,22 +212,31 @@ function progressReporter(line: StatusLine, onSpawned: () => void): (progress: C
   };
 }
 
-async function printSummary(invocation: CliCommandInvocation<'start'>, started: StartedCluster): Promise<number> {
+async function printSummary(
+  invocation: CliCommandInvocation<'start'>,
+  started: StartedCluster,
+): Promise<number> {
   const { io, globals } = invocation;
   const { file, leader, term, created, launched, problems, tookMs } = started;
-  const advise = (command: string): string => formatLine('argv', command, [], globals.clusterFlags, findOwnCommand(io.env));
+  const advise = (command: string): string =>
+    formatLine('argv', command, [], globals.clusterFlags, findOwnCommand(io.env));
   const howResumed = started.wasEmptied ? 'started empty' : 'resumed';
   const howLaunched = created ? 'created' : howResumed;
   const what = launched.length === 0 ? 'was running' : howLaunched;
   const count = file.nodes.length;
-  const nodes = problems.length === 0 ? formatCountWithNoun(count, 'node') : `${count - problems.length} of ${count} nodes serve`;
+  const nodes =
+    problems.length === 0
+      ? formatCountWithNoun(count, 'node')
+      : `${count - problems.length} of ${count} nodes serve`;
   const reasonOf = (id: string): string => problems.find(({ node }) => node === id)?.reason ?? '';
   const lines = [
     `${file.name} ${what}: ${nodes}, ${leader} leads term ${term}, ready in ${formatPreciseTime(tookMs)}`,
     ...file.nodes.map((node) => `  ${node.id}  ${node.url}  ${reasonOf(node.id)}`.trimEnd()),
     `  put:    ${advise('put hello world')}`,
     `  watch:  ${advise('attach')}`,
-    ...(file.options.etcdApi === undefined ? [] : [`  etcd:   ${USER_SHELL.evaluate(advise('env'))}; etcdctl put hello world`]),
+    ...(file.options.etcdApi === undefined
+      ? []
+      : [`  etcd:   ${USER_SHELL.evaluate(advise('env'))}; etcdctl put hello world`]),
     `  stop:   ${advise('stop')}`,
   ];
   if (!globals.json) {
@@ -202,12 +254,17 @@ async function printSummary(invocation: CliCommandInvocation<'start'>, started: 
   return 0;
 }
 
-/** Waits up to 3 s until every running node has answered: a majority may serve requests before the others do. */
+/**
+ * Waits up to 3 s until every running node has answered: a majority may serve requests before the
+ * others do.
+ */
 async function refreshAll(driver: ClusterDriver): Promise<void> {
   const deadline = performance.now() + RESPONSE_TIMEOUT_MS;
   for (;;) {
     await driver.refresh(1_000);
-    const isPending = driver.status().nodes.some(({ state, status }) => state === 'up' && status === null);
+    const isPending = driver
+      .status()
+      .nodes.some(({ state, status }) => state === 'up' && status === null);
     if (!isPending || performance.now() > deadline) return;
     await sleep(RETRY_MS);
   }

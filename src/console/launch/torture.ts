@@ -1,4 +1,6 @@
-/** `torture`: puts a fresh cluster of real processes under load and faults, and prints a verdict. */
+/**
+ * `torture`: puts a fresh cluster of real processes under load and faults, and prints a verdict.
+ */
 
 import { randomInt } from 'node:crypto';
 import { mkdtemp } from 'node:fs/promises';
@@ -20,7 +22,11 @@ import {
 import { runOperatorCommand } from '../../lab/torture/operator/command.ts';
 import { startTortureCluster, type TortureCluster } from '../../lab/torture/own-cluster.ts';
 import type { TortureProgress } from '../../lab/torture/progress.ts';
-import { createTortureReport, type TortureReport, tortureReportRows } from '../../lab/torture/report.ts';
+import {
+  createTortureReport,
+  type TortureReport,
+  tortureReportRows,
+} from '../../lab/torture/report.ts';
 import type { TortureOptions, TortureResult } from '../../lab/torture/result.ts';
 import { TortureResultWriter } from '../../lab/torture/result-writer.ts';
 import { TortureRun } from '../../lab/torture/run.ts';
@@ -31,7 +37,11 @@ import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
 import { StatusLine } from '../../ops/terminal/status-line.ts';
 import { hasInteractiveTerminal } from './open-console.ts';
-import { type CompletedTortureRun, type RunTortureTestFunction, runTortureInConsole } from './torture-console.ts';
+import {
+  type CompletedTortureRun,
+  type RunTortureTestFunction,
+  runTortureInConsole,
+} from './torture-console.ts';
 
 interface Settings extends TortureOptions {
   readonly nodes: number;
@@ -44,16 +54,24 @@ interface Settings extends TortureOptions {
 const MAX_PROBLEMS = 12;
 const LOG_INTERVAL_MS = 2_000;
 
-export async function runTortureTestCommand(invocation: CliCommandInvocation<'torture'>): Promise<number> {
+export async function runTortureTestCommand(
+  invocation: CliCommandInvocation<'torture'>,
+): Promise<number> {
   const { io, globals, flags } = invocation;
-  if (flags.operator && flags.etcdApi) throw new UsageError('the operator mode does not use --etcd-api');
+  if (flags.operator && flags.etcdApi)
+    throw new UsageError('the operator mode does not use --etcd-api');
   if (flags.engine === 'etcd' && (flags.operator || flags.etcdApi))
-    throw new UsageError(`${flags.operator ? '--operator' : '--etcd-api'} tests this store, not etcd`, {
-      next: 'leave it out, or leave out --engine etcd',
-    });
+    throw new UsageError(
+      `${flags.operator ? '--operator' : '--etcd-api'} tests this store, not etcd`,
+      {
+        next: 'leave it out, or leave out --engine etcd',
+      },
+    );
   if (flags.operator) return runOperatorCommand(invocation);
   if (flags.steps !== null || flags.procedures !== null)
-    throw new UsageError('--steps and --procedures belong to the operator mode', { next: 'add --operator' });
+    throw new UsageError('--steps and --procedures belong to the operator mode', {
+      next: 'add --operator',
+    });
   const settings = parseSettings(flags);
   const inConsole = flags.console;
   if (inConsole && !hasInteractiveTerminal(invocation))
@@ -74,10 +92,16 @@ export async function runTortureTestCommand(invocation: CliCommandInvocation<'to
     let done: CompletedTortureRun | null = null;
     let exit: number;
     try {
-      const run: RunTortureTestFunction = (onProgress, signal) => runRecorded(settings, cluster, folder, { onProgress, signal });
+      const run: RunTortureTestFunction = (onProgress, signal) =>
+        runRecorded(settings, cluster, folder, { onProgress, signal });
       if (inConsole) {
         line.end();
-        ({ done, exit } = await runTortureInConsole(invocation, cluster.driver, run, interrupt.signal));
+        ({ done, exit } = await runTortureInConsole(
+          invocation,
+          cluster.driver,
+          run,
+          interrupt.signal,
+        ));
       } else {
         done = await run(progressReporter(line), interrupt.signal);
         exit = done.report.exit;
@@ -103,7 +127,14 @@ async function runRecorded(
 ): Promise<CompletedTortureRun> {
   const records = await TortureResultWriter.open(folder);
   const onOperation = (operation: RecordedOperation): void => records.add(operation);
-  const result = await new TortureRun({ driver, clients, connect, options: settings, onOperation, ...observer }).run();
+  const result = await new TortureRun({
+    driver,
+    clients,
+    connect,
+    options: settings,
+    onOperation,
+    ...observer,
+  }).run();
   const report = createTortureReport(result);
   const lines = reportLines(report, result, settings, folder);
   await records.finish(result, report, lines);
@@ -162,7 +193,18 @@ function progressReporter(line: StatusLine): (progress: TortureProgress) => void
 }
 
 function progressLine(progress: TortureProgress): string {
-  const { phase, epoch, faults, opsPerSecond, acked, unknown, leftMs, leaderChanges, judged, violations } = progress;
+  const {
+    phase,
+    epoch,
+    faults,
+    opsPerSecond,
+    acked,
+    unknown,
+    leftMs,
+    leaderChanges,
+    judged,
+    violations,
+  } = progress;
   const parts = [
     `epoch ${epoch} ${phase}`,
     faults.length > 0 ? faults.join(' + ') : '',
@@ -176,9 +218,15 @@ function progressLine(progress: TortureProgress): string {
   return parts.filter((part) => part !== '').join('  ');
 }
 
-function reportLines(report: TortureReport, result: TortureResult, settings: Settings, folder: string): readonly string[] {
+function reportLines(
+  report: TortureReport,
+  result: TortureResult,
+  settings: Settings,
+  folder: string,
+): readonly string[] {
   const problems = [...report.broken, ...report.failed];
-  const more = problems.length > MAX_PROBLEMS ? [`  and ${problems.length - MAX_PROBLEMS} more`] : [];
+  const more =
+    problems.length > MAX_PROBLEMS ? [`  and ${problems.length - MAX_PROBLEMS} more`] : [];
   const timeline = result.counterexamples[0]?.timeline ?? [];
   return [
     ...alignTextColumns(tortureReportRows(report)),
@@ -191,7 +239,16 @@ function reportLines(report: TortureReport, result: TortureResult, settings: Set
   ];
 }
 
-function replayCommand({ engine, seed, seconds, nodes, kinds, clients, perSecond, minPerSecond }: Settings): string {
+function replayCommand({
+  engine,
+  seed,
+  seconds,
+  nodes,
+  kinds,
+  clients,
+  perSecond,
+  minPerSecond,
+}: Settings): string {
   const all = engine === 'etcd' ? ETCD_TORTURE_KINDS : TORTURE_FAULT_KINDS;
   const only = kinds.length === all.length ? '' : ` --faults ${kinds.join(',')}`;
   const load = ` --clients ${clients} --rate ${perSecond} --least ${minPerSecond}`;

@@ -3,7 +3,11 @@ import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { AdviceTarget } from '../../ops/commands/advised-command.ts';
 import { COMMAND_REGISTRY } from '../../ops/commands/registry.ts';
 import { formatRemedy } from '../../ops/commands/remedy.ts';
-import { describeNextStep, type HealthSummary, summarizeHealth } from '../../ops/explain/diagnosis/summary.ts';
+import {
+  describeNextStep,
+  type HealthSummary,
+  summarizeHealth,
+} from '../../ops/explain/diagnosis/summary.ts';
 import { describeFinding, type Finding, isOutage } from '../../ops/explain/finding.ts';
 import { listLiveFindings } from '../../ops/explain/findings.ts';
 import { memoize } from './memoize.ts';
@@ -11,13 +15,20 @@ import { whyWritesStop } from './outage.ts';
 import type { State } from './state.ts';
 
 export const findingsOf = memoize(['status', 'events', 'wall', 'now'], ({ events, ...moment }) =>
-  listLiveFindings({ status: moment.status, events: events.items, wall: moment.wall, now: moment.now }),
+  listLiveFindings({
+    status: moment.status,
+    events: events.items,
+    wall: moment.wall,
+    now: moment.now,
+  }),
 );
 
 /** The list of faults is a problem of its own only if it has one that no other problem names. */
 export function problemsOf(state: State): readonly Finding[] {
   const problems = findingsOf(state).filter(({ severity }) => severity !== 'info');
-  const areNamed = state.status.faults.every((fault) => problems.some(({ faults }) => faults?.includes(fault)));
+  const areNamed = state.status.faults.every((fault) =>
+    problems.some(({ faults }) => faults?.includes(fault)),
+  );
   return areNamed ? problems.filter(({ kind }) => kind !== 'faults') : problems;
 }
 
@@ -32,7 +43,12 @@ export const remedyTarget = ({ status, clusterFlags = {} }: ShownCluster): Advic
 /** The health of the cluster in one line, with a remedy as it is typed at the prompt. */
 export function healthOf(context: ShownCluster, findings: readonly Finding[]): HealthSummary {
   const isStopped = whyWritesStop(context.status) !== null;
-  return summarizeHealth(context.status, findings, (steps) => formatRemedy(steps, remedyTarget(context)), isStopped);
+  return summarizeHealth(
+    context.status,
+    findings,
+    (steps) => formatRemedy(steps, remedyTarget(context)),
+    isStopped,
+  );
 }
 
 export function nextStepOf(context: ShownCluster, finding: Finding): string {
@@ -42,19 +58,35 @@ export function nextStepOf(context: ShownCluster, finding: Finding): string {
 /** The causes of an outage and its remedy. The header has the outage itself. */
 export function describeWayOut(state: State): HealthSummary | null {
   const [outage] = findingsOf(state);
-  if (outage === undefined || outage.remedy.length === 0 || !(isOutage(outage) || outage.kind === 'alarm')) return null;
+  if (
+    outage === undefined ||
+    outage.remedy.length === 0 ||
+    !(isOutage(outage) || outage.kind === 'alarm')
+  )
+    return null;
   const next = nextStepOf(state, outage);
   const causes = listCauses(outage, problemsOf(state));
-  const lines = [causes.map(describeFinding), causes.map(({ text }) => text), causes.slice(0, 1).map(({ text }) => text)];
+  const lines = [
+    causes.map(describeFinding),
+    causes.map(({ text }) => text),
+    causes.slice(0, 1).map(({ text }) => text),
+  ];
   const [first = next, ...rest] = lines.map((parts) => [...parts, next].join(' '));
   return { severity: 'error', texts: [first, ...rest, next] };
 }
 
-/** Nodes that are down for the same reason share one finding: `n3, n4 and n5 are down.` So do hung disks. */
-export function listCauses({ causes = [], kind }: Finding, findings: readonly Finding[]): readonly Finding[] {
+/**
+ * Nodes that are down for the same reason share one finding: `n3, n4 and n5 are down.` So do hung
+ * disks.
+ */
+export function listCauses(
+  { causes = [], kind }: Finding,
+  findings: readonly Finding[],
+): readonly Finding[] {
   const down = findings.filter((each) => each.kind === 'node-down' && each.severity !== 'info');
   const all = causes.length === 0 && kind === 'no-leader' ? down : causes;
-  const keyOf = (each: Finding): unknown => (each.kind === 'disk-stalled' ? each.kind : (each.nodeState ?? each));
+  const keyOf = (each: Finding): unknown =>
+    each.kind === 'disk-stalled' ? each.kind : (each.nodeState ?? each);
   return [...Map.groupBy(all, keyOf).values()].flatMap((group) => {
     const [first] = group;
     if (first === undefined || group.length === 1) return group;
@@ -62,7 +94,9 @@ export function listCauses({ causes = [], kind }: Finding, findings: readonly Fi
     const faults = new Set(group.flatMap((each) => each.faults ?? []));
     const names = joinWithConjunction(nodes);
     const text =
-      first.kind === 'disk-stalled' ? `The disks of ${names} hang or are very slow.` : `${names} are ${first.nodeState}.`;
+      first.kind === 'disk-stalled'
+        ? `The disks of ${names} hang or are very slow.`
+        : `${names} are ${first.nodeState}.`;
     return { ...first, nodes, faults: [...faults], text };
   });
 }

@@ -1,4 +1,7 @@
-/** The edits that were closed without saving, by key. They stay in memory, since values may be secrets. */
+/**
+ * The edits that were closed without saving, by key. They stay in memory, since values may be
+ * secrets.
+ */
 
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { Draft } from '../../ops/commands/keys/value-edit.ts';
@@ -11,7 +14,8 @@ export interface KeptDraft extends Draft {
 
 const drafts = slot<{ readonly byKey: ReadonlyMap<string, KeptDraft> }>({ byKey: new Map() });
 
-export const findDraft = (state: State, key: string): KeptDraft | undefined => drafts.get(state).byKey.get(key);
+export const findDraft = (state: State, key: string): KeptDraft | undefined =>
+  drafts.get(state).byKey.get(key);
 
 export function setDraft(state: State, key: string, draft: KeptDraft | null): State {
   const byKey = new Map(drafts.get(state).byKey);

@@ -1,6 +1,6 @@
 /**
- * Merges events into rows: all steps of an election take one, and so do repeated pre-votes, which a node that cannot win asks for
- * once a second.
+ * Merges events into rows: all steps of an election take one, and so do repeated pre-votes, which a
+ * node that cannot win asks for once a second.
  */
 
 import type { NodeId } from '../../base/brand.ts';
@@ -37,7 +37,8 @@ function foldElections(events: readonly ClusterEvent[]): readonly EventRow[] {
   const replaced = new Map<ClusterEvent, EventRow | null>();
   const terms = Map.groupBy(events, electionTermOf);
   for (const [term, own] of terms) {
-    const isCandidacy = ({ raft }: ClusterEvent): boolean => raft?.type === 'election' && !raft.preVote;
+    const isCandidacy = ({ raft }: ClusterEvent): boolean =>
+      raft?.type === 'election' && !raft.preVote;
     const win = own.find(({ raft }) => raft?.type === 'role' && raft.role === 'leader');
     const first = own.find(isCandidacy) ?? win;
     const last = win ?? own.findLast(isCandidacy);
@@ -54,15 +55,19 @@ function foldElections(events: readonly ClusterEvent[]): readonly EventRow[] {
     const rivals = candidates.filter((node) => node !== last.node);
     const against = rivals.length === 0 ? '' : `, against ${joinWithConjunction(rivals)}`;
     const isLost =
-      terms.get(term + 1)?.some(isCandidacy) && own.every(({ raft }) => raft?.type !== 'role' || raft.leader === null);
+      terms.get(term + 1)?.some(isCandidacy) &&
+      own.every(({ raft }) => raft?.type !== 'role' || raft.leader === null);
     const text = isLost
       ? `did not win term ${term}${rivals.length === 0 ? '' : `; neither did ${joinWithConjunction(rivals, 'or')}`}`
       : `${win?.text ?? `is a candidate for term ${term}`}${against}`;
     for (const step of steps) replaced.set(step, null);
-    // The row has the number of the first candidacy, so that the cursor stays on it when a node wins.
+    // The row has the number of the first candidacy, so that the cursor stays on it when a node
+    // wins.
     replaced.set(last, { ...last, seq: first.seq, text, steps });
   }
-  return replaced.size === 0 ? events : events.flatMap((event) => (replaced.has(event) ? (replaced.get(event) ?? []) : event));
+  return replaced.size === 0
+    ? events
+    : events.flatMap((event) => (replaced.has(event) ? (replaced.get(event) ?? []) : event));
 }
 
 /** A leader that steps down is a warning, and keeps its own row. */
@@ -74,8 +79,8 @@ function electionTermOf({ raft, severity }: ClusterEvent): number | null {
 const CACHE = new WeakMap<readonly ClusterEvent[], readonly ClusterEvent[]>();
 
 /**
- * Merges consecutive pre-vote attempts of a node in one term into a single event at the position of the newest. Other events of
- * the cluster end a run, so causes and effects keep their order.
+ * Merges consecutive pre-vote attempts of a node in one term into a single event at the position of
+ * the newest. Other events of the cluster end a run, so causes and effects keep their order.
  */
 export function collapsePreVotes(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
   const known = CACHE.get(events);
@@ -101,7 +106,13 @@ function collapse(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
       // A node that is refused becomes a follower until its next attempt.
       const own = event.node === null ? undefined : open.get(event.node);
       const { raft, severity } = event;
-      if (own?.asked.length && raft?.type === 'role' && raft.leader === null && raft.term < own.term && severity === 'info') {
+      if (
+        own?.asked.length &&
+        raft?.type === 'role' &&
+        raft.leader === null &&
+        raft.term < own.term &&
+        severity === 'info'
+      ) {
         hidden.add(position);
         return;
       }
@@ -111,11 +122,16 @@ function collapse(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
     }
     const run = open.get(ballot.node);
     if (run !== undefined && run.term !== ballot.term) close(run);
-    open.set(ballot.node, addBallot(run?.term === ballot.term ? run : null, ballot, event, position));
+    open.set(
+      ballot.node,
+      addBallot(run?.term === ballot.term ? run : null, ballot, event, position),
+    );
   });
   for (const run of open.values()) close(run);
   if (hidden.size === 0) return events;
-  return events.flatMap((event, position) => summaries.get(position) ?? (hidden.has(position) ? [] : event));
+  return events.flatMap(
+    (event, position) => summaries.get(position) ?? (hidden.has(position) ? [] : event),
+  );
 }
 
 interface Ballot {
@@ -128,7 +144,8 @@ interface Ballot {
 
 function ballotOf({ node, raft }: ClusterEvent): Ballot | null {
   if (node === null || raft === undefined) return null;
-  if (raft.type === 'election' && raft.preVote) return { node, term: raft.term, asks: true, grantedBy: null, refusedBy: null };
+  if (raft.type === 'election' && raft.preVote)
+    return { node, term: raft.term, asks: true, grantedBy: null, refusedBy: null };
   if (raft.type === 'vote-received' && raft.preVote)
     return {
       node,
@@ -140,7 +157,12 @@ function ballotOf({ node, raft }: ClusterEvent): Ballot | null {
   return null;
 }
 
-function addBallot(run: ElectionRun | null, ballot: Ballot, event: ClusterEvent, position: number): ElectionRun {
+function addBallot(
+  run: ElectionRun | null,
+  ballot: Ballot,
+  event: ClusterEvent,
+  position: number,
+): ElectionRun {
   const asked = run?.asked ?? [];
   const plus = (nodes: ReadonlySet<NodeId> = new Set(), node: NodeId | null = null) =>
     node === null ? nodes : new Set([...nodes, node]);
@@ -155,8 +177,8 @@ function addBallot(run: ElectionRun | null, ballot: Ballot, event: ClusterEvent,
 }
 
 /**
- * Merges a run of repeated pre-votes into one event. It keeps the sequence number of the first event, so that the list's cursor
- * stays on it, and has the time of the last attempt.
+ * Merges a run of repeated pre-votes into one event. It keeps the sequence number of the first
+ * event, so that the list's cursor stays on it, and has the time of the last attempt.
  */
 function summarizeRun({ term, asked, grantedBy, refusedBy }: ElectionRun): ClusterEvent {
   const first = asked[0];
@@ -164,7 +186,8 @@ function summarizeRun({ term, asked, grantedBy, refusedBy }: ElectionRun): Clust
   const text = `asked for pre-votes${asked.length === 1 ? '' : ` ${asked.length} times`} (term ${term})`;
   const by = (verb: string, nodes: ReadonlySet<NodeId>) =>
     nodes.size === 0 ? [] : [`${verb} by ${joinWithConjunction([...nodes].sort())}`];
-  const answers = [...by('granted', grantedBy), ...by('refused', refusedBy)].join(', ') || 'no answer';
+  const answers =
+    [...by('granted', grantedBy), ...by('refused', refusedBy)].join(', ') || 'no answer';
   return {
     seq: first?.seq ?? 0,
     time: last?.time ?? 0,
@@ -180,7 +203,9 @@ function summarizeRun({ term, asked, grantedBy, refusedBy }: ElectionRun): Clust
 export function withoutDuplicateFaults(events: readonly ClusterEvent[]): readonly ClusterEvent[] {
   const set = new Set(events.filter(({ kind }) => kind === 'command').map(({ fault }) => fault));
   set.delete(null);
-  return set.size === 0 ? events : events.filter((event) => !set.has(event.fault) || !isSetting(event, event.fault));
+  return set.size === 0
+    ? events
+    : events.filter((event) => !set.has(event.fault) || !isSetting(event, event.fault));
 }
 
 export function isSetting({ kind, severity, fault }: ClusterEvent, id: number | null): boolean {

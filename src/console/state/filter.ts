@@ -5,14 +5,20 @@ import type { ObservedNode } from '../../ops/cluster/driver.ts';
 import type { Filter, List } from './pane.ts';
 import type { State } from './state.ts';
 
-/** Whether `text` contains all words of the filter, and none of the words that the filter prefixes with `!`. */
+/**
+ * Whether `text` contains all words of the filter, and none of the words that the filter prefixes
+ * with `!`.
+ */
 export function matchesWords(text: string, filter: string): boolean {
   const lower = text.toLowerCase();
   const words = filter.toLowerCase().split(/\s+/);
-  return words.every((word) => (word.startsWith('!') && word.length > 1 ? !lower.includes(word.slice(1)) : lower.includes(word)));
+  return words.every((word) =>
+    word.startsWith('!') && word.length > 1 ? !lower.includes(word.slice(1)) : lower.includes(word),
+  );
 }
 
-export const filterOf = ({ filters }: Pick<State, 'filters'>, list: string): string => filters[list] ?? '';
+export const filterOf = ({ filters }: Pick<State, 'filters'>, list: string): string =>
+  filters[list] ?? '';
 
 /** The filter of a list by words. `changed` moves the cursor afterwards. */
 export const wordFilter = (list: string, changed = (state: State): State => state): Filter => ({
@@ -33,15 +39,22 @@ export function filtered<T>(
 
 export function visibleNodes(shown: Pick<State, 'status' | 'filters'>): readonly ObservedNode[] {
   return filtered(shown, 'nodes', shown.status.nodes, ({ id, state, status }) => {
-    const faults = shown.status.faults.filter(({ nodes }) => nodes.includes(id)).map(({ kind }) => kind);
+    const faults = shown.status.faults
+      .filter(({ nodes }) => nodes.includes(id))
+      .map(({ kind }) => kind);
     return `${id} ${state} ${state === 'up' ? (status?.role ?? 'starting') : ''} ${faults.join(' ')}`;
   });
 }
 
-/** Moves the cursor off a node that is hidden or gone, so that a key never acts on what is not on the screen. */
+/**
+ * Moves the cursor off a node that is hidden or gone, so that a key never acts on what is not on
+ * the screen.
+ */
 export function onVisibleNode(state: State): State {
   const nodes = visibleNodes(state);
-  return nodes.some(({ id }) => id === state.nodeCursor) ? state : { ...state, nodeCursor: nodes[0]?.id ?? null };
+  return nodes.some(({ id }) => id === state.nodeCursor)
+    ? state
+    : { ...state, nodeCursor: nodes[0]?.id ?? null };
 }
 
 export const NODE_FILTER = wordFilter('nodes', onVisibleNode);

@@ -21,14 +21,16 @@ interface FollowedCommand {
 }
 
 /**
- * Resolves after all promises that are already settled, and waits for no I/O. The subscription takes a few more of them than a
- * write to reach its socket, and would be overtaken.
+ * Resolves after all promises that are already settled, and waits for no I/O. The subscription
+ * takes a few more of them than a write to reach its socket, and would be overtaken.
  */
-const endOfTick = (): Promise<void> => new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)));
+const endOfTick = (): Promise<void> =>
+  new Promise((resolve) => queueMicrotask(() => process.nextTick(resolve)));
 
 /**
- * Records the journey of the last typed write. Each typed command runs on the driver that `follow` returns, which starts a trace
- * when the command sends its first write. The write never waits for that, and calls on the plain driver are not traced.
+ * Records the journey of the last typed write. Each typed command runs on the driver that `follow`
+ * returns, which starts a trace when the command sends its first write. The write never waits for
+ * that, and calls on the plain driver are not traced.
  */
 export class JourneyRecorder {
   readonly #driver: ClusterDriver;
@@ -45,11 +47,16 @@ export class JourneyRecorder {
   /** `report` is called only while this command is the newest one that writes. */
   follow(report: FollowedCommand['report']): ObservedCommand & { readonly end: () => void } {
     const { kv, kvAt, tapMessages } = this.#driver;
-    if (tapMessages === undefined) return { driver: this.#driver, onResult: () => {}, end: () => {} };
+    if (tapMessages === undefined)
+      return { driver: this.#driver, onResult: () => {}, end: () => {} };
     const trace = new WriteTrace(this.#driver, this.#timers, report);
     const command: FollowedCommand = { trace, report, writeCount: 0, acknowledged: null };
     return {
-      driver: { ...this.#driver, kv: this.#observe(kv, command), kvAt: kvAt && ((node) => this.#observe(kvAt(node), command)) },
+      driver: {
+        ...this.#driver,
+        kv: this.#observe(kv, command),
+        kvAt: kvAt && ((node) => this.#observe(kvAt(node), command)),
+      },
       onResult: (prepared, result) => this.#takeResult(command, prepared, result),
       end: () => this.#end(command),
     };
@@ -64,12 +71,17 @@ export class JourneyRecorder {
       (call: Call): Call =>
       async (method, params, options) => {
         if (!appendsEntry(method, params)) return call(method, params, options);
-        const write: Write = { entry: null, request: null, key: (params as { readonly key?: string }).key ?? null };
+        const write: Write = {
+          entry: null,
+          request: null,
+          key: (params as { readonly key?: string }).key ?? null,
+        };
         const onNumbered = (request: Write['request']): void => {
           write.request = request;
         };
         const result = await this.#send(command, write, async () => {
-          // The client holds the puts and deletes of a session until the end of the tick anyway, to batch them.
+          // The client holds the puts and deletes of a session until the end of the tick anyway, to
+          // batch them.
           if (method !== 'kv.put' && method !== 'kv.delete') await endOfTick();
           return call(method, params, { ...options, onNumbered });
         });
@@ -79,12 +91,18 @@ export class JourneyRecorder {
     const retryUnknown: KvClient['retryUnknown'] = (options) => {
       const write = this.#unanswered;
       this.#unanswered = null;
-      return write === null ? kv.retryUnknown(options) : this.#send(command, write, () => kv.retryUnknown(options));
+      return write === null
+        ? kv.retryUnknown(options)
+        : this.#send(command, write, () => kv.retryUnknown(options));
     };
     return kv.wrap(observeCalls, { retryUnknown });
   }
 
-  async #send<Result>(command: FollowedCommand, write: Write, send: () => Promise<Result>): Promise<Result> {
+  async #send<Result>(
+    command: FollowedCommand,
+    write: Write,
+    send: () => Promise<Result>,
+  ): Promise<Result> {
     command.writeCount += 1;
     if (command.writeCount === 1) this.#begin(command);
     if (command.writeCount === 2) this.#giveUp(command, 'several-entries');
@@ -107,9 +125,15 @@ export class JourneyRecorder {
     command.report('pending');
   }
 
-  #takeResult(command: FollowedCommand, { effect, spec }: PreparedCommand, { exit }: CommandResult): void {
-    // Of that group, only `traffic` is not a command of the shell. It leaves the last journey alone.
-    const wasMeantToWrite = effect !== 'reads' && spec?.group === 'keys and values' && spec.surfaces.includes('shell');
+  #takeResult(
+    command: FollowedCommand,
+    { effect, spec }: PreparedCommand,
+    { exit }: CommandResult,
+  ): void {
+    // Of that group, only `traffic` is not a command of the shell. It leaves the last journey
+    // alone.
+    const wasMeantToWrite =
+      effect !== 'reads' && spec?.group === 'keys and values' && spec.surfaces.includes('shell');
     if (wasMeantToWrite && command.writeCount === 0) {
       this.#replaceNewest(command);
       this.#giveUp(command, exit === 0 || exit === 3 ? 'no-entry' : 'refused');

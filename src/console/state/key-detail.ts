@@ -54,14 +54,23 @@ export function loadDetail(state: State, key: string): State {
 /** The details of a key at the shown moment; null if none are loaded. */
 export function findDetail(state: State, key: string): KeyDetail | null {
   const detail = keyDetail.get(state);
-  return detail.key === key && JSON.stringify(detail.at) === JSON.stringify(shownRevisions(state)) ? detail : null;
+  return detail.key === key && JSON.stringify(detail.at) === JSON.stringify(shownRevisions(state))
+    ? detail
+    : null;
 }
 
-/** Details are old if the store has changed, or if a node has not answered or lags. Those of a past moment never are. */
+/**
+ * Details are old if the store has changed, or if a node has not answered or lags. Those of a past
+ * moment never are.
+ */
 function isOld({ at, loadedAt, history, answers }: KeyDetail, state: State): boolean {
-  if (at !== null || loadedAt === null || state.now - loadedAt < reloadMs(state)) return loadedAt === null;
+  if (at !== null || loadedAt === null || state.now - loadedAt < reloadMs(state))
+    return loadedAt === null;
   const seen = history?.revision ?? 0;
-  return isStoreNewer(state, seen) || [...answers.values()].some((answer) => 'problem' in answer || answer.revision < seen);
+  return (
+    isStoreNewer(state, seen) ||
+    [...answers.values()].some((answer) => 'problem' in answer || answer.revision < seen)
+  );
 }
 
 export interface QueriedNode {
@@ -72,19 +81,37 @@ export interface QueriedNode {
 }
 
 export const REPLICA_DEADLINE_MS = 800;
-/** Maximum number of versions of a key that the console loads; the command `history KEY` lists all. */
+/**
+ * Maximum number of versions of a key that the console loads; the command `history KEY` lists all.
+ */
 export const MAX_VERSIONS = 200;
 
-export async function readDetail(driver: ClusterDriver, key: string, at: Revisions | null): Promise<LoadedKeyDetail> {
+export async function readDetail(
+  driver: ClusterDriver,
+  key: string,
+  at: Revisions | null,
+): Promise<LoadedKeyDetail> {
   const nodes = at?.nodes ?? driver.status().nodes.map(({ id, state }) => ({ id, state }));
-  const answers = nodes.map(async (node) => [node.id, await readReplica(driver, node, key)] as const);
+  const answers = nodes.map(
+    async (node) => [node.id, await readReplica(driver, node, key)] as const,
+  );
   const read = await readOrStale(driver.kv, at?.revision ?? null, (kv, options) =>
     kv.history(key, { limit: MAX_VERSIONS }, options),
   );
-  const history = 'problem' in read ? { history: null, problem: read.problem } : { history: read.result, problem: null };
+  const history =
+    'problem' in read
+      ? { history: null, problem: read.problem }
+      : { history: read.result, problem: null };
   // Only the leader is asked for the names.
-  const origins = driver.status().leader === null ? [] : (history.history?.versions.map(({ origin }) => origin) ?? []);
-  return { ...history, writers: await readWriterNames(driver, key, origins), answers: new Map(await Promise.all(answers)) };
+  const origins =
+    driver.status().leader === null
+      ? []
+      : (history.history?.versions.map(({ origin }) => origin) ?? []);
+  return {
+    ...history,
+    writers: await readWriterNames(driver, key, origins),
+    answers: new Map(await Promise.all(answers)),
+  };
 }
 
 export async function readReplica(
@@ -96,10 +123,17 @@ export async function readReplica(
   if (past === null) return { problem: 'not known' };
   const asOf = past === undefined ? {} : { revision: past };
   try {
-    const answer = await kv.get(key, { consistency: 'stale', node: id, deadlineMs: REPLICA_DEADLINE_MS, ...asOf });
+    const answer = await kv.get(key, {
+      consistency: 'stale',
+      node: id,
+      deadlineMs: REPLICA_DEADLINE_MS,
+      ...asOf,
+    });
     return { ...answer, ...asOf };
   } catch (error) {
-    return { problem: error instanceof RpcError && error.kind === 'COMPACTED' ? 'compacted' : 'no answer' };
+    return {
+      problem: error instanceof RpcError && error.kind === 'COMPACTED' ? 'compacted' : 'no answer',
+    };
   }
 }
 
@@ -120,7 +154,12 @@ export function compareReplicas({ history, answers }: KeyDetail): readonly Repli
     const has = kv === null ? 'not there' : `rev ${kv.modRevision}  v${kv.version}`;
     if (isSame(kv, newest.kv)) return { node, verdict: 'same', text: has, other: null };
     if (revision < newest.changedAt)
-      return { node, verdict: 'behind', text: `${has}  has applied up to rev ${revision}`, other: kv };
+      return {
+        node,
+        verdict: 'behind',
+        text: `${has}  has applied up to rev ${revision}`,
+        other: kv,
+      };
     const ahead = revision > newest.seenAt;
     return { node, verdict: ahead ? 'ahead' : 'differs', text: has, other: kv };
   });
@@ -133,7 +172,10 @@ interface Newest {
   readonly seenAt: number;
 }
 
-function newestOf(history: KeyHistoryWithOptionalOrigins | null, answers: KeyDetail['answers']): Newest {
+function newestOf(
+  history: KeyHistoryWithOptionalOrigins | null,
+  answers: KeyDetail['answers'],
+): Newest {
   if (history !== null) {
     const version = history.versions[0];
     return {
@@ -145,11 +187,17 @@ function newestOf(history: KeyHistoryWithOptionalOrigins | null, answers: KeyDet
   let newest: Newest = { kv: null, changedAt: 0, seenAt: 0 };
   for (const answer of answers.values()) {
     if ('problem' in answer || answer.revision < newest.seenAt) continue;
-    newest = { kv: answer.kv, changedAt: answer.kv?.modRevision ?? answer.revision, seenAt: answer.revision };
+    newest = {
+      kv: answer.kv,
+      changedAt: answer.kv?.modRevision ?? answer.revision,
+      seenAt: answer.revision,
+    };
   }
   return newest;
 }
 
 function isSame(a: KeyValue | null, b: KeyValue | null): boolean {
-  return a === null || b === null ? a === b : a.modRevision === b.modRevision && a.version === b.version && a.value === b.value;
+  return a === null || b === null
+    ? a === b
+    : a.modRevision === b.modRevision && a.version === b.version && a.value === b.value;
 }

@@ -1,6 +1,10 @@
 /** The changes that this console has made to keys, by its keys and by typed commands. */
 
-import { type Journal, type JournalUpdate, updateJournal } from '../../ops/commands/keys/change/journal.ts';
+import {
+  type Journal,
+  type JournalUpdate,
+  updateJournal,
+} from '../../ops/commands/keys/change/journal.ts';
 import { slot } from './slot.ts';
 import type { State } from './state.ts';
 

@@ -8,7 +8,10 @@ import type { State } from './state.ts';
 
 export const lastWrite = slot<TypedWrite>({ id: null, label: '', journey: 'no-write' });
 
-/** Null if the command with this id has no journey, or if the user has given the key to another action. */
+/**
+ * Null if the command with this id has no journey, or if the user has given the key to another
+ * action.
+ */
 export function findJourneyKey(state: State, id: number | null): string | null {
   const write = lastWrite.get(state);
   if (write.id !== id || !isJourney(write.journey)) return null;

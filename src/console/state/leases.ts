@@ -1,4 +1,7 @@
-/** The leases, and the locks and elections that use them, loaded while a pane shows their remaining times. */
+/**
+ * The leases, and the locks and elections that use them, loaded while a pane shows their remaining
+ * times.
+ */
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import {
   fetchClusterLeases,
@@ -6,7 +9,14 @@ import {
   type LockOrElectionClaims,
   readHeldLocksAndElections,
 } from '../../ops/commands/keys/read-leases.ts';
-import { describeReadError, type Loading, load, NOT_LOADED, READ_DEADLINE_MS, reloadMs } from './load.ts';
+import {
+  describeReadError,
+  type Loading,
+  load,
+  NOT_LOADED,
+  READ_DEADLINE_MS,
+  reloadMs,
+} from './load.ts';
 import { slot } from './slot.ts';
 import type { State } from './state.ts';
 
@@ -20,11 +30,19 @@ interface Leases extends Loading {
   readonly problem: string | null;
 }
 
-export const leaseData = slot<Leases>({ ...NOT_LOADED, isDetailed: false, overview: null, problem: null });
+export const leaseData = slot<Leases>({
+  ...NOT_LOADED,
+  isDetailed: false,
+  overview: null,
+  problem: null,
+});
 
 export function loadLeases(state: State, isDetailed: boolean): State {
   const known = leaseData.get(state);
-  const isFresh = known.loadedAt !== null && state.now - known.loadedAt < reloadMs(state) && (!isDetailed || known.isDetailed);
+  const isFresh =
+    known.loadedAt !== null &&
+    state.now - known.loadedAt < reloadMs(state) &&
+    (!isDetailed || known.isDetailed);
   if (state.moment !== null || known.loading !== null || isFresh) return state;
   return load(state, leaseData, {
     name: 'leases',
@@ -38,7 +56,10 @@ export const MOST_LEASES = 1_000;
 /** An engine may need a request for each lease. */
 export const MOST_POLLED_LEASES = 50;
 
-/** Loads the leases. `isDetailed`: also loads the keys of the first leases, and the locks and elections that they hold. */
+/**
+ * Loads the leases. `isDetailed`: also loads the keys of the first leases, and the locks and
+ * elections that they hold.
+ */
 async function readLeases(
   driver: Pick<ClusterDriver, 'kv' | 'status'>,
   isDetailed: boolean,
@@ -47,8 +68,13 @@ async function readLeases(
   const { kv } = driver;
   const limit = driver.status().polling === undefined ? MOST_LEASES : MOST_POLLED_LEASES;
   try {
-    if (!kv.hasTransactions) return { overview: null, problem: isDetailed ? 'This cluster has no leases.' : null };
-    if (!isDetailed) return { overview: { ...(await kv.listLeases({ ...options, limit })), names: null }, problem: null };
+    if (!kv.hasTransactions)
+      return { overview: null, problem: isDetailed ? 'This cluster has no leases.' : null };
+    if (!isDetailed)
+      return {
+        overview: { ...(await kv.listLeases({ ...options, limit })), names: null },
+        problem: null,
+      };
     const list = await fetchClusterLeases(kv, limit, options);
     const names = await readHeldLocksAndElections(kv, list, options);
     return { overview: { ...list, names }, problem: null };

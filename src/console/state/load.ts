@@ -21,19 +21,27 @@ export const READ_DEADLINE_MS = 1_500;
 export const isLoadable = (value: object): value is Loading => 'loading' in value;
 
 /** How often shown data are read again. A cluster that is polled is asked less often. */
-export const reloadMs = ({ status }: State): number => (status.polling === undefined ? 1_000 : 5_000);
+export const reloadMs = ({ status }: State): number =>
+  status.polling === undefined ? 1_000 : 5_000;
 
 export const isStoreNewer = ({ status }: State, revision: number): boolean =>
   status.nodes.some((node) => (node.status?.revision ?? 0) > revision);
 
-export const describeReadError = (error: unknown): string => commandResultFromError(error, false).lines[0] ?? 'The read failed.';
+export const describeReadError = (error: unknown): string =>
+  commandResultFromError(error, false).lines[0] ?? 'The read failed.';
 
 /** The task must only read. */
 export function load<T>(state: State, into: Slot<Loading>, task: Omit<Task<T>, 'changes'>): State {
   const id = state.nextId;
   const done = (later: State, result: T): State =>
-    into.get(later).loading === id ? task.done(into.set(later, { loading: null, loadedAt: later.now }), result) : later;
-  return startTask(into.set({ ...state, nextId: id + 1 }, { loading: id }), { ...task, changes: 'nothing', done });
+    into.get(later).loading === id
+      ? task.done(into.set(later, { loading: null, loadedAt: later.now }), result)
+      : later;
+  return startTask(into.set({ ...state, nextId: id + 1 }, { loading: id }), {
+    ...task,
+    changes: 'nothing',
+    done,
+  });
 }
 
 export interface ReadFailure {
@@ -42,7 +50,10 @@ export interface ReadFailure {
   readonly isDenied: boolean;
 }
 
-/** Reads with a quorum, and if that fails from any node. A past revision is not read again, since any node could answer. */
+/**
+ * Reads with a quorum, and if that fails from any node. A past revision is not read again, since
+ * any node could answer.
+ */
 export async function readOrStale<T>(
   kv: KvClient,
   at: number | null,

@@ -1,9 +1,17 @@
-/** Messages change the state. Effects ask `frame/effect-runner.ts` for something that is not pure. */
+/**
+ * Messages change the state. Effects ask `frame/effect-runner.ts` for something that is not pure.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import type { LessonPage, LessonUserInput } from '../../lab/lesson/shown.ts';
 import type { TortureRunState } from '../../lab/torture/progress.ts';
-import type { ClusterAction, ClusterDriver, ClusterEvent, ClusterStatus, SafetyChecks } from '../../ops/cluster/driver.ts';
+import type {
+  ClusterAction,
+  ClusterDriver,
+  ClusterEvent,
+  ClusterStatus,
+  SafetyChecks,
+} from '../../ops/cluster/driver.ts';
 import type { DebuggerRequest, DebuggerStatus } from '../../ops/cluster/trace/debugger.ts';
 import type { MessageTrace } from '../../ops/cluster/trace/message-log.ts';
 import type { CommandResult, ThemeName } from '../../ops/commands/command.ts';
@@ -66,7 +74,10 @@ export type Message =
       readonly type: 'trace';
       readonly trace: MessageTrace | null;
       /** In virtual time, `events` replaces the console's list: a step back takes events away. */
-      readonly debug?: { readonly status: DebuggerStatus; readonly events: readonly ClusterEvent[] };
+      readonly debug?: {
+        readonly status: DebuggerStatus;
+        readonly events: readonly ClusterEvent[];
+      };
     }
   | { readonly type: 'journey'; readonly write: TypedWrite }
   | { readonly type: 'resize'; readonly size: Size }
@@ -88,13 +99,29 @@ export type Message =
     })
   /** The recording has begun, or has dropped its oldest frames. */
   | { readonly type: 'recording-start'; readonly start: RecordingStart }
-  /** `moment` is null if there is none in the direction of `move`. The recording starts at `begins`. */
-  | { readonly type: 'moment'; readonly move: TimeStep; readonly moment: Moment | null; readonly begins?: number | null }
+  /**
+   * `moment` is null if there is none in the direction of `move`. The recording starts at `begins`.
+   */
+  | {
+      readonly type: 'moment';
+      readonly move: TimeStep;
+      readonly moment: Moment | null;
+      readonly begins?: number | null;
+    }
   | { readonly type: 'writable'; readonly on: boolean }
   | { readonly type: 'theme'; readonly theme: ThemeName }
   | { readonly type: 'history'; readonly lines: readonly string[] }
-  | { readonly type: 'completed'; readonly line: string; readonly completion: CommandLineCompletion }
-  | { readonly type: 'previewed'; readonly line: string; readonly text: string; readonly severity: Severity }
+  | {
+      readonly type: 'completed';
+      readonly line: string;
+      readonly completion: CommandLineCompletion;
+    }
+  | {
+      readonly type: 'previewed';
+      readonly line: string;
+      readonly text: string;
+      readonly severity: Severity;
+    }
   | (Stamped & { readonly type: 'task-done'; readonly task: Task; readonly result: unknown });
 
 export interface TaskContext {
@@ -109,7 +136,10 @@ export interface Task<T = unknown> {
   readonly name: string;
   /** Under steady load, the result waits for the next frame. */
   readonly isBackground?: boolean;
-  /** Whether `run` (at once) or `done` may change more than the screen. Such a change waits while its key may be typed text. */
+  /**
+   * Whether `run` (at once) or `done` may change more than the screen. Such a change waits while
+   * its key may be typed text.
+   */
   readonly changes: 'nothing' | 'at-once' | 'when-done';
   /** If set, the journey of the task's write is recorded under this name. */
   readonly journeyLabel?: string | undefined;
@@ -124,8 +154,14 @@ interface Selection {
 
 export type Effect =
   /** A harmless line only reads, or always asks first. */
-  | (Command & Selection & { readonly type: 'run-line'; readonly isConfirmed?: boolean; readonly isHarmless?: boolean })
-  | (Command & Pick<Question, 'discardsUnsaved'> & { readonly type: 'act'; readonly action: ClusterAction })
+  | (Command &
+      Selection & {
+        readonly type: 'run-line';
+        readonly isConfirmed?: boolean;
+        readonly isHarmless?: boolean;
+      })
+  | (Command &
+      Pick<Question, 'discardsUnsaved'> & { readonly type: 'act'; readonly action: ClusterAction })
   | (Task & { readonly type: 'task' })
   | (Selection & { readonly type: 'preview'; readonly line: string })
   | { readonly type: 'complete'; readonly line: string; readonly cursor: number }
@@ -158,4 +194,5 @@ export function takeEffects(state: State): Step {
   return { state: effects.length === 0 ? state : outbox.reset(state), effects };
 }
 
-export const startTask = <T>(state: State, task: Task<T>): State => emit(state, { type: 'task', ...task });
+export const startTask = <T>(state: State, task: Task<T>): State =>
+  emit(state, { type: 'task', ...task });

@@ -13,13 +13,19 @@ const SECOND_MS = 1_000;
 const MAX_SKIPPED_SECONDS = 3;
 /** One second has too few statuses for an estimate of the latency. */
 const LATENCY_SECONDS = 5;
-/** A single write is seen waiting by one status or by none, so an estimate needs this many busy seconds in a row, and commits. */
+/**
+ * A single write is seen waiting by one status or by none, so an estimate needs this many busy
+ * seconds in a row, and commits.
+ */
 const STEADY_LOAD = { seconds: 3, commits: 10 };
 /**
- * After `gapMs` without a status, as when the console was suspended, it is unknown when the counters grew. The statuses of that
- * time may still arrive for `catchUpMs`.
+ * After `gapMs` without a status, as when the console was suspended, it is unknown when the
+ * counters grew. The statuses of that time may still arrive for `catchUpMs`.
  */
-const MISSED = { subscribed: { gapMs: 3_500, catchUpMs: 1_000 }, polled: { gapMs: 10_000, catchUpMs: 4_000 } };
+const MISSED = {
+  subscribed: { gapMs: 3_500, catchUpMs: 1_000 },
+  polled: { gapMs: 10_000, catchUpMs: 4_000 },
+};
 
 export interface MetricsSample {
   /** The second that the metrics sample describes, counted since 1970. */
@@ -34,7 +40,10 @@ export interface MetricsSample {
   readonly waiting: number;
   /** Whether one leader committed entries in that second, or had entries waiting. */
   readonly isBusy: boolean;
-  /** Estimated commit delay by Little's law: waiting entries divided by the commit rate. Null without steady writes. */
+  /**
+   * Estimated commit delay by Little's law: waiting entries divided by the commit rate. Null
+   * without steady writes.
+   */
   readonly commitMs: number | null;
   /** The figures of each node that reported in that second. */
   readonly nodes: ReadonlyMap<string, NodeReadings>;
@@ -46,7 +55,9 @@ export interface MetricsSample {
 type CallCounts = ReadonlyMap<string, number>;
 
 export interface MetricsHistory {
-  /** Metrics samples, oldest first, at most one a second. A longer time without data has no samples. */
+  /**
+   * Metrics samples, oldest first, at most one a second. A longer time without data has no samples.
+   */
   readonly samples: readonly MetricsSample[];
   readonly phases: readonly Phase[];
   /** The time of the newest status. */
@@ -57,7 +68,9 @@ export interface MetricsHistory {
   readonly missedUntil?: number;
   /** For a polled cluster, the recent changes of its counters. */
   readonly polled?: Readonly<Record<'commit' | 'revision', readonly CounterChange[]>>;
-  /** Values collected in the current second. They become a metrics sample when the second is over. */
+  /**
+   * Values collected in the current second. They become a metrics sample when the second is over.
+   */
   readonly open: {
     readonly second: number;
     readonly commit: number;
@@ -69,13 +82,20 @@ export interface MetricsHistory {
   } | null;
 }
 
-const UNKNOWN_RATES = { commitsPerSecond: null, writesPerSecond: null, isBusy: false, commitMs: null, etcdCallsPerSecond: null };
+const UNKNOWN_RATES = {
+  commitsPerSecond: null,
+  writesPerSecond: null,
+  isBusy: false,
+  commitMs: null,
+  etcdCallsPerSecond: null,
+};
 
 export const NO_METRICS: MetricsHistory = { samples: [], phases: [], open: null };
 
 /**
- * Adds the numbers of a cluster status to the metrics. `wall`: when the status was read, in milliseconds since 1970. `now`: the
- * same moment on the clock of the nodes' `seenAt`, which in a recording is the wall clock.
+ * Adds the numbers of a cluster status to the metrics. `wall`: when the status was read, in
+ * milliseconds since 1970. `now`: the same moment on the clock of the nodes' `seenAt`, which in a
+ * recording is the wall clock.
  */
 export function addMetricsSample(
   before: MetricsHistory,
@@ -90,7 +110,10 @@ export function addMetricsSample(
   const waiting = leader == null ? 0 : leader.lastIndex - leader.commitIndex;
   const { open } = before;
   const etcdCalls = countEtcdCalls(cluster);
-  const phases = addPhase(before.phases, cluster, wall, { events, previousAt: before.updatedAt ?? wall });
+  const phases = addPhase(before.phases, cluster, wall, {
+    events,
+    previousAt: before.updatedAt ?? wall,
+  });
   const revision = Math.max(0, ...cluster.nodes.map(({ status }) => status?.revision ?? 0));
   const missed = trackMissedTime(before, cluster, wall);
   const known = wall < missed.missedUntil ? undefined : before.polled;
@@ -99,13 +122,28 @@ export function addMetricsSample(
     revision: addCounterChange(known?.revision ?? [], revision, wall),
   };
   const metrics = { ...before, ...missed, updatedAt: wall, ...(polled && { polled }) };
-  const next = { second, leader: cluster.leader, commit, revision, waiting, looks: 1, ...(etcdCalls.size > 0 && { etcdCalls }) };
+  const next = {
+    second,
+    leader: cluster.leader,
+    commit,
+    revision,
+    waiting,
+    looks: 1,
+    ...(etcdCalls.size > 0 && { etcdCalls }),
+  };
   if (open === null || second < open.second) return { ...metrics, phases, open: next };
   if (second === open.second)
-    return { ...metrics, phases, open: { ...open, waiting: open.waiting + waiting, looks: open.looks + 1 } };
+    return {
+      ...metrics,
+      phases,
+      open: { ...open, waiting: open.waiting + waiting, looks: open.looks + 1 },
+    };
   const seconds = second - open.second;
   // A node that has restarted counts from 0 again.
-  const calls = [...etcdCalls].reduce((sum, [id, count]) => sum + Math.max(0, count - (open.etcdCalls?.get(id) ?? count)), 0);
+  const calls = [...etcdCalls].reduce(
+    (sum, [id, count]) => sum + Math.max(0, count - (open.etcdCalls?.get(id) ?? count)),
+    0,
+  );
   const sample = {
     ...sampleOf(cluster, open, commit, seconds, before.samples),
     nodes: readNodes(cluster, now),
@@ -117,15 +155,24 @@ export function addMetricsSample(
     ...(etcdCalls.size > 0 && { etcdCallsPerSecond: calls / seconds }),
     ...(open.second * SECOND_MS < missed.missedUntil && UNKNOWN_RATES),
   };
-  // An idle or busy console skips seconds. The sample is their average, and a hole would read as a time without writes.
+  // An idle or busy console skips seconds. The sample is their average, and a hole would read as a
+  // time without writes.
   const covered = Array.from({ length: seconds > MAX_SKIPPED_SECONDS ? 1 : seconds }, (_, i) => ({
     ...sample,
     second: open.second + i,
   }));
-  return { ...metrics, samples: [...metrics.samples, ...covered].slice(-MAX_SAMPLES), phases, open: next };
+  return {
+    ...metrics,
+    samples: [...metrics.samples, ...covered].slice(-MAX_SAMPLES),
+    phases,
+    open: next,
+  };
 }
 
-/** A console that wakes up first sees its own clock jump, and then, as it reads the waiting statuses, those of the nodes. */
+/**
+ * A console that wakes up first sees its own clock jump, and then, as it reads the waiting
+ * statuses, those of the nodes.
+ */
 function trackMissedTime(
   before: MetricsHistory,
   { nodes, polling }: ClusterStatus,
@@ -133,14 +180,22 @@ function trackMissedTime(
 ): { readonly reportedAt: number; readonly missedUntil: number } {
   const { gapMs, catchUpMs } = polling === undefined ? MISSED.subscribed : MISSED.polled;
   const reportedAt = Math.max(0, ...nodes.map(({ status }) => status?.wallTime ?? 0));
-  const jumpMs = Math.max(wall - (before.updatedAt ?? wall), reportedAt - (before.reportedAt || reportedAt));
+  const jumpMs = Math.max(
+    wall - (before.updatedAt ?? wall),
+    reportedAt - (before.reportedAt || reportedAt),
+  );
   const end = wall + catchUpMs;
   return { reportedAt, missedUntil: jumpMs > gapMs ? end : Math.min(end, before.missedUntil ?? 0) };
 }
 
 function countEtcdCalls({ nodes }: ClusterStatus): CallCounts {
-  const total = (calls: Readonly<Record<string, number>>): number => Object.values(calls).reduce((sum, count) => sum + count, 0);
-  return new Map(nodes.flatMap(({ id, status }) => (status?.etcdApi === undefined ? [] : [[id, total(status.etcdApi.calls)]])));
+  const total = (calls: Readonly<Record<string, number>>): number =>
+    Object.values(calls).reduce((sum, count) => sum + count, 0);
+  return new Map(
+    nodes.flatMap(({ id, status }) =>
+      status?.etcdApi === undefined ? [] : [[id, total(status.etcdApi.calls)]],
+    ),
+  );
 }
 
 function sampleOf(
@@ -162,18 +217,28 @@ function sampleOf(
 }
 
 /** The recent busy seconds that lead up to `second` without an idle one between them. */
-function listBusySeconds(earlier: readonly MetricsSample[], second: number): readonly MetricsSample[] {
-  const recent = earlier.slice(-LATENCY_SECONDS).filter((sample) => second - sample.second < LATENCY_SECONDS);
+function listBusySeconds(
+  earlier: readonly MetricsSample[],
+  second: number,
+): readonly MetricsSample[] {
+  const recent = earlier
+    .slice(-LATENCY_SECONDS)
+    .filter((sample) => second - sample.second < LATENCY_SECONDS);
   return recent.slice(recent.findLastIndex(({ isBusy }) => !isBusy) + 1);
 }
 
-/** Statuses often miss an entry that waits only briefly, but a commit takes at least the syncs of a majority. */
+/**
+ * Statuses often miss an entry that waits only briefly, but a commit takes at least the syncs of a
+ * majority.
+ */
 function estimateCommitMs(
   cluster: ClusterStatus,
   seconds: readonly Pick<MetricsSample, 'waiting' | 'commitsPerSecond'>[],
 ): number | null {
-  const total = (field: 'waiting' | 'commitsPerSecond'): number => seconds.reduce((sum, each) => sum + (each[field] ?? 0), 0);
-  if (seconds.length < STEADY_LOAD.seconds || total('commitsPerSecond') < STEADY_LOAD.commits) return null;
+  const total = (field: 'waiting' | 'commitsPerSecond'): number =>
+    seconds.reduce((sum, each) => sum + (each[field] ?? 0), 0);
+  if (seconds.length < STEADY_LOAD.seconds || total('commitsPerSecond') < STEADY_LOAD.commits)
+    return null;
 
   const voters = listVoters(cluster);
   const syncs = cluster.nodes.flatMap(({ id, state, status }) =>
@@ -183,7 +248,10 @@ function estimateCommitMs(
   return Math.max(leastMs, (total('waiting') / total('commitsPerSecond')) * SECOND_MS);
 }
 
-/** Returns one metric for each of the last `count` seconds before `wall`; null for seconds without a sample. */
+/**
+ * Returns one metric for each of the last `count` seconds before `wall`; null for seconds without a
+ * sample.
+ */
 export function metricSeries<T>(
   { samples }: MetricsHistory,
   wall: number,

@@ -2,13 +2,17 @@
 
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import { isReporting, type ReportingNode } from '../../ops/explain/diagnosis/reports.ts';
-import { countLaggingEntries, doesClusterReportLogEntries, findLeaderNode } from '../../ops/explain/log-cells.ts';
+import {
+  countLaggingEntries,
+  doesClusterReportLogEntries,
+  findLeaderNode,
+} from '../../ops/explain/log-cells.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
 import { LATE_WHEN_POLLED_MS, lateAfterMs } from './liveness.ts';
 
 /**
- * A figure, or the reason why there is none. `waits`: the sync has not ended. `p99`: the node is etcd or of an older release,
- * and reports only the 99th percentile of a longer time.
+ * A figure, or the reason why there is none. `waits`: the sync has not ended. `p99`: the node is
+ * etcd or of an older release, and reports only the 99th percentile of a longer time.
  */
 export type Reading =
   | { readonly value: number; readonly note?: 'waits' | 'p99' }
@@ -21,7 +25,11 @@ export const MIB = 1_048_576;
 const NOT_REPORTED: Reading = { value: null, note: 'not reported' };
 
 /** Whether the node's status describes the present. `now` is on the clock of `seenAt`. */
-export function isCurrent(node: ObservedNode, cluster: ClusterStatus, now: number): node is ReportingNode {
+export function isCurrent(
+  node: ObservedNode,
+  cluster: ClusterStatus,
+  now: number,
+): node is ReportingNode {
   // A recording of etcd does not say that its members were polled.
   const lateMs = doesClusterReportLogEntries(cluster) ? lateAfterMs(cluster) : LATE_WHEN_POLLED_MS;
   return isReporting(node) && now - (node.seenAt ?? now) <= lateMs;
@@ -33,14 +41,20 @@ export function readNodes(cluster: ClusterStatus, now: number): ReadonlyMap<stri
   const read = (node: ReportingNode): NodeReadings => ({
     syncMs: readSync(node.status),
     loopMs: readLoopDelay(node.status),
-    lag: hasLeader ? { value: countLaggingEntries(node, cluster) } : { value: null, note: 'no leader' },
-    memoryMiB: node.status.memoryBytes === 0 ? NOT_REPORTED : { value: node.status.memoryBytes / MIB },
+    lag: hasLeader
+      ? { value: countLaggingEntries(node, cluster) }
+      : { value: null, note: 'no leader' },
+    memoryMiB:
+      node.status.memoryBytes === 0 ? NOT_REPORTED : { value: node.status.memoryBytes / MIB },
   });
-  return new Map(cluster.nodes.flatMap((node) => (isCurrent(node, cluster, now) ? [[node.id, read(node)]] : [])));
+  return new Map(
+    cluster.nodes.flatMap((node) => (isCurrent(node, cluster, now) ? [[node.id, read(node)]] : [])),
+  );
 }
 
 function readSync({ diskWaitMs, sync: { count, p99Ms, recentMaxMs } }: MemberStatus): Reading {
-  if (diskWaitMs !== undefined && diskWaitMs >= (recentMaxMs ?? 0)) return { value: diskWaitMs, note: 'waits' };
+  if (diskWaitMs !== undefined && diskWaitMs >= (recentMaxMs ?? 0))
+    return { value: diskWaitMs, note: 'waits' };
   if (recentMaxMs === undefined) return count === 0 ? NOT_REPORTED : { value: p99Ms, note: 'p99' };
   return recentMaxMs === null ? { value: null, note: 'no syncs' } : { value: recentMaxMs };
 }

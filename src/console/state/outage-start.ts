@@ -1,4 +1,7 @@
-/** Finds when an outage began. The console notices it later, so the time comes from a fault or from the nodes' reports. */
+/**
+ * Finds when an outage began. The console notices it later, so the time comes from a fault or from
+ * the nodes' reports.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import { findLeaderLoss } from '../../base/text/election-reason.ts';
@@ -32,9 +35,14 @@ export interface OutageEvidence {
   readonly events: readonly ClusterEvent[];
 }
 
-/** The list of faults is polled, so the console learns of a fault up to this long after it began. */
+/**
+ * The list of faults is polled, so the console learns of a fault up to this long after it began.
+ */
 export const FAULT_SEEN_MS = 1_500;
-/** A silent node is noticed within this time, and a lost leader within these election timeouts. Older reports do not count. */
+/**
+ * A silent node is noticed within this time, and a lost leader within these election timeouts.
+ * Older reports do not count.
+ */
 const NOTICED = { ms: 2_500, timeouts: 3 };
 
 const STOPPING_FAULTS: readonly ActiveFault['kind'][] = ['kill', 'power-loss', 'pause', 'isolate'];
@@ -42,25 +50,38 @@ const STOPPING_FAULTS: readonly ActiveFault['kind'][] = ['kill', 'power-loss', '
 export function findOutageStart(evidence: OutageEvidence): OutageStart {
   const { before, seenAt } = evidence;
   const cause = findCause(evidence);
-  const start = cause === undefined ? findReportedStart(evidence) : { at: cause.since, isExact: true };
+  const start =
+    cause === undefined ? findReportedStart(evidence) : { at: cause.since, isExact: true };
   return { ...start, at: Math.max(before.at, Math.min(seenAt, start.at)), cause: cause ?? null };
 }
 
-function findCause({ before, cluster, faults, previousAt, seenAt }: OutageEvidence): ActiveFault | undefined {
+function findCause({
+  before,
+  cluster,
+  faults,
+  previousAt,
+  seenAt,
+}: OutageEvidence): ActiveFault | undefined {
   const begun = faults.filter(({ since }) => since >= before.at && since <= seenAt);
   const stopsLeader = ({ kind, nodes }: ActiveFault): boolean =>
     STOPPING_FAULTS.includes(kind) && nodes.some((id) => id === before.leader);
-  // Writes continue for a while on a single bad disk or clock, and a fault of clients never stops them.
+  // Writes continue for a while on a single bad disk or clock, and a fault of clients never stops
+  // them.
   const stopsAtOnce = (fault: ActiveFault): boolean =>
-    [...STOPPING_FAULTS, 'partition', 'link'].includes(fault.kind) || (hangsDisk(fault) && findHungMajority(cluster) !== null);
+    [...STOPPING_FAULTS, 'partition', 'link'].includes(fault.kind) ||
+    (hangsDisk(fault) && findHungMajority(cluster) !== null);
   return (
-    begun.findLast(stopsLeader) ?? begun.findLast((fault) => fault.since >= previousAt - FAULT_SEEN_MS && stopsAtOnce(fault))
+    begun.findLast(stopsLeader) ??
+    begun.findLast((fault) => fault.since >= previousAt - FAULT_SEEN_MS && stopsAtOnce(fault))
   );
 }
 
 function findReportedStart(evidence: OutageEvidence): Omit<OutageStart, 'cause'> {
   const { before, cluster, previousAt, seenAt, wall } = evidence;
-  const since = Math.max(before.at, previousAt - Math.max(NOTICED.ms, NOTICED.timeouts * electionMsOf(cluster)));
+  const since = Math.max(
+    before.at,
+    previousAt - Math.max(NOTICED.ms, NOTICED.timeouts * electionMsOf(cluster)),
+  );
   const events = evidence.events.filter(({ time }) => time >= since);
   const stop = findProcessStop(evidence, events);
   if (stop !== undefined) return { at: stop.time, isExact: true };
@@ -68,7 +89,11 @@ function findReportedStart(evidence: OutageEvidence): Omit<OutageStart, 'cause'>
   const waitMs = leader?.term === before.term ? (leader.commitWaitMs ?? 0) : 0;
   if (waitMs >= MAX_WAIT_MS) return { at: wall - waitMs, isExact: true };
   const stepDown = events.find(
-    ({ node, raft }) => node === before.leader && raft?.type === 'role' && raft.term === before.term && raft.role !== 'leader',
+    ({ node, raft }) =>
+      node === before.leader &&
+      raft?.type === 'role' &&
+      raft.term === before.term &&
+      raft.role !== 'leader',
   );
   if (stepDown !== undefined) {
     // A leader checks its quorum only once in an election timeout.
@@ -79,16 +104,28 @@ function findReportedStart(evidence: OutageEvidence): Omit<OutageStart, 'cause'>
   return heardAt === null ? { at: seenAt, isExact: false } : { at: heardAt, isExact: true };
 }
 
-/** The end or the pause of a process that was needed. Only a cluster on this machine reports them. */
-function findProcessStop({ before, cluster }: OutageEvidence, events: readonly ClusterEvent[]): ClusterEvent | undefined {
+/**
+ * The end or the pause of a process that was needed. Only a cluster on this machine reports them.
+ */
+function findProcessStop(
+  { before, cluster }: OutageEvidence,
+  events: readonly ClusterEvent[],
+): ClusterEvent | undefined {
   if (cluster.dir === null) return undefined;
   const stops = events.filter(({ kind, severity }) => kind === 'process' && severity !== 'info');
   const lacksQuorum = findOutage(cluster, [])?.kind === 'quorum';
-  return stops.findLast(({ node }) => node === before.leader) ?? (lacksQuorum ? stops.at(-1) : undefined);
+  return (
+    stops.findLast(({ node }) => node === before.leader) ?? (lacksQuorum ? stops.at(-1) : undefined)
+  );
 }
 
-/** Null while the leader still reports, since a follower that has lost it may then be the only one. */
-function findLastHeartbeat({ before, cluster }: OutageEvidence, events: readonly ClusterEvent[]): number | null {
+/**
+ * Null while the leader still reports, since a follower that has lost it may then be the only one.
+ */
+function findLastHeartbeat(
+  { before, cluster }: OutageEvidence,
+  events: readonly ClusterEvent[],
+): number | null {
   const former = findObservedNode(cluster, before.leader);
   if (former !== null && isReporting(former) && cluster.term === before.term) return null;
   const times = events.flatMap((event) => {

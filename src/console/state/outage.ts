@@ -19,10 +19,15 @@ export function whyWritesStop(cluster: ClusterStatus): string | null {
 /** Whether writes wait only for an election, and not for a quorum or a repair. */
 export function awaitsElection(cluster: ClusterStatus): boolean {
   const outage = findOutage(cluster, []);
-  return outage === null ? awaitsFirstCommit(cluster) : outage.kind === 'no-leader' && outage.nodes.length === 0;
+  return outage === null
+    ? awaitsFirstCommit(cluster)
+    : outage.kind === 'no-leader' && outage.nodes.length === 0;
 }
 
-/** A new leader serves once it has committed an entry of its own term. On busy disks that takes longer than the election. */
+/**
+ * A new leader serves once it has committed an entry of its own term. On busy disks that takes
+ * longer than the election.
+ */
 export function awaitsFirstCommit(cluster: ClusterStatus): boolean {
   const { status: leader, hasJustWon } = findLeaderNode(cluster) ?? {};
   if (hasJustWon) return true;
@@ -34,16 +39,22 @@ export function awaitsFirstCommit(cluster: ClusterStatus): boolean {
 function findReason(cluster: ClusterStatus): string | null {
   const { nodes } = cluster;
   const outage = findOutage(cluster, []);
-  // The leader may be a node that cannot be asked, or one that its followers name and that has not answered yet.
+  // The leader may be a node that cannot be asked, or one that its followers name and that has not
+  // answered yet.
   const named = nodes.filter(isReporting).map(({ status }) => status.leader);
   const isUnsure =
     named.length === 0 ||
     nodes.some(
-      ({ id, state, status, unknown }) => unknown !== undefined || (state === 'up' && status === null && named.includes(id)),
+      ({ id, state, status, unknown }) =>
+        unknown !== undefined || (state === 'up' && status === null && named.includes(id)),
     );
   const hung = outage?.kind === 'quorum' ? null : findHungMajority(cluster);
   if (hung !== null) return hung.clause;
-  if (outage?.kind === 'quorum' || outage?.kind === 'no-commit' || (outage?.kind === 'no-leader' && !isUnsure))
+  if (
+    outage?.kind === 'quorum' ||
+    outage?.kind === 'no-commit' ||
+    (outage?.kind === 'no-leader' && !isUnsure)
+  )
     return outage.clause ?? null;
   const leader = findLeaderNode(cluster);
   if (leader?.status == null) return null;

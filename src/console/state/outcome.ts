@@ -1,4 +1,7 @@
-/** Compares the observed effects of an injected fault with its forecast, and determines whether the forecast was right. */
+/**
+ * Compares the observed effects of an injected fault with its forecast, and determines whether the
+ * forecast was right.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import { findLeaderLoss } from '../../base/text/election-reason.ts';
@@ -10,15 +13,27 @@ import { actionTypeOf } from '../../ops/explain/node-texts.ts';
 import { formatOutageLength, listOutages, type Outage, type Phase } from './phases.ts';
 import { type CommitSample, FAULT_OBSERVATION_MS, type Prediction } from './predictions.ts';
 
-/** Commits this soon after a fault may be earlier proposals, so they do not contradict a forecast that writes stop. */
+/**
+ * Commits this soon after a fault may be earlier proposals, so they do not contradict a forecast
+ * that writes stop.
+ */
 const GRACE_MS = 1_000;
-/** A forecast that a fault causes no election is confirmed after this time. A shorter outage contradicts no forecast. */
+/**
+ * A forecast that a fault causes no election is confirmed after this time. A shorter outage
+ * contradicts no forecast.
+ */
 const SETTLED_MS = 2_500;
-/** Shorter gaps between commits are not blamed on a fault, because statuses arrive only five times a second. */
+/**
+ * Shorter gaps between commits are not blamed on a fault, because statuses arrive only five times a
+ * second.
+ */
 const STEADY_GAP_MS = 400;
 const INTERFERING_ACTIONS = ['transfer', 'campaign', 'restart', 'resume', 'stop', 'stall', 'rot'];
 
-/** An observed effect that contradicts a forecast. `isLate`: the predicted election only takes longer. */
+/**
+ * An observed effect that contradicts a forecast. `isLate`: the predicted election only takes
+ * longer.
+ */
 interface Deviation {
   readonly text: string;
   readonly isLate?: true;
@@ -26,13 +41,16 @@ interface Deviation {
 
 export interface PredictionOutcome {
   /**
-   * Whether the forecast of a fault's effects was right (`kept`) or wrong (`broken`). `open`: too early to say. `cut short`:
-   * another action on the cluster came first.
+   * Whether the forecast of a fault's effects was right (`kept`) or wrong (`broken`). `open`: too
+   * early to say. `cut short`: another action on the cluster came first.
    */
   readonly verdict: 'kept' | 'broken' | 'open' | 'cut short';
   readonly predicted: string;
   readonly observed: string;
-  /** Observed effects of the fault that contradict its forecast; empty unless the verdict is `broken`. */
+  /**
+   * Observed effects of the fault that contradict its forecast; empty unless the verdict is
+   * `broken`.
+   */
   readonly wrong: readonly string[];
   /** Whether the forecast has missed only the time of an election. */
   readonly isOnlyLate: boolean;
@@ -44,7 +62,11 @@ export interface PredictionOutcome {
 interface Observation {
   readonly prediction: Prediction;
   readonly end: number;
-  readonly elected: readonly { readonly node: NodeId; readonly at: number; readonly term: number }[];
+  readonly elected: readonly {
+    readonly node: NodeId;
+    readonly at: number;
+    readonly term: number;
+  }[];
   /** Times at which the cluster's commit index grew, beginning one second before the fault. */
   readonly grown: readonly number[];
   /** Times at which the store's revision grew, which shows that clients' writes were applied. */
@@ -55,7 +77,9 @@ interface Observation {
   readonly outages: readonly Outage[];
   /** Whether writes were stopped when the observation ended. */
   readonly endsStopped: boolean;
-  /** Whether commits before the fault were so frequent that a later gap is an effect of the fault. */
+  /**
+   * Whether commits before the fault were so frequent that a later gap is an effect of the fault.
+   */
   readonly steady: boolean;
 }
 
@@ -66,7 +90,11 @@ export interface ClusterHistory {
 }
 
 /** Compares the effects that a fault has had until the time `wall` with its forecast. */
-export function evaluatePrediction(prediction: Prediction, history: ClusterHistory, wall: number): PredictionOutcome {
+export function evaluatePrediction(
+  prediction: Prediction,
+  history: ClusterHistory,
+  wall: number,
+): PredictionOutcome {
   const seen = observe(prediction, history, wall);
   const deviations = contradictions(seen);
   const wrong = deviations.map(({ text }) => text);
@@ -81,16 +109,29 @@ export function evaluatePrediction(prediction: Prediction, history: ClusterHisto
   };
 }
 
-function observe(prediction: Prediction, { events, phases }: ClusterHistory, wall: number): Observation {
+function observe(
+  prediction: Prediction,
+  { events, phases }: ClusterHistory,
+  wall: number,
+): Observation {
   const { since } = prediction.fault;
   const after = events.slice(events.findLastIndex(({ time }) => time < since) + 1);
   const interferedAt = Math.min(
-    after.find((event) => event.time > since && interferes(event, prediction))?.time ?? Number.POSITIVE_INFINITY,
+    after.find((event) => event.time > since && interferes(event, prediction))?.time ??
+      Number.POSITIVE_INFINITY,
     findOtherLoss(after, prediction),
   );
-  const end = Math.min(wall, since + FAULT_OBSERVATION_MS, prediction.over?.at ?? Number.POSITIVE_INFINITY, interferedAt);
+  const end = Math.min(
+    wall,
+    since + FAULT_OBSERVATION_MS,
+    prediction.over?.at ?? Number.POSITIVE_INFINITY,
+    interferedAt,
+  );
   const elected = after.flatMap((event) =>
-    isRaftEventOfType(event, 'role') && event.raft.role === 'leader' && event.time >= since && event.time <= end
+    isRaftEventOfType(event, 'role') &&
+    event.raft.role === 'leader' &&
+    event.time >= since &&
+    event.time <= end
       ? [{ node: event.node, at: event.time, term: event.raft.term }]
       : [],
   );
@@ -100,42 +141,74 @@ function observe(prediction: Prediction, { events, phases }: ClusterHistory, wal
   const steady = grown.filter((at) => at <= since && at > since - GRACE_MS).length >= 3;
   // An outage that begins at the end of the observation belongs to the next fault.
   const isDuring = ({ cause, from, to }: Outage): boolean =>
-    cause?.id === prediction.fault.id || ((to === null || to > since) && (from === null || from < end || end === wall));
+    cause?.id === prediction.fault.id ||
+    ((to === null || to > since) && (from === null || from < end || end === wall));
   const outages = listOutages(phases).filter(isDuring);
   const endsStopped = outages.some(({ to }) => to === null || to > end);
-  return { prediction, end, elected, grown, written, waits: samples.at(-1)?.waits ?? false, outages, endsStopped, steady };
+  return {
+    prediction,
+    end,
+    elected,
+    grown,
+    written,
+    waits: samples.at(-1)?.waits ?? false,
+    outages,
+    endsStopped,
+    steady,
+  };
 }
 
-function growthTimes(samples: readonly CommitSample[], of: 'commit' | 'revision'): readonly number[] {
-  return samples.flatMap((sample, i) => (i > 0 && sample[of] > (samples[i - 1]?.[of] ?? 0) ? [sample.at] : []));
+function growthTimes(
+  samples: readonly CommitSample[],
+  of: 'commit' | 'revision',
+): readonly number[] {
+  return samples.flatMap((sample, i) =>
+    i > 0 && sample[of] > (samples[i - 1]?.[of] ?? 0) ? [sample.at] : [],
+  );
 }
 
 /**
- * Whether an event is another action on the cluster and no effect of the observed fault. The observation then ends, since later
- * effects may have other causes.
+ * Whether an event is another action on the cluster and no effect of the observed fault. The
+ * observation then ends, since later effects may have other causes.
  */
 function interferes(event: ClusterEvent, { fault }: Prediction): boolean {
   if (isRaftEventOfType(event, 'transfer')) return true;
-  if (event.kind === 'process') return event.node !== null && !isEffectOf(fault, event.node, event.action);
-  return event.kind === 'command' && event.fault === null && INTERFERING_ACTIONS.includes(actionTypeOf(event) ?? '');
+  if (event.kind === 'process')
+    return event.node !== null && !isEffectOf(fault, event.node, event.action);
+  return (
+    event.kind === 'command' &&
+    event.fault === null &&
+    INTERFERING_ACTIONS.includes(actionTypeOf(event) ?? '')
+  );
 }
 
 /**
- * The time at which a node lost its leader, although the fault touches neither of them and leaves a majority. An election can be
- * over before the end of the leader's process is reported.
+ * The time at which a node lost its leader, although the fault touches neither of them and leaves a
+ * majority. An election can be over before the end of the leader's process is reported.
  */
 function findOtherLoss(events: readonly ClusterEvent[], { fault, forecast }: Prediction): number {
   for (const event of forecast.writes === 'go on' ? events : []) {
     const loss = findLeaderLoss(event);
-    if (loss === null || loss.leader === event.node || fault.nodes.some((id) => id === loss.leader || id === event.node))
+    if (
+      loss === null ||
+      loss.leader === event.node ||
+      fault.nodes.some((id) => id === loss.leader || id === event.node)
+    )
       continue;
     return Math.max(fault.since, event.time - loss.silenceMs);
   }
   return Number.POSITIVE_INFINITY;
 }
 
-/** Whether a fault explains what has happened to the process of a node. A node stops by itself when its disk fails. */
-function isEffectOf({ kind, nodes }: ActiveFault, node: NodeId, action: string | undefined): boolean {
+/**
+ * Whether a fault explains what has happened to the process of a node. A node stops by itself when
+ * its disk fails.
+ */
+function isEffectOf(
+  { kind, nodes }: ActiveFault,
+  node: NodeId,
+  action: string | undefined,
+): boolean {
   if (!nodes.includes(node)) return false;
   return action === 'pause' ? kind === 'pause' : ['kill', 'power-loss', 'disk'].includes(kind);
 }
@@ -146,7 +219,8 @@ function contradictions(seen: Observation): readonly Deviation[] {
   const [first] = elected;
   const lasted = end - fault.since;
   const deviations: Deviation[] = [];
-  if (forecast.election === false && first !== undefined) deviations.push({ text: `${first.node} was elected` });
+  if (forecast.election === false && first !== undefined)
+    deviations.push({ text: `${first.node} was elected` });
   if (forecast.election === true) {
     if (first === undefined && lasted > forecast.withinMs + GRACE_MS)
       deviations.push({ text: 'no leader within the predicted time', isLate: true });
@@ -163,12 +237,19 @@ function contradictions(seen: Observation): readonly Deviation[] {
 }
 
 function isLongOutage({ prediction: { fault, forecast }, outages, end }: Observation): boolean {
-  const stoppedMs = outages.reduce((sum, { from, to }) => sum + Math.min(to ?? end, end) - Math.max(from ?? 0, fault.since), 0);
+  const stoppedMs = outages.reduce(
+    (sum, { from, to }) => sum + Math.min(to ?? end, end) - Math.max(from ?? 0, fault.since),
+    0,
+  );
   const electionMs = forecast.election === false ? 0 : forecast.withinMs + GRACE_MS;
   return stoppedMs > Math.max(SETTLED_MS, electionMs);
 }
 
-function verdictOf(seen: Observation, wrong: readonly string[], wall: number): PredictionOutcome['verdict'] {
+function verdictOf(
+  seen: Observation,
+  wrong: readonly string[],
+  wall: number,
+): PredictionOutcome['verdict'] {
   if (wrong.length > 0) return 'broken';
   const { prediction, end, elected, grown, steady, waits } = seen;
   const { fault, forecast } = prediction;
@@ -176,12 +257,17 @@ function verdictOf(seen: Observation, wrong: readonly string[], wall: number): P
   // Under steady writes, the gap ends only with the first commit of the new leader.
   const goesOn = first !== undefined && (!(waits || steady) || grown.some((at) => at > first.at));
   const stops = forecast.writes === 'stop' || forecast.writes === 'stay stopped';
-  const settled = (stops || !isInGap(seen)) && (forecast.election === true ? goesOn : end - fault.since >= SETTLED_MS);
+  const settled =
+    (stops || !isInGap(seen)) &&
+    (forecast.election === true ? goesOn : end - fault.since >= SETTLED_MS);
   if (settled) return 'kept';
   return end < wall ? 'cut short' : 'open';
 }
 
-/** Whether an outage, or a gap in frequent commits, has not ended yet, so that its length cannot be reported. */
+/**
+ * Whether an outage, or a gap in frequent commits, has not ended yet, so that its length cannot be
+ * reported.
+ */
 function isInGap({ end, grown, steady, waits, endsStopped }: Observation): boolean {
   if (endsStopped) return true;
   return steady && waits && end - (grown.at(-1) ?? end) >= STEADY_GAP_MS;
@@ -194,7 +280,8 @@ function observedText(seen: Observation): string {
 function electedText({ prediction, elected, end }: Observation): string {
   const { since } = prediction.fault;
   const [first, ...others] = elected;
-  if (first === undefined) return end - since < SETTLED_MS && prediction.forecast.election !== false ? '' : 'no election';
+  if (first === undefined)
+    return end - since < SETTLED_MS && prediction.forecast.election !== false ? '' : 'no election';
   const more = others.length === 0 ? '' : `, then ${others.length} more`;
   return `${first.node} leads term ${first.term} after ${formatRoundedTime(first.at - since)}${more}`;
 }
@@ -218,15 +305,26 @@ function commitsText(seen: Observation): string {
   }
   if (!steady) return written.some((at) => at > since) ? 'writes continued' : 'no writes meanwhile';
   const gap = longestGap(grown, since);
-  return gap < STEADY_GAP_MS ? 'no gap in commits' : `longest gap in commits ${formatRoundedTime(gap)}`;
+  return gap < STEADY_GAP_MS
+    ? 'no gap in commits'
+    : `longest gap in commits ${formatRoundedTime(gap)}`;
 }
 
 function longestGap(grown: readonly number[], since: number): number {
-  return grown.reduce((most, at, i) => (at <= since ? most : Math.max(most, at - (grown[i - 1] ?? since))), 0);
+  return grown.reduce(
+    (most, at, i) => (at <= since ? most : Math.max(most, at - (grown[i - 1] ?? since))),
+    0,
+  );
 }
 
-/** Says whether a fault had the predicted effects. The result comes first, since a narrow list shows only the beginning. */
-export function formatOutcome({ fault }: Prediction, { verdict, predicted, observed, wrong }: PredictionOutcome): string {
+/**
+ * Says whether a fault had the predicted effects. The result comes first, since a narrow list shows
+ * only the beginning.
+ */
+export function formatOutcome(
+  { fault }: Prediction,
+  { verdict, predicted, observed, wrong }: PredictionOutcome,
+): string {
   if (verdict === 'kept') return `as predicted: ${observed} (${fault.label})`;
   return `not as predicted: ${wrong.join(', ')} (${fault.label}); observed: ${observed}; expected: ${predicted}`;
 }

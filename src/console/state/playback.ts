@@ -13,7 +13,8 @@ import type { State } from './state.ts';
 /** The time to read one sentence. */
 export const PLAY_STEP_MS = 2_000;
 
-export const NO_VOTES = 'The members of this cluster do not report their votes, so no election can be played.';
+export const NO_VOTES =
+  'The members of this cluster do not report their votes, so no election can be played.';
 
 export const playback = slot<{ readonly isPlaying: boolean }>({ isPlaying: false });
 
@@ -41,7 +42,9 @@ export function canPlayLastElection(state: State): boolean {
 
 /** Null if there is no election to play, or if the user has given the key to another action. */
 export function findPlayKey(state: State): string | null {
-  const hasKey = state.keymap.some(({ action, keys }) => action === 'play-election' && keys.length > 0);
+  const hasKey = state.keymap.some(
+    ({ action, keys }) => action === 'play-election' && keys.length > 0,
+  );
   if (!hasKey || !canPlayElections(state)) return null;
   const hasElection = state.moment?.canPlay ?? canPlayLastElection(state);
   return hasElection ? keyFor(state.keymap, 'play-election') : null;

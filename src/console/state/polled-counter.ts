@@ -1,4 +1,7 @@
-/** The rate of a counter that is read only every few seconds. Its growth within one second would be zero or a burst. */
+/**
+ * The rate of a counter that is read only every few seconds. Its growth within one second would be
+ * zero or a burst.
+ */
 
 export interface CounterChange {
   readonly at: number;
@@ -11,7 +14,11 @@ const POLL_MS = 3_000;
 const IDLE_MS = 4_000;
 
 /** Keeps the changes that `rateOfCounter` needs. The value 0 means that no node has reported. */
-export function addCounterChange(changes: readonly CounterChange[], value: number, at: number): readonly CounterChange[] {
+export function addCounterChange(
+  changes: readonly CounterChange[],
+  value: number,
+  at: number,
+): readonly CounterChange[] {
   if (value === 0 || value === changes.at(-1)?.value) return changes;
   const base = changes.findLastIndex((change) => change.at <= at - POLL_MS / 2);
   return [...changes.slice(Math.max(0, base)), { at, value }];
@@ -23,5 +30,8 @@ export function rateOfCounter(changes: readonly CounterChange[], now: number): n
   const last = changes.at(-1);
   if (first === undefined || last === undefined || now - last.at > IDLE_MS) return 0;
   const spanMs = last.at - first.at;
-  return (Math.max(0, last.value - first.value) * 1_000) / (spanMs > 2 * POLL_MS || spanMs < POLL_MS / 2 ? POLL_MS : spanMs);
+  return (
+    (Math.max(0, last.value - first.value) * 1_000) /
+    (spanMs > 2 * POLL_MS || spanMs < POLL_MS / 2 ? POLL_MS : spanMs)
+  );
 }

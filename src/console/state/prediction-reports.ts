@@ -1,26 +1,44 @@
-/** Reports in the event list whether the forecast of each fault was right, and reports again if that changes. */
+/**
+ * Reports in the event list whether the forecast of each fault was right, and reports again if that
+ * changes.
+ */
 
 import { addOwnEvent } from './events.ts';
 import { shownPhases } from './outage-reports.ts';
-import { type ClusterHistory, evaluatePrediction, formatOutcome, type PredictionOutcome } from './outcome.ts';
+import {
+  type ClusterHistory,
+  evaluatePrediction,
+  formatOutcome,
+  type PredictionOutcome,
+} from './outcome.ts';
 import { findOpenOutage } from './phases.ts';
 import { FAULT_OBSERVATION_MS, type Prediction, type Predictions } from './predictions.ts';
 import type { State } from './state.ts';
 
-/** Milliseconds after the observation of a fault has ended during which its result can still change. */
+/**
+ * Milliseconds after the observation of a fault has ended during which its result can still change.
+ */
 const LATE_MS = 2_000;
 
 export function unreportedOutcomes(
   { list }: Predictions,
   history: ClusterHistory,
   wall: number,
-): readonly { readonly prediction: Prediction; readonly outcome: PredictionOutcome; readonly verdict: 'kept' | 'broken' }[] {
+): readonly {
+  readonly prediction: Prediction;
+  readonly outcome: PredictionOutcome;
+  readonly verdict: 'kept' | 'broken';
+}[] {
   return list
     .filter((prediction) => canOutcomeChange(prediction, wall))
     .flatMap((prediction) => {
       const outcome = evaluatePrediction(prediction, history, wall);
       const { verdict } = outcome;
-      if ((verdict !== 'kept' && verdict !== 'broken') || verdict === prediction.reported || prediction.reported === 'broken')
+      if (
+        (verdict !== 'kept' && verdict !== 'broken') ||
+        verdict === prediction.reported ||
+        prediction.reported === 'broken'
+      )
         return [];
       // During the outage of a later fault, a report that writes continued would read as news.
       if (!outcome.isStopped && findOpenOutage(history.phases) !== null) return [];
@@ -32,10 +50,16 @@ export function canOutcomeChange({ fault }: Prediction, wall: number): boolean {
   return wall <= fault.since + FAULT_OBSERVATION_MS + LATE_MS;
 }
 
-export function markReported(predictions: Predictions, reported: Prediction, verdict: 'kept' | 'broken'): Predictions {
+export function markReported(
+  predictions: Predictions,
+  reported: Prediction,
+  verdict: 'kept' | 'broken',
+): Predictions {
   return {
     ...predictions,
-    list: predictions.list.map((prediction) => (prediction === reported ? { ...prediction, reported: verdict } : prediction)),
+    list: predictions.list.map((prediction) =>
+      prediction === reported ? { ...prediction, reported: verdict } : prediction,
+    ),
   };
 }
 
@@ -48,7 +72,8 @@ export function reportOutcomes(state: State): State {
   );
   let next = state;
   for (const { prediction, outcome, verdict } of outcomes) {
-    // On a busy machine an election is often a little late. The Faults view says so, but it is no news.
+    // On a busy machine an election is often a little late. The Faults view says so, but it is no
+    // news.
     if (outcome.isOnlyLate) continue;
     const severity = verdict === 'kept' ? 'info' : 'warn';
     next = { ...next, predictions: markReported(next.predictions, prediction, verdict) };

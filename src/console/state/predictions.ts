@@ -1,11 +1,18 @@
-/** Observes the effects of each injected fault, to compare them with the forecast made before it. */
+/**
+ * Observes the effects of each injected fault, to compare them with the forecast made before it.
+ */
 import type { ActiveFault, ClusterStatus } from '../../ops/cluster/driver.ts';
 import { canForecastWith, type FaultForecast, forecastFault } from '../../ops/explain/forecast.ts';
 import { findLeaderNode } from '../../ops/explain/log-cells.ts';
 
-/** Milliseconds for which the effects of an injected fault are observed: later events have other causes. */
+/**
+ * Milliseconds for which the effects of an injected fault are observed: later events have other
+ * causes.
+ */
 export const FAULT_OBSERVATION_MS = 30_000;
-/** A fault is noticed up to half a second late, and its forecast needs the status from before it. */
+/**
+ * A fault is noticed up to half a second late, and its forecast needs the status from before it.
+ */
 const STATUSES_MS = 3_000;
 const SEEN_LATE_MS = 600;
 const MAX_PREDICTIONS = 32;
@@ -14,7 +21,10 @@ const MAX_PREDICTIONS = 32;
 export interface CommitSample {
   readonly at: number;
   readonly commit: number;
-  /** Revision of the store. It grows only with writes; the commit index also grows with elections and sessions. */
+  /**
+   * Revision of the store. It grows only with writes; the commit index also grows with elections
+   * and sessions.
+   */
   readonly revision: number;
   readonly waits: boolean;
 }
@@ -22,9 +32,14 @@ export interface CommitSample {
 export interface Prediction {
   readonly fault: ActiveFault;
   readonly forecast: FaultForecast;
-  /** When and why the observation of the fault ended early: the fault was healed, or another fault began. Null until then. */
+  /**
+   * When and why the observation of the fault ended early: the fault was healed, or another fault
+   * began. Null until then.
+   */
   readonly over: { readonly at: number; readonly by: 'healed' | 'another fault' } | null;
-  /** Samples of the commit index from one second before the fault until the end of its observation. */
+  /**
+   * Samples of the commit index from one second before the fault until the end of its observation.
+   */
   readonly samples: readonly CommitSample[];
   /** The verdict that the event list last reported. */
   readonly reported: 'kept' | 'broken' | null;
@@ -38,26 +53,48 @@ export interface Predictions {
 
 export const NO_PREDICTIONS: Predictions = { list: [], samples: [], statuses: [] };
 
-/** A fault older than this console is not observed, because its forecast needs the status from before it. */
-export function updatePredictions(predictions: Predictions, status: ClusterStatus, wall: number): Predictions {
+/**
+ * A fault older than this console is not observed, because its forecast needs the status from
+ * before it.
+ */
+export function updatePredictions(
+  predictions: Predictions,
+  status: ClusterStatus,
+  wall: number,
+): Predictions {
   const samples = withCommit(predictions.samples, status, wall);
   const last = predictions.statuses.at(-1)?.status ?? null;
   const recent = predictions.statuses.filter(({ at }) => wall - at <= STATUSES_MS);
   const statuses = last === status ? predictions.statuses : [...recent, { at: wall, status }];
   const open = predictions.list.map((prediction) => addSamples(prediction, samples, status, wall));
-  const begun = last === null || last.faults === status.faults ? [] : begin({ ...predictions, samples }, last, status);
-  const changed = begun.length > 0 || open.some((prediction, i) => prediction !== predictions.list[i]);
-  return { list: changed ? [...open, ...begun].slice(-MAX_PREDICTIONS) : predictions.list, samples, statuses };
+  const begun =
+    last === null || last.faults === status.faults
+      ? []
+      : begin({ ...predictions, samples }, last, status);
+  const changed =
+    begun.length > 0 || open.some((prediction, i) => prediction !== predictions.list[i]);
+  return {
+    list: changed ? [...open, ...begun].slice(-MAX_PREDICTIONS) : predictions.list,
+    samples,
+    statuses,
+  };
 }
 
-function withCommit(samples: readonly CommitSample[], cluster: ClusterStatus, wall: number): readonly CommitSample[] {
+function withCommit(
+  samples: readonly CommitSample[],
+  cluster: ClusterStatus,
+  wall: number,
+): readonly CommitSample[] {
   const commit = Math.max(0, ...cluster.nodes.map(({ status }) => status?.commitIndex ?? 0));
   const revision = Math.max(0, ...cluster.nodes.map(({ status }) => status?.revision ?? 0));
   const leader = findLeaderNode(cluster)?.status;
   const waits = leader != null && leader.lastIndex > leader.commitIndex;
   const newest = samples.at(-1);
   if (newest !== undefined && newest.commit === commit && newest.waits === waits) return samples;
-  return [...samples.filter(({ at }) => wall - at <= FAULT_OBSERVATION_MS), { at: wall, commit, revision, waits }];
+  return [
+    ...samples.filter(({ at }) => wall - at <= FAULT_OBSERVATION_MS),
+    { at: wall, commit, revision, waits },
+  ];
 }
 
 function addSamples(
@@ -69,11 +106,20 @@ function addSamples(
   const { fault, over } = prediction;
   if (over !== null || wall > fault.since + FAULT_OBSERVATION_MS) return prediction;
   const ended = endOf(fault, faults, wall);
-  const seen = samples.at(-1) === prediction.samples.at(-1) ? prediction.samples : samplesSince(samples, fault.since);
-  return ended === null && seen === prediction.samples ? prediction : { ...prediction, over: ended, samples: seen };
+  const seen =
+    samples.at(-1) === prediction.samples.at(-1)
+      ? prediction.samples
+      : samplesSince(samples, fault.since);
+  return ended === null && seen === prediction.samples
+    ? prediction
+    : { ...prediction, over: ended, samples: seen };
 }
 
-function endOf(fault: ActiveFault, faults: readonly ActiveFault[], wall: number): Prediction['over'] {
+function endOf(
+  fault: ActiveFault,
+  faults: readonly ActiveFault[],
+  wall: number,
+): Prediction['over'] {
   if (!faults.some(({ id, command }) => id === fault.id && command === fault.command)) {
     const due = fault.until !== null && fault.until <= wall;
     return { at: Math.max(fault.since, due ? fault.until : wall - SEEN_LATE_MS), by: 'healed' };
@@ -83,12 +129,21 @@ function endOf(fault: ActiveFault, faults: readonly ActiveFault[], wall: number)
 }
 
 const samplesSince = (samples: readonly CommitSample[], since: number): readonly CommitSample[] =>
-  samples.filter(({ at }, i) => at >= since - 1_000 || (samples[i + 1]?.at ?? Number.POSITIVE_INFINITY) >= since - 1_000);
+  samples.filter(
+    ({ at }, i) =>
+      at >= since - 1_000 || (samples[i + 1]?.at ?? Number.POSITIVE_INFINITY) >= since - 1_000,
+  );
 
 /** Starts to observe new faults, each with a forecast from the cluster status before it. */
-function begin({ list, samples, statuses }: Predictions, last: ClusterStatus, status: ClusterStatus): readonly Prediction[] {
+function begin(
+  { list, samples, statuses }: Predictions,
+  last: ClusterStatus,
+  status: ClusterStatus,
+): readonly Prediction[] {
   const fresh = status.faults.filter(
-    ({ id }) => !last.faults.some((each) => each.id === id) && !list.some((prediction) => prediction.fault.id === id),
+    ({ id }) =>
+      !last.faults.some((each) => each.id === id) &&
+      !list.some((prediction) => prediction.fault.id === id),
   );
   return fresh.flatMap((fault): readonly Prediction[] => {
     const before = statuses.findLast(({ at }) => at <= fault.since)?.status;

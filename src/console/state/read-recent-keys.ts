@@ -20,14 +20,19 @@ export interface RecentKeysPage {
   readonly count: number | null;
   /** The newest changes are compacted, so the rows are chosen from the first keys of the store. */
   readonly isSample: boolean;
-  /** The rows from this revision on are the newest of the store. Older rows are a sample of the rest. */
+  /**
+   * The rows from this revision on are the newest of the store. Older rows are a sample of the
+   * rest.
+   */
   readonly sampleBelow: number;
   readonly problem: string | null;
   /** Minimum time until the next load. */
   readonly pauseMs: number;
 }
 
-interface KnownKeys extends Pick<RecentKeysPage, 'rows'>, Partial<Pick<RecentKeysPage, 'deleted' | 'sampleBelow'>> {
+interface KnownKeys
+  extends Pick<RecentKeysPage, 'rows'>,
+    Partial<Pick<RecentKeysPage, 'deleted' | 'sampleBelow'>> {
   readonly revision: number;
 }
 
@@ -53,7 +58,8 @@ const MAX_SINGLE_READS = 8;
 const UNITS_PER_MS = 1_000;
 const UNITS_PER_CHANGE = 200;
 
-export const pauseMsFor = (kv: KeyValue | null): number => (UNITS_PER_CHANGE + (kv?.value.length ?? 0)) / UNITS_PER_MS;
+export const pauseMsFor = (kv: KeyValue | null): number =>
+  (UNITS_PER_CHANGE + (kv?.value.length ?? 0)) / UNITS_PER_MS;
 
 /** Null for a deleted key. */
 type Values = Map<string, KeyValue | null>;
@@ -73,9 +79,15 @@ interface ReplayStart {
 const byKey = (rows: readonly KeyValue[]): Values => new Map(rows.map((row) => [row.key, row]));
 
 /** Never rejects. */
-export async function loadRecentKeys(kv: KvClient, request: RecentKeysRequest): Promise<RecentKeysPage> {
+export async function loadRecentKeys(
+  kv: KvClient,
+  request: RecentKeysRequest,
+): Promise<RecentKeysPage> {
   const { node, keys, isPast, known, pinned = [] } = request;
-  const options = { deadlineMs: READ_DEADLINE_MS, ...(!isPast && { consistency: 'stale' as const, node }) };
+  const options = {
+    deadlineMs: READ_DEADLINE_MS,
+    ...(!isPast && { consistency: 'stale' as const, node }),
+  };
   let { revision } = request;
   const reader = isPast ? atRevision(kv, revision ?? 0) : kv;
   let count: number | null = null;
@@ -105,16 +117,20 @@ export async function loadRecentKeys(kv: KvClient, request: RecentKeysRequest): 
     revision ??= (await kv.get(ANY_KEY, options)).revision;
     const { values, sampleBelow } = await replayChanges(kv, { ...request, revision }, weigh);
     const live = [...values.values()].filter((row) => row !== null).length;
-    // A few busy keys can take all replayed revisions. The keys that were listed before them are then read again.
+    // A few busy keys can take all replayed revisions. The keys that were listed before them are
+    // then read again.
     const earlier = live < MIN_ROWS ? (known?.rows ?? []).map(({ key }) => key) : [];
-    const missing = [...new Set([...pinned, ...earlier])].filter((key) => !values.has(key) && !isTrafficKey(key));
+    const missing = [...new Set([...pinned, ...earlier])].filter(
+      (key) => !values.has(key) && !isTrafficKey(key),
+    );
     const readAgain = async (key: string): Promise<void> => {
       const { kv: found } = await reader.get(key, options);
       weigh(found);
       values.set(key, found);
     };
     await Promise.all(missing.slice(0, MAX_SINGLE_READS).map(readAgain));
-    // etcd counts all its keys for a range, so a polled member is not asked for them again and again.
+    // etcd counts all its keys for a range, so a polled member is not asked for them again and
+    // again.
     const isRangeCostly = request.revision === null && known !== null && live > 0;
     if (live >= MIN_ROWS || isRangeCostly) return page(values, sampleBelow);
     const { kvs, more } = first ?? (await readFirstKeys());
@@ -128,7 +144,9 @@ function listNewest(
   { values, sampleBelow }: Replay,
   pinned: readonly string[],
 ): Pick<RecentKeysPage, 'rows' | 'deleted' | 'sampleBelow'> {
-  const rows = [...values.values()].filter((row) => row !== null).sort((a, b) => b.modRevision - a.modRevision);
+  const rows = [...values.values()]
+    .filter((row) => row !== null)
+    .sort((a, b) => b.modRevision - a.modRevision);
   return {
     rows: rows.filter(({ key }, i) => i < SMALL_STORE_KEYS || pinned.includes(key)),
     deleted: [...values.keys()].filter((key) => values.get(key) === null).slice(-MAX_SINGLE_READS),
@@ -138,7 +156,11 @@ function listNewest(
 
 async function replayChanges(
   kv: KvClient,
-  { node, revision, known }: Pick<RecentKeysRequest, 'node' | 'known'> & { readonly revision: number },
+  {
+    node,
+    revision,
+    known,
+  }: Pick<RecentKeysRequest, 'node' | 'known'> & { readonly revision: number },
   onChange: (kv: KeyValue | null) => void,
   oldest = Math.max(1, revision - REPLAYED_REVISIONS + 1),
 ): Promise<Replay> {
@@ -150,7 +172,11 @@ async function replayChanges(
   const query = { prefix: '', fromRevision };
   let seen = 0;
   try {
-    for await (const change of kv.watch(query, { signal, firstNode: node, deadlineMs: READ_DEADLINE_MS })) {
+    for await (const change of kv.watch(query, {
+      signal,
+      firstNode: node,
+      deadlineMs: READ_DEADLINE_MS,
+    })) {
       // The other changes of the last revision have arrived with its first one.
       if (seen < revision && change.revision === revision) setImmediate(() => done.abort());
       seen = change.revision;
@@ -162,20 +188,34 @@ async function replayChanges(
     if (isWatchUnavailable(error)) return nothing;
     if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
     const next = Math.max(fromRevision, error.data.compactedBelow ?? revision) + 1;
-    return next > revision ? nothing : replayChanges(kv, { node, revision, known: null }, onChange, next);
+    return next > revision
+      ? nothing
+      : replayChanges(kv, { node, revision, known: null }, onChange, next);
   }
   // A watch that has reported nothing in time leaves the earlier rows outdated.
   return seen === 0 ? nothing : replay;
 }
 
-/** Continues from the known rows only if no revision is skipped, since their keys may have changed in it. */
+/**
+ * Continues from the known rows only if no revision is skipped, since their keys may have changed
+ * in it.
+ */
 function beginReplay(known: KnownKeys | null, oldest: number, newest: number): ReplayStart {
   const canContinue = known !== null && known.revision <= newest && known.revision + 1 >= oldest;
-  if (!canContinue) return { replay: { values: new Map(), sampleBelow: oldest - 1 }, fromRevision: oldest, isCurrent: false };
+  if (!canContinue)
+    return {
+      replay: { values: new Map(), sampleBelow: oldest - 1 },
+      fromRevision: oldest,
+      isCurrent: false,
+    };
   const { rows, revision, deleted = [], sampleBelow = 0 } = known;
   const values = byKey(rows);
   for (const key of deleted) values.set(key, null);
-  return { replay: { values, sampleBelow }, fromRevision: revision + 1, isCurrent: revision === newest };
+  return {
+    replay: { values, sampleBelow },
+    fromRevision: revision + 1,
+    isCurrent: revision === newest,
+  };
 }
 
 /** A cluster in virtual time has no watches, and a limited token may not watch all keys. */
@@ -183,9 +223,18 @@ function isWatchUnavailable(error: unknown): boolean {
   return error instanceof ClusterError || (error instanceof RpcError && error.kind === 'FORBIDDEN');
 }
 
-/** Some keys that changed in the first revisions after `revision`, which must all exist. Never rejects. */
-export async function listKeysChangedAfter(kv: KvClient, node: NodeId, revision: number): Promise<readonly string[]> {
+/**
+ * Some keys that changed in the first revisions after `revision`, which must all exist. Never
+ * rejects.
+ */
+export async function listKeysChangedAfter(
+  kv: KvClient,
+  node: NodeId,
+  revision: number,
+): Promise<readonly string[]> {
   const request = { node, revision: revision + REPLAYED_REVISIONS, known: null };
   const replay = await replayChanges(kv, request, () => {}).catch(() => null);
-  return [...(replay?.values.keys() ?? [])].filter((key) => !isTrafficKey(key)).slice(0, MAX_SINGLE_READS / 2);
+  return [...(replay?.values.keys() ?? [])]
+    .filter((key) => !isTrafficKey(key))
+    .slice(0, MAX_SINGLE_READS / 2);
 }

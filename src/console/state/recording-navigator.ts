@@ -1,4 +1,7 @@
-/** Moves the console through a recording of the cluster: by event, by election, by the steps of an election or by time. */
+/**
+ * Moves the console through a recording of the cluster: by event, by election, by the steps of an
+ * election or by time.
+ */
 
 import { clamp } from '../../base/numbers.ts';
 import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../../ops/cluster/driver.ts';
@@ -24,7 +27,10 @@ export type TimeStep =
   | 'end'
   | 'play';
 
-/** The recorded state of the cluster at a past moment. Times in `status` are wall-clock milliseconds, like `wall`. */
+/**
+ * The recorded state of the cluster at a past moment. Times in `status` are wall-clock
+ * milliseconds, like `wall`.
+ */
 export interface Moment {
   readonly wall: number;
   readonly status: ClusterStatus;
@@ -35,7 +41,10 @@ export interface Moment {
   readonly coming?: readonly ClusterEvent[];
   /** Whether the recording has an election that can be played, before or after this moment. */
   readonly canPlay?: boolean;
-  /** Present at a step of an election. `steps` ends with that step, and the election has `of` in all. */
+  /**
+   * Present at a step of an election. `steps` ends with that step, and the election has `of` in
+   * all.
+   */
   readonly election?: { readonly steps: readonly ElectionStep[]; readonly of: number };
 }
 
@@ -81,12 +90,16 @@ export class RecordingNavigator {
   /** Changes only the position, which is cheap. False if there is no moment in that direction. */
   move(move: TimeStep): boolean {
     const { span } = this.#recording;
-    const next = span === null ? null : this.#next(move, this.#at ?? { time: span.to, event: null }, span);
+    const next =
+      span === null ? null : this.#next(move, this.#at ?? { time: span.to, event: null }, span);
     if (next !== null) this.#at = next;
     return next !== null;
   }
 
-  /** Restores the cluster at the position, which can take longer than a held key needs to repeat. Null in the present. */
+  /**
+   * Restores the cluster at the position, which can take longer than a held key needs to repeat.
+   * Null in the present.
+   */
   restore(): Moment | null {
     return this.#at === null ? null : this.#moment(this.#at);
   }
@@ -98,14 +111,20 @@ export class RecordingNavigator {
 
   get #past(): RecordedPast {
     const events = this.#recording.events();
-    if (this.#known?.events !== events) this.#known = { events, past: new RecordedPast(this.#recording) };
+    if (this.#known?.events !== events)
+      this.#known = { events, past: new RecordedPast(this.#recording) };
     return this.#known.past;
   }
 
-  #next(move: TimeStep, from: Position, span: { readonly from: number; readonly to: number }): Position | null {
+  #next(
+    move: TimeStep,
+    from: Position,
+    span: { readonly from: number; readonly to: number },
+  ): Position | null {
     const past = this.#past;
     const here = past.countUntil(from);
-    const isBefore = (point: Point): boolean => past.countUntil(point) < here + Number(from.event === null);
+    const isBefore = (point: Point): boolean =>
+      past.countUntil(point) < here + Number(from.event === null);
     const isAfter = (point: Point): boolean => past.countUntil(point) > here;
     const isRecorded = ({ time }: Point): boolean => time >= span.from;
     switch (move) {
@@ -114,7 +133,11 @@ export class RecordingNavigator {
       case 'end':
         return { time: span.to, event: null };
       case 'event-back':
-        return stepBy(from, -1) ?? past.events.findLast((each) => isBefore(each) && isRecorded(each)) ?? null;
+        return (
+          stepBy(from, -1) ??
+          past.events.findLast((each) => isBefore(each) && isRecorded(each)) ??
+          null
+        );
       case 'event-on':
         return stepBy(from, 1) ?? past.events.slice(here).find(isRecorded) ?? null;
       case 'election-back':
@@ -126,37 +149,54 @@ export class RecordingNavigator {
         const playable = past.elections.filter((election) => isPlayable(election, past.start));
         const earlier = this.#findBeginning(playable.toReversed(), (point) => !isAfter(point));
         const later = this.#findBeginning(playable, isAfter);
-        const earlierEnd = earlier?.tour?.stops.at(-1)?.time ?? earlier?.time ?? Number.NEGATIVE_INFINITY;
+        const earlierEnd =
+          earlier?.tour?.stops.at(-1)?.time ?? earlier?.time ?? Number.NEGATIVE_INFINITY;
         return later !== null && later.time - from.time < from.time - earlierEnd ? later : earlier;
       }
       default: {
-        const time = clamp(from.time + (move === 'time-back' ? -SCRUB_MS : SCRUB_MS), Math.min(span.from, from.time), span.to);
+        const time = clamp(
+          from.time + (move === 'time-back' ? -SCRUB_MS : SCRUB_MS),
+          Math.min(span.from, from.time),
+          span.to,
+        );
         return time === from.time ? null : { time: Math.max(time, span.from), event: null };
       }
     }
   }
 
   /** An election without steps, as on etcd, begins with its victory. */
-  #findBeginning(elections: readonly Election[], isWanted: (point: Point) => boolean): Position | null {
+  #findBeginning(
+    elections: readonly Election[],
+    isWanted: (point: Point) => boolean,
+  ): Position | null {
     const past = this.#past;
     for (const election of elections) {
       const first = past.find(election.events[0] ?? null);
       const last = past.find(findResult(election));
       // The steps need a status, which takes long to read.
-      if (first === undefined || last === undefined || !(isWanted(first) || isWanted(last))) continue;
-      const since = isFirstElection(election, past.start) ? Number.NEGATIVE_INFINITY : (this.begins ?? 0);
+      if (first === undefined || last === undefined || !(isWanted(first) || isWanted(last)))
+        continue;
+      const since = isFirstElection(election, past.start)
+        ? Number.NEGATIVE_INFINITY
+        : (this.begins ?? 0);
       if (last.time < since) continue;
       const steps = listElectionSteps(election, listVoters(past.recordedAt(last.frame)).length);
       const stops = steps.flatMap((step): readonly Stop[] => {
         const found = past.find(step.event);
-        return found === undefined || found.time < since ? [] : [{ time: found.time, event: found.event, step }];
+        return found === undefined || found.time < since
+          ? []
+          : [{ time: found.time, event: found.event, step }];
       });
-      if (isWanted(stops[0] ?? last)) return stops.length === 0 ? last : stopAt(this.#withCommit(stops, steps), 0);
+      if (isWanted(stops[0] ?? last))
+        return stops.length === 0 ? last : stopAt(this.#withCommit(stops, steps), 0);
     }
     return null;
   }
 
-  /** No event reports a commit, so the last step is the first status that shows one. The steps before it show no such status. */
+  /**
+   * No event reports a commit, so the last step is the first status that shows one. The steps
+   * before it show no such status.
+   */
   #withCommit(stops: readonly Stop[], steps: readonly ElectionStep[]): readonly Stop[] {
     const past = this.#past;
     const step = steps.at(-1);
@@ -168,7 +208,10 @@ export class RecordingNavigator {
       if (recordedAt === null) break;
       const point = { time: Math.max(recordedAt, stops.at(-1)?.time ?? 0), event: null };
       const status = past.statusAt(point);
-      if (findLeaderNode(status)?.status?.term === victory.event.raft.term && !awaitsFirstCommit(status))
+      if (
+        findLeaderNode(status)?.status?.term === victory.event.raft.term &&
+        !awaitsFirstCommit(status)
+      )
         return [...stops.map((stop) => ({ ...stop, lastFrame })), { ...point, step }];
     }
     return stops;
@@ -179,7 +222,10 @@ export class RecordingNavigator {
     const { tour } = at;
     const count = past.countUntil(at);
     const events = past.events.map(({ event }) => event);
-    const frame = Math.min(past.findFrame(at), tour?.stops[tour.index]?.lastFrame ?? Number.POSITIVE_INFINITY);
+    const frame = Math.min(
+      past.findFrame(at),
+      tour?.stops[tour.index]?.lastFrame ?? Number.POSITIVE_INFINITY,
+    );
     return {
       wall: at.time,
       status: past.statusAt(at, frame),
@@ -188,7 +234,12 @@ export class RecordingNavigator {
       place: { count, of: events.length },
       coming: events.slice(count, count + NEAR_EVENTS),
       canPlay: past.elections.some((election) => isPlayable(election, past.start)),
-      ...(tour && { election: { steps: tour.stops.slice(0, tour.index + 1).map(({ step }) => step), of: tour.stops.length } }),
+      ...(tour && {
+        election: {
+          steps: tour.stops.slice(0, tour.index + 1).map(({ step }) => step),
+          of: tour.stops.length,
+        },
+      }),
     };
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Nodes repeat their past events to a new console, but not their past statuses. So a console can know of an election that it cannot
- * play. This file decides that, both for the key that plays and for the hints that offer it.
+ * Nodes repeat their past events to a new console, but not their past statuses. So a console can
+ * know of an election that it cannot play. This file decides that, both for the key that plays and
+ * for the hints that offer it.
  */
 
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
@@ -20,9 +21,16 @@ export function isPlayable(election: Election, start: RecordingStart): boolean {
   return result.time >= start.time || isFirstElection(election, start);
 }
 
-/** A console opens after the first election, but the state before that one is known: all logs were empty. */
-export function isFirstElection({ former, events, victory }: Election, start: RecordingStart): boolean {
-  if (former !== null || victory === null || events[0] === undefined || termAt(events[0]) !== 0) return false;
+/**
+ * A console opens after the first election, but the state before that one is known: all logs were
+ * empty.
+ */
+export function isFirstElection(
+  { former, events, victory }: Election,
+  start: RecordingStart,
+): boolean {
+  if (former !== null || victory === null || events[0] === undefined || termAt(events[0]) !== 0)
+    return false;
   const { nodes, faults } = start.status;
   const haveRunSince = nodes.every(({ status }) => {
     if (status?.term !== victory.raft.term) return false;

@@ -1,4 +1,7 @@
-/** Ignores small fluctuations of the displayed round-trip times, so that an idle console has nothing to repaint. */
+/**
+ * Ignores small fluctuations of the displayed round-trip times, so that an idle console has nothing
+ * to repaint.
+ */
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
 
 /** A refresh ignores changes up to this size, or up to half of the old value. */

@@ -18,5 +18,7 @@ function withoutRemovedNodes(cluster: ClusterStatus): ClusterStatus {
     const { voters, outgoing, learners } = configuration;
     return [leader?.id, ...voters, ...outgoing, ...learners].includes(id);
   };
-  return cluster.nodes.every(isMember) ? cluster : { ...cluster, nodes: cluster.nodes.filter(isMember) };
+  return cluster.nodes.every(isMember)
+    ? cluster
+    : { ...cluster, nodes: cluster.nodes.filter(isMember) };
 }

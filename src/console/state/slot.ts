@@ -1,4 +1,7 @@
-/** A part of the state that only the modules which import its slot can read. Panes keep their state in slots. */
+/**
+ * A part of the state that only the modules which import its slot can read. Panes keep their state
+ * in slots.
+ */
 
 interface Slots {
   readonly slots: ReadonlyMap<object, object>;
@@ -15,7 +18,10 @@ export function slot<T extends object>(initial: T): Slot<T> {
   const own: Slot<T> = {
     initial,
     get: ({ slots }) => (slots.get(own) as T | undefined) ?? initial,
-    set: (state, change) => ({ ...state, slots: new Map(state.slots).set(own, { ...own.get(state), ...change }) }),
+    set: (state, change) => ({
+      ...state,
+      slots: new Map(state.slots).set(own, { ...own.get(state), ...change }),
+    }),
     reset: (state, keep) => own.set(state, { ...initial, ...keep }),
   };
   return own;

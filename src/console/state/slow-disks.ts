@@ -1,4 +1,7 @@
-/** Finds the disks that have been slow lately although no fault slows them. It reads the figures of the Metrics view. */
+/**
+ * Finds the disks that have been slow lately although no fault slows them. It reads the figures of
+ * the Metrics view.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterStatus } from '../../ops/cluster/driver.ts';
@@ -18,24 +21,35 @@ export function findSlowDisks({
   wall,
 }: Pick<State, 'status' | 'metrics' | 'wall'>): ReadonlyMap<NodeId, number> {
   const now = wall / 1_000;
-  const recent = metrics.samples.filter(({ second }) => second < now && second >= now - RECENT_SECONDS);
+  const recent = metrics.samples.filter(
+    ({ second }) => second < now && second >= now - RECENT_SECONDS,
+  );
 
   const slowDisks = new Map<NodeId, number>();
   for (const { id } of status.nodes) {
     const readings = listSyncReadings(recent, id, findLastDiskHeal(status, id));
     const slow = readings.filter(isSlow);
     const latest = readings.at(-1);
-    if (slow.length > SPIKE_SECONDS && latest === slow.at(-1)) slowDisks.set(id, latest?.syncMs.value ?? 0);
+    if (slow.length > SPIKE_SECONDS && latest === slow.at(-1))
+      slowDisks.set(id, latest?.syncMs.value ?? 0);
   }
   return slowDisks;
 }
 
 /** In milliseconds since 1970. */
 const findLastDiskHeal = ({ endedFaults = [] }: ClusterStatus, id: NodeId): number =>
-  endedFaults.findLast(({ kind, nodes }) => kind === 'disk' && nodes.includes(id))?.until ?? Number.NEGATIVE_INFINITY;
+  endedFaults.findLast(({ kind, nodes }) => kind === 'disk' && nodes.includes(id))?.until ??
+  Number.NEGATIVE_INFINITY;
 
-/** The node's readings of the seconds in which it synced, without those that a healed fault has left. */
-function listSyncReadings(samples: readonly MetricsSample[], id: NodeId, healedAt: number): readonly NodeReadings[] {
+/**
+ * The node's readings of the seconds in which it synced, without those that a healed fault has
+ * left.
+ */
+function listSyncReadings(
+  samples: readonly MetricsSample[],
+  id: NodeId,
+  healedAt: number,
+): readonly NodeReadings[] {
   return samples
     .filter(({ second }) => second > healedAt / 1_000 + SPIKE_SECONDS)
     .flatMap(({ nodes }) => nodes.get(id) ?? [])

@@ -1,4 +1,7 @@
-/** The timing of the user's keys, and the keys that wait for their turn. frame/key-queue.ts keeps both up to date. */
+/**
+ * The timing of the user's keys, and the keys that wait for their turn. frame/key-queue.ts keeps
+ * both up to date.
+ */
 
 import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { keyName, QUESTION_DEAD_MS } from '../input/key-input.ts';
@@ -25,11 +28,20 @@ interface Strokes {
   readonly dueAt: number | null;
   /** When the work of the previous key began; null if it began at once. */
   readonly lateStart: number | null;
-  /** Whether the previous key was a letter that opened a question, or began work that may end in one. */
+  /**
+   * Whether the previous key was a letter that opened a question, or began work that may end in
+   * one.
+   */
   readonly hasAsked: boolean;
 }
 
-export const strokes = slot<Strokes>({ current: null, waiting: [], dueAt: null, lateStart: null, hasAsked: false });
+export const strokes = slot<Strokes>({
+  current: null,
+  waiting: [],
+  dueAt: null,
+  lateStart: null,
+  hasAsked: false,
+});
 
 /** Keys that are closer together were pasted into a terminal that does not mark pasted text. */
 const MIN_GAP_MS = 30;
@@ -38,7 +50,11 @@ const MIN_GAP_MS = 30;
 export function isDirectAnswer(state: State): boolean {
   const { current, hasAsked } = strokes.get(state);
   return (
-    hasAsked && current !== null && !current.isRepeat && !isInField(state) && /^(?:y|n|enter)$/i.test(keyName(current.key) ?? '')
+    hasAsked &&
+    current !== null &&
+    !current.isRepeat &&
+    !isInField(state) &&
+    /^(?:y|n|enter)$/i.test(keyName(current.key) ?? '')
   );
 }
 
@@ -57,5 +73,7 @@ export function postponeKey(state: State, minWaitMs = 0): State {
   const { current, waiting } = strokes.get(state);
   return current === null
     ? state
-    : strokes.set(state, { waiting: [{ ...current, notBefore: state.now + minWaitMs }, ...waiting] });
+    : strokes.set(state, {
+        waiting: [{ ...current, notBefore: state.now + minWaitMs }, ...waiting],
+      });
 }

@@ -1,6 +1,6 @@
 /**
- * Background traffic: writes and reads at a fixed rate, on keys with their own prefix. It does not wait for responses, so an
- * outage shows as failed writes.
+ * Background traffic: writes and reads at a fixed rate, on keys with their own prefix. It does not
+ * wait for responses, so an outage shows as failed writes.
  */
 
 import { randomBytes, randomInt } from 'node:crypto';
@@ -35,7 +35,13 @@ export interface TrafficReport {
 
 export const SAMPLE_MS = 500;
 const NO_WRITES: WriteCounts = { acknowledged: 0, refused: 0, unknown: 0 };
-export const NO_TRAFFIC: TrafficReport = { run: 0, isRunning: false, rate: 50, samples: [], totals: NO_WRITES };
+export const NO_TRAFFIC: TrafficReport = {
+  run: 0,
+  isRunning: false,
+  rate: 50,
+  samples: [],
+  totals: NO_WRITES,
+};
 
 const TICKS_PER_SAMPLE = 10;
 const MAX_SAMPLES = 1_200;
@@ -81,7 +87,10 @@ export class TrafficGenerator {
     return `Traffic: ${rate} writes/s on the keys ${this.#run.prefix}*`;
   }
 
-  /** Stops the traffic and deletes its keys. Resolves with a sentence for the user once all runs have ended; never rejects. */
+  /**
+   * Stops the traffic and deletes its keys. Resolves with a sentence for the user once all runs
+   * have ended; never rejects.
+   */
   async stop(): Promise<string> {
     const run = this.#run;
     if (run === null) return this.#stopped.then(() => 'No traffic is running.');
@@ -116,7 +125,10 @@ export class TrafficGenerator {
   }
 }
 
-/** One run of the traffic. Its keys have a lease, so they expire if this program is killed, and no late write revives one. */
+/**
+ * One run of the traffic. Its keys have a lease, so they expire if this program is killed, and no
+ * late write revives one.
+ */
 class Run {
   readonly prefix = `traffic/${randomBytes(2).toString('hex')}/`;
   readonly totals = { ...NO_WRITES };
@@ -155,7 +167,9 @@ class Run {
     try {
       if (lease != null) await this.#kv.revokeLease(lease, options);
       else if (this.#lease !== null)
-        await Promise.all(Array.from({ length: KEY_COUNT }, (_, i) => this.#kv.delete(this.#key(i), options)));
+        await Promise.all(
+          Array.from({ length: KEY_COUNT }, (_, i) => this.#kv.delete(this.#key(i), options)),
+        );
       return 'Its keys are deleted.';
     } catch {
       return lease != null
@@ -170,7 +184,11 @@ class Run {
     try {
       const lease = await granted;
       isSent = true;
-      const params = { key: this.#key(randomInt(KEY_COUNT)), value, ...(lease !== undefined && { lease }) };
+      const params = {
+        key: this.#key(randomInt(KEY_COUNT)),
+        value,
+        ...(lease !== undefined && { lease }),
+      };
       await this.#kv.call('kv.put', params, { deadlineMs: DEADLINE_MS, isBackground: true });
       this.totals.acknowledged += 1;
     } catch (error) {
@@ -187,7 +205,11 @@ class Run {
       try {
         return (await this.#kv.grantLease(LEASE_TTL_MS, { deadlineMs: DEADLINE_MS })).id;
       } catch (error) {
-        if (error instanceof RpcError && (error.kind === 'UPGRADE_NEEDED' || error.kind === 'METHOD_NOT_FOUND')) return undefined;
+        if (
+          error instanceof RpcError &&
+          (error.kind === 'UPGRADE_NEEDED' || error.kind === 'METHOD_NOT_FOUND')
+        )
+          return undefined;
         throw error;
       }
     };
@@ -207,7 +229,8 @@ class Run {
   }
 
   #key(number: number): string {
-    // A number alone could equal the id of the lease, and the key would pass for the claim of a lock.
+    // A number alone could equal the id of the lease, and the key would pass for the claim of a
+    // lock.
     return `${this.prefix}k${number + 1}`;
   }
 }

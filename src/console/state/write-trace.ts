@@ -10,14 +10,18 @@ import type { Timers } from './pane.ts';
 
 /** The leader traces for at most this long, even if a follower never answers. */
 const MAX_TRACE_MS = 3_000;
-/** The log is read while the leader still collects its records, so that the write's answer is drawn first. */
+/**
+ * The log is read while the leader still collects its records, so that the write's answer is drawn
+ * first.
+ */
 const READ_DELAY_MS = LIMITS.traceFlushMs / 2;
 const PAGE_ROWS = 256;
 const MAX_PAGES = 32;
 
 /**
- * Traces the leader for one write. `JourneyRecorder` calls `start` just before the write is sent, and `acknowledge` once it has
- * succeeded. From then on, `report` gets the journey whenever the trace grows, or the reason why there is none.
+ * Traces the leader for one write. `JourneyRecorder` calls `start` just before the write is sent,
+ * and `acknowledge` once it has succeeded. From then on, `report` gets the journey whenever the
+ * trace grows, or the reason why there is none.
  */
 export class WriteTrace {
   readonly #driver: ClusterDriver;
@@ -31,7 +35,11 @@ export class WriteTrace {
   #failure: NoJourney | null = null;
   #isCancelled = false;
 
-  constructor(driver: ClusterDriver, timers: Pick<Timers, 'after'>, report: (found: Journey | NoJourney) => void) {
+  constructor(
+    driver: ClusterDriver,
+    timers: Pick<Timers, 'after'>,
+    report: (found: Journey | NoJourney) => void,
+  ) {
     this.#driver = driver;
     this.#timers = timers;
     this.#report = report;
@@ -59,7 +67,8 @@ export class WriteTrace {
   acknowledge(write: WriteIdentity): void {
     const leader = this.#leader;
     if (leader === null) this.#giveUp('no-leader');
-    else if (this.#failure === 'no-admin-token' || this.#failure === 'old-release') this.#giveUp(this.#failure);
+    else if (this.#failure === 'no-admin-token' || this.#failure === 'old-release')
+      this.#giveUp(this.#failure);
     else this.#timers.after(READ_DELAY_MS, () => void this.#locate(write, leader));
   }
 
@@ -77,11 +86,19 @@ export class WriteTrace {
     else this.#update();
   }
 
-  /** Reads what the leader has appended since this status. A busy log has no end, and large entries also make a page short. */
+  /**
+   * Reads what the leader has appended since this status. A busy log has no end, and large entries
+   * also make a page short.
+   */
   async #searchLog(write: WriteIdentity, leader: MemberStatus): Promise<FollowedEntry | null> {
     const rows: LogRow[] = [];
     for (let pages = 0; pages < MAX_PAGES && !this.#isCancelled; pages += 1) {
-      const page = (await this.#driver.logRows?.(leader.id, asLogIndex(leader.lastIndex + rows.length + 1), PAGE_ROWS)) ?? [];
+      const page =
+        (await this.#driver.logRows?.(
+          leader.id,
+          asLogIndex(leader.lastIndex + rows.length + 1),
+          PAGE_ROWS,
+        )) ?? [];
       rows.push(...page);
       const entry = findEntry(write, leader, rows);
       const isReached = entry !== null && entry.index <= leader.lastIndex + rows.length;
@@ -94,17 +111,22 @@ export class WriteTrace {
     if (this.#entry === null || this.#isCancelled) return;
     const found = findJourney(this.#records, this.#entry);
     if (!isJourney(found)) {
-      if (this.#stops.length === 0 || this.#hasPassed(this.#entry)) this.#giveUp(this.#failure ?? found);
+      if (this.#stops.length === 0 || this.#hasPassed(this.#entry))
+        this.#giveUp(this.#failure ?? found);
       return;
     }
-    const isWhole = found.legs.every(({ answeredMs, notifiedMs }) => answeredMs !== null && notifiedMs !== null);
+    const isWhole = found.legs.every(
+      ({ answeredMs, notifiedMs }) => answeredMs !== null && notifiedMs !== null,
+    );
     if (isWhole || found.isCut) this.#stopTracing();
     this.#report(found);
   }
 
   /** Whether the trace has reached the commit, so that further records cannot explain it. */
   #hasPassed({ index }: FollowedEntry): boolean {
-    return this.#records.some((record) => record.type === 'received' && record.receiver.commitIndex >= index);
+    return this.#records.some(
+      (record) => record.type === 'received' && record.receiver.commitIndex >= index,
+    );
   }
 
   #giveUp(reason: NoJourney): void {

@@ -17,7 +17,10 @@ export interface ConsoleAppProps {
 }
 
 export interface MountedConsoleApp {
-  /** Releases the terminal while `during` runs, such as another program, then draws the console again. */
+  /**
+   * Releases the terminal while `during` runs, such as another program, then draws the console
+   * again.
+   */
   readonly suspend: (during: () => Promise<void>) => Promise<void>;
 }
 
@@ -28,7 +31,10 @@ export function ConsoleApp({ store, onKeys, onSize, onMounted }: ConsoleAppProps
   const { setCursorPosition } = useCursor();
   const screen = useSyncExternalStore(store.subscribe, store.screen);
   useEffect(() => onSize({ columns, rows }), [columns, rows, onSize]);
-  useEffect(() => onMounted({ suspend: (during) => suspendTerminal(during) }), [onMounted, suspendTerminal]);
+  useEffect(
+    () => onMounted({ suspend: (during) => suspendTerminal(during) }),
+    [onMounted, suspendTerminal],
+  );
   useInput((input: string, key: Key) => onKeys(parseKeyPresses(input, key)));
   usePaste((text: string) => onKeys([{ type: 'paste', text }]));
   setCursorPosition(screen.cursor ?? undefined);

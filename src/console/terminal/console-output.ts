@@ -1,6 +1,7 @@
 /**
- * Standard output for Ink. Terminals disagree about the width of some text, such as Hindi, Thai and emoji with skin tones. The
- * cursor is therefore moved to an explicit column after such text, and rows never wrap, so the rest of the screen stays intact.
+ * Standard output for Ink. Terminals disagree about the width of some text, such as Hindi, Thai and
+ * emoji with skin tones. The cursor is therefore moved to an explicit column after such text, and
+ * rows never wrap, so the rest of the screen stays intact.
  */
 import { Writable } from 'node:stream';
 import stringWidth from 'string-width';
@@ -50,10 +51,14 @@ export class ConsoleOutput extends Writable {
     this.#terminal.off('resize', this.#onResize);
   }
 
-  override _write(chunk: string | Buffer, _encoding: BufferEncoding, done: (error?: Error | null) => void): void {
+  override _write(
+    chunk: string | Buffer,
+    _encoding: BufferEncoding,
+    done: (error?: Error | null) => void,
+  ): void {
     const text = placeUncertainText(String(chunk));
-    // Ink writes an empty chunk to learn when all earlier output is written. Other chunks are reported as written at
-    // once, because an exiting process cannot wait.
+    // Ink writes an empty chunk to learn when all earlier output is written. Other chunks are
+    // reported as written at once, because an exiting process cannot wait.
     if (text === '') this.#terminal.write(text, () => done());
     else {
       this.#terminal.write(withModes(text, this.#capturesMouse));
@@ -62,7 +67,9 @@ export class ConsoleOutput extends Writable {
   }
 }
 
-/** Modes change together with the screen, so that they are reset even if the process exits early. */
+/**
+ * Modes change together with the screen, so that they are reset even if the process exits early.
+ */
 function withModes(text: string, capturesMouse: boolean): string {
   const mouse = capturesMouse ? MOUSE : { on: '', off: '' };
   return text
@@ -71,22 +78,26 @@ function withModes(text: string, capturesMouse: boolean): string {
 }
 
 /**
- * Repositions the cursor after each text of uncertain width, since a terminal may use fewer or more cells for it. Such a text and
- * the blanks after it are written first. Ink begins each write at the left edge or with a move to a column.
+ * Repositions the cursor after each text of uncertain width, since a terminal may use fewer or more
+ * cells for it. Such a text and the blanks after it are written first. Ink begins each write at the
+ * left edge or with a move to a column.
  */
 export function placeUncertainText(output: string): string {
   let column = 0;
-  return output.replace(PIECES, (piece, parameters: string | undefined, final: string | undefined) => {
-    if (piece === '\r' || piece === '\n') column = 0;
-    else if (final !== undefined) column = columnAfter(column, parameters ?? '', final);
-    else if (isSingleWidthText(piece)) column += piece.length;
-    else if (piece !== '\x1b') {
-      const placed = placeText(piece, column);
-      column += stringWidth(piece);
-      return placed;
-    }
-    return piece;
-  });
+  return output.replace(
+    PIECES,
+    (piece, parameters: string | undefined, final: string | undefined) => {
+      if (piece === '\r' || piece === '\n') column = 0;
+      else if (final !== undefined) column = columnAfter(column, parameters ?? '', final);
+      else if (isSingleWidthText(piece)) column += piece.length;
+      else if (piece !== '\x1b') {
+        const placed = placeText(piece, column);
+        column += stringWidth(piece);
+        return placed;
+      }
+      return piece;
+    },
+  );
 }
 
 /** Of the sequences that Ink writes, only G, H, E and F change the column. */
@@ -107,7 +118,9 @@ function placeText(text: string, start: number): string {
       const blanksBelong = parts[i - 1]?.isCertain === false;
       if (part.isCertain) return blanksBelong ? part.text.trimStart() : part.text;
       const room = column - before + leadingBlanks(parts[i + 1]?.text ?? '');
-      return room === 0 ? part.text : `${' '.repeat(room)}${toColumn(before)}${part.text}${toColumn(before + room)}`;
+      return room === 0
+        ? part.text
+        : `${' '.repeat(room)}${toColumn(before)}${part.text}${toColumn(before + room)}`;
     })
     .join('');
 }
@@ -115,4 +128,5 @@ function placeText(text: string, start: number): string {
 const leadingBlanks = (text: string): number => text.length - text.trimStart().length;
 
 /** OSC 52 puts text on the clipboard of the machine on which the terminal runs, also over ssh. */
-export const formatClipboardSequence = (text: string): string => `\x1b]52;c;${Buffer.from(text).toString('base64')}\x07`;
+export const formatClipboardSequence = (text: string): string =>
+  `\x1b]52;c;${Buffer.from(text).toString('base64')}\x07`;

@@ -19,7 +19,9 @@ export function formatCrashReport(error: unknown, state: State | null): string {
     '',
     ...(state === null
       ? []
-      : [`  view ${state.view}, ${state.size.columns}x${state.size.rows}, Node ${process.versions.node}, ${PLATFORM}`]),
+      : [
+          `  view ${state.view}, ${state.size.columns}x${state.size.rows}, Node ${process.versions.node}, ${PLATFORM}`,
+        ]),
     ...(state === null || events.length === 0
       ? []
       : [

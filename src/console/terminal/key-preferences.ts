@@ -1,9 +1,15 @@
-/** Applies the user's key bindings. The error for a conflict names the action that already uses the key. */
+/**
+ * Applies the user's key bindings. The error for a conflict names the action that already uses the
+ * key.
+ */
 
 import { FIXED_ACTIONS, type KeyBinding, type Keymap, keyLabel } from '../input/keymap.ts';
 import { DEFAULT_KEYMAP, VIEWS } from '../panes/all.ts';
 
-/** The keys that the user has chosen, by name of the console's action; keys are written as typed: `z,Ctrl-X`. */
+/**
+ * The keys that the user has chosen, by name of the console's action; keys are written as typed:
+ * `z,Ctrl-X`.
+ */
 export type KeyBindingPreferences = ReadonlyMap<string, string>;
 
 export class KeyBindingError extends Error {
@@ -16,7 +22,10 @@ export class KeyBindingError extends Error {
   }
 }
 
-/** Key combinations that cannot be bound to an action, each with the key for which a terminal sends the same bytes. */
+/**
+ * Key combinations that cannot be bound to an action, each with the key for which a terminal sends
+ * the same bytes.
+ */
 const SAME: Readonly<Record<string, string>> = {
   'ctrl-h': 'Backspace',
   'ctrl-i': 'Tab',
@@ -39,8 +48,17 @@ const NAMED = [
   'page-down',
   'delete',
 ];
-const ALSO: Readonly<Record<string, string>> = { comma: ',', pgup: 'page-up', pgdn: 'page-down', del: 'delete', esc: 'escape' };
-/** Keys that cannot be bound to another action, each with the reason: they do the same in every menu, question and prompt. */
+const ALSO: Readonly<Record<string, string>> = {
+  comma: ',',
+  pgup: 'page-up',
+  pgdn: 'page-down',
+  del: 'delete',
+  esc: 'escape',
+};
+/**
+ * Keys that cannot be bound to another action, each with the reason: they do the same in every
+ * menu, question and prompt.
+ */
 const RESERVED: Readonly<Record<string, string>> = {
   escape: 'it closes what is open',
   'ctrl-c': 'it interrupts',
@@ -48,15 +66,19 @@ const RESERVED: Readonly<Record<string, string>> = {
 };
 export const MAX_KEYS = 6;
 
-export const REBINDABLE_ACTIONS: readonly string[] = DEFAULT_KEYMAP.map(({ action }) => action).filter(
-  (action) => !FIXED_ACTIONS.includes(action),
-);
+export const REBINDABLE_ACTIONS: readonly string[] = DEFAULT_KEYMAP.map(
+  ({ action }) => action,
+).filter((action) => !FIXED_ACTIONS.includes(action));
 
-/** Parses key bindings such as `Ctrl-S,s` into key names; `none` means no key. Throws KeyBindingError. */
+/**
+ * Parses key bindings such as `Ctrl-S,s` into key names; `none` means no key. Throws
+ * KeyBindingError.
+ */
 export function parseKeys(text: string): readonly string[] {
   if (text === 'none') return [];
   const keys = text === ',' ? [','] : text.split(',').map((part) => parseKey(part.trim()));
-  if (keys.length > MAX_KEYS) throw new KeyBindingError(`at most ${MAX_KEYS} keys for one action`, 'leave some out');
+  if (keys.length > MAX_KEYS)
+    throw new KeyBindingError(`at most ${MAX_KEYS} keys for one action`, 'leave some out');
   return [...new Set(keys)];
 }
 
@@ -77,20 +99,28 @@ const HOW =
 
 function checkKey(name: string, text: string): string {
   const same = SAME[name];
-  if (same !== undefined) throw new KeyBindingError(`"${text}" cannot be used: terminals send it as ${same}`, HOW);
+  if (same !== undefined)
+    throw new KeyBindingError(`"${text}" cannot be used: terminals send it as ${same}`, HOW);
   const reserved = RESERVED[name];
-  if (reserved !== undefined) throw new KeyBindingError(`"${text}" cannot be used: ${reserved}`, HOW);
+  if (reserved !== undefined)
+    throw new KeyBindingError(`"${text}" cannot be used: ${reserved}`, HOW);
   return name;
 }
 
 /** Throws KeyBindingError if another action has one of the keys in the same view. */
 function rebind(keymap: Keymap, action: string, keys: readonly string[]): Keymap {
   const wanted = keymap.find((binding) => binding.action === action);
-  if (wanted === undefined) throw new KeyBindingError(`there is no action "${action}"`, 'config keys lists them');
+  if (wanted === undefined)
+    throw new KeyBindingError(`there is no action "${action}"`, 'config keys lists them');
   if (FIXED_ACTIONS.includes(wanted.action))
-    throw new KeyBindingError(`the keys of "${action}" cannot be changed`, 'config keys lists those that can change');
+    throw new KeyBindingError(
+      `the keys of "${action}" cannot be changed`,
+      'config keys lists those that can change',
+    );
   for (const key of keys) {
-    const other = keymap.find((binding) => binding !== wanted && binding.keys.includes(key) && overlaps(binding, wanted));
+    const other = keymap.find(
+      (binding) => binding !== wanted && binding.keys.includes(key) && overlaps(binding, wanted),
+    );
     if (other !== undefined) {
       const where = other.views === null ? 'everywhere' : `in ${titles(other)}`;
       throw new KeyBindingError(
@@ -123,10 +153,13 @@ export function listKeyBindings(keymap: Keymap): readonly (readonly [string, str
 
 export const formatKeyForConfig = (key: string): string => (key === ',' ? 'comma' : keyLabel(key));
 /**
- * The user's keys win: a default that one of them takes is dropped. Invalid choices are skipped and reported, since a bad
- * preference must not keep the console from opening.
+ * The user's keys win: a default that one of them takes is dropped. Invalid choices are skipped and
+ * reported, since a bad preference must not keep the console from opening.
  */
-export function buildKeymap(choices: KeyBindingPreferences): { readonly keymap: Keymap; readonly problems: readonly string[] } {
+export function buildKeymap(choices: KeyBindingPreferences): {
+  readonly keymap: Keymap;
+  readonly problems: readonly string[];
+} {
   const problems: string[] = [];
   const applied = new Set<string>();
   let selected: Keymap = DEFAULT_KEYMAP.map((binding) => ({ ...binding, keys: [] }));
@@ -140,7 +173,8 @@ export function buildKeymap(choices: KeyBindingPreferences): { readonly keymap: 
     }
   }
   const keymap = DEFAULT_KEYMAP.map((usual, i): KeyBinding => {
-    const isFree = (key: string): boolean => !selected.some((other) => other.keys.includes(key) && overlaps(other, usual));
+    const isFree = (key: string): boolean =>
+      !selected.some((other) => other.keys.includes(key) && overlaps(other, usual));
     if (applied.has(usual.action)) return { ...usual, keys: selected[i]?.keys ?? [], isOwn: true };
     return { ...usual, keys: usual.keys.filter(isFree) };
   });
@@ -148,10 +182,14 @@ export function buildKeymap(choices: KeyBindingPreferences): { readonly keymap: 
 }
 
 /**
- * Checks one more choice, and returns a sentence for each action that loses its last key to it. Throws KeyBindingError if the
- * user has chosen one of the keys for another action.
+ * Checks one more choice, and returns a sentence for each action that loses its last key to it.
+ * Throws KeyBindingError if the user has chosen one of the keys for another action.
  */
-export function checkChoice(choices: KeyBindingPreferences, action: string, text: string): readonly string[] {
+export function checkChoice(
+  choices: KeyBindingPreferences,
+  action: string,
+  text: string,
+): readonly string[] {
   const others = new Map([...choices].filter(([each]) => each !== action));
   const before = buildKeymap(others).keymap;
   rebind(
@@ -160,6 +198,11 @@ export function checkChoice(choices: KeyBindingPreferences, action: string, text
     parseKeys(text),
   );
   return buildKeymap(new Map([...others, [action, text]]))
-    .keymap.filter((each, i) => each.action !== action && each.keys.length === 0 && before[i]?.keys.length !== 0)
-    .map((each) => `"${each.action}" has no key now. To give it one: raftkv-tui config keys.${each.action} KEY`);
+    .keymap.filter(
+      (each, i) => each.action !== action && each.keys.length === 0 && before[i]?.keys.length !== 0,
+    )
+    .map(
+      (each) =>
+        `"${each.action}" has no key now. To give it one: raftkv-tui config keys.${each.action} KEY`,
+    );
 }

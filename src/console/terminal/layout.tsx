@@ -1,4 +1,6 @@
-/** The components of the frame. Ink places them: the body takes the height that the others leave. */
+/**
+ * The components of the frame. Ink places them: the body takes the height that the others leave.
+ */
 
 import { createContext, memo, type ReactElement, type ReactNode, useContext } from 'react';
 import type { Size } from '../drawing/layout.ts';
@@ -53,9 +55,10 @@ export const Footer = ({ lines }: PartProps): ReactElement => (
 );
 
 /**
- * Ink measures and parses the content of every `Text` in every frame, and then parses the result again. The rows already have
- * their size, so Ink lays out one blank for each row, and gets the rows as their transform. That halves the cost of a frame.
- * Ink does not document a transform that widens its text: see decision 26.
+ * Ink measures and parses the content of every `Text` in every frame, and then parses the result
+ * again. The rows already have their size, so Ink lays out one blank for each row, and gets the
+ * rows as their transform. That halves the cost of a frame. Ink does not document a transform that
+ * widens its text: see decision 26.
  */
 const Rows = memo(({ lines }: PartProps): ReactNode => {
   const areTooWide = useContext(AreRowsTooWide);

@@ -25,7 +25,10 @@ export interface ConsoleOptions {
   readonly historyFile: string | null;
   /** The flags with which the user selected the cluster, for advised lines. */
   readonly clusterFlags?: TypedFlags;
-  /** Whether the console may change the cluster immediately (default). False: it is read-only until the user permits changes. */
+  /**
+   * Whether the console may change the cluster immediately (default). False: it is read-only until
+   * the user permits changes.
+   */
   readonly writable?: boolean;
   readonly startsTraffic?: boolean;
   /** Shown on the status line at first, since the console hides what its command has printed. */
@@ -33,9 +36,15 @@ export interface ConsoleOptions {
   /** Starts the texts of a scenario, and returns a function that stops them. */
   readonly narration?: (show: (text: string | null) => void) => () => void;
   readonly lessons?: LessonController;
-  /** Starts the progress reports of a torture run, which make the console read-only. Returns a function that stops them. */
+  /**
+   * Starts the progress reports of a torture run, which make the console read-only. Returns a
+   * function that stops them.
+   */
   readonly torture?: (show: (state: TortureRunState) => void) => () => void;
-  /** The recording that the console displays instead of live data; the driver then has the cluster's state at its end. */
+  /**
+   * The recording that the console displays instead of live data; the driver then has the cluster's
+   * state at its end.
+   */
   readonly replay?: {
     readonly recording: ClusterRecording;
     readonly metrics: MetricsHistory;
@@ -55,7 +64,10 @@ export interface LessonController {
   /** `ls` returns the list. Rejects with a UsageError if the lesson does not fit this cluster. */
   readonly open: (name: string) => Promise<string>;
   readonly preview: (kind: 'lesson' | 'scenario', name: string) => Promise<string>;
-  /** Plays the scenario with this name; `ls` returns the list of scenarios, null stops the running one. */
+  /**
+   * Plays the scenario with this name; `ls` returns the list of scenarios, null stops the running
+   * one.
+   */
   readonly playScenario: (name: string | null) => Promise<string>;
 }
 

@@ -1,4 +1,6 @@
-/** Opens the console on a cluster and closes it again. The terminal is restored even after an error. */
+/**
+ * Opens the console on a cluster and closes it again. The terminal is restored even after an error.
+ */
 
 import { UNUSED_TERMINAL_ROWS } from '../../base/platform.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
@@ -16,7 +18,13 @@ import type { LineEditorInputEvent } from '../../ops/shell/line-editor.ts';
 import { LineHistory } from '../../ops/shell/line-history.ts';
 import { editInExternalEditor } from '../../ops/terminal/external-editor.ts';
 import type { Size } from '../drawing/layout.ts';
-import { ASCII_GLYPHS, type Background, selectTheme, toAnsi, UTF8_GLYPHS } from '../drawing/theme.ts';
+import {
+  ASCII_GLYPHS,
+  type Background,
+  selectTheme,
+  toAnsi,
+  UTF8_GLYPHS,
+} from '../drawing/theme.ts';
 import { EffectRunner } from '../frame/effect-runner.ts';
 import { frameIntervalMs, SYSTEM_TIMERS, startFeed } from '../frame/feed.ts';
 import { renderParts } from '../frame/frame.ts';
@@ -39,12 +47,21 @@ import type { ConsoleExitResult, ConsoleOptions, LessonController } from './opti
 const EXIT_CRASH = 70;
 const SIGNALS = { SIGTERM: 143, SIGHUP: 129 } as const;
 
-/** Runs the console until the user quits. Never rejects. The caller closes the driver afterwards. */
-export async function runConsole(driver: ClusterDriver, options: ConsoleOptions): Promise<ConsoleExitResult> {
+/**
+ * Runs the console until the user quits. Never rejects. The caller closes the driver afterwards.
+ */
+export async function runConsole(
+  driver: ClusterDriver,
+  options: ConsoleOptions,
+): Promise<ConsoleExitResult> {
   const stdin = options.stdin ?? process.stdin;
   const stdout = options.stdout ?? process.stdout;
   if (!stdin.isTTY || !stdout.isTTY) {
-    return { exitCode: 2, reason: 'The console needs a terminal for input and output. Without one, use status, get, put or sh.' };
+    return {
+      exitCode: 2,
+      reason:
+        'The console needs a terminal for input and output. Without one, use status, get, put or sh.',
+    };
   }
   return new Promise((resolve) => {
     const session = new Session(driver, options, stdin, stdout, resolve);
@@ -78,7 +95,10 @@ class Session {
   #away: Promise<void> = Promise.resolve();
   #exited: Promise<void> = Promise.resolve();
   readonly #cleanups: (() => void)[] = [];
-  /** These remove signal handlers last: if Ink's handler were the only one, it would kill the process immediately. */
+  /**
+   * These remove signal handlers last: if Ink's handler were the only one, it would kill the
+   * process immediately.
+   */
   readonly #lastCleanups: (() => void)[] = [];
 
   constructor(
@@ -105,7 +125,9 @@ class Session {
     const draw = (state: State): Screen => {
       const from = performance.now();
       const theme = selectTheme(state.theme, options.noColor, this.#background);
-      const screen = mapParts(renderParts(state, glyphs), (rows) => rows.map((row) => toAnsi(row, theme)));
+      const screen = mapParts(renderParts(state, glyphs), (rows) =>
+        rows.map((row) => toAnsi(row, theme)),
+      );
       this.#drawCostMs += (performance.now() - from - this.#drawCostMs) / 8;
       return screen;
     };
@@ -122,7 +144,9 @@ class Session {
       isColonRequired: options.isColonRequired ?? false,
       clusterFlags: options.clusterFlags ?? {},
       ...(options.keys === undefined ? {} : { keymap: options.keys.keymap }),
-      ...(options.replay === undefined ? {} : { metrics: options.replay.metrics, predictions: options.replay.predictions }),
+      ...(options.replay === undefined
+        ? {}
+        : { metrics: options.replay.metrics, predictions: options.replay.predictions }),
       history: history.lines,
       now: this.#timers.now(),
       wall: this.#timers.wall(),
@@ -149,7 +173,13 @@ class Session {
       playScenario: (name) => this.#playScenario(name),
       state: () => this.#store.state,
       navigator: this.#navigator,
-      record: (event) => this.#recording.append(this.#driver.status(), [event], this.#timers.now(), this.#timers.wall()),
+      record: (event) =>
+        this.#recording.append(
+          this.#driver.status(),
+          [event],
+          this.#timers.now(),
+          this.#timers.wall(),
+        ),
       saveRecording: (file) => this.#saveRecording(file),
     });
   }
@@ -167,7 +197,8 @@ class Session {
     this.#listen();
     // Before the first frame, which must know of virtual time.
     for (const { feed } of this.#replay ? [] : PANES.all)
-      if (feed !== undefined) this.#cleanups.push(feed(this.#driver, this.#store, this.#timers, this.#recording));
+      if (feed !== undefined)
+        this.#cleanups.push(feed(this.#driver, this.#store, this.#timers, this.#recording));
     const stdin = new ConsoleInput(this.#stdin, {
       onClick: this.#takeClick,
       onWheel: (direction) => this.#takeKeys([{ type: 'key', name: `wheel-${direction}` }]),
@@ -176,12 +207,12 @@ class Session {
     });
     const stdout = new ConsoleOutput(this.#stdout, capturesMouse);
     this.#cleanups.push(() => stdout.release());
-    // Turns the terminal's echo off before the first frame. Ink enables raw mode only after that frame, and a key pressed before
-    // would be printed into it.
+    // Turns the terminal's echo off before the first frame. Ink enables raw mode only after that
+    // frame, and a key pressed before would be printed into it.
     stdin.setRawMode(true);
     this.#cleanups.push(() => stdin.setRawMode(false));
-    // Asks the terminal for its background colour, except the text console of Linux, which would print the query instead of
-    // answering it.
+    // Asks the terminal for its background colour, except the text console of Linux, which would
+    // print the query instead of answering it.
     if (process.env['TERM'] !== 'linux') this.#stdout.write(BACKGROUND_QUERY);
     const app = (
       <ConsoleApp
@@ -198,18 +229,18 @@ class Session {
       stdout,
       alternateScreen: true,
       incrementalRendering: true,
-      // Sets Ink's own frame limit so high that it has no effect: the data feed limits its frames, and pressed keys are drawn at
-      // once.
+      // Sets Ink's own frame limit so high that it has no effect: the data feed limits its frames,
+      // and pressed keys are drawn at once.
       maxFps: 1_000,
       onRender: ({ renderTime }) => {
         this.#frameCostMs += (renderTime - this.#frameCostMs) / 8;
       },
       exitOnCtrlC: false,
-      // Keeps the output of a `console.log` from damaging the screen, if the console is drawn on the standard output of this
-      // process.
+      // Keeps the output of a `console.log` from damaging the screen, if the console is drawn on
+      // the standard output of this process.
       patchConsole: this.#stdout === process.stdout,
-      // Tells Ink that there is a terminal. If the variable CI is set, Ink assumes that there is none, but the console has
-      // already checked.
+      // Tells Ink that there is a terminal. If the variable CI is set, Ink assumes that there is
+      // none, but the console has already checked.
       interactive: true,
     });
     this.#cleanups.push(() => ink.unmount());
@@ -219,7 +250,8 @@ class Session {
     );
     if (this.#replay) this.#reportRecordingStart();
     if (this.#replay) this.#store.take({ type: 'trace', trace: this.#recording.messages });
-    if (this.#replay) this.#store.dispatch({ type: 'moment', move: 'end', moment: this.#navigator.go('end') });
+    if (this.#replay)
+      this.#store.dispatch({ type: 'moment', move: 'end', moment: this.#navigator.go('end') });
     else this.#feed();
   }
 
@@ -237,11 +269,21 @@ class Session {
       if (this.#navigator.begins !== begins) this.#reportRecordingStart();
     };
     this.#cleanups.push(
-      startFeed(this.#driver, this.#store, this.#timers, () => frameIntervalMs(this.#frameCostMs + this.#drawCostMs), record),
+      startFeed(
+        this.#driver,
+        this.#store,
+        this.#timers,
+        () => frameIntervalMs(this.#frameCostMs + this.#drawCostMs),
+        record,
+      ),
     );
     const ends = [
-      this.#narration?.((text) => this.#guarded(() => this.#store.dispatch({ type: 'narration', text }))),
-      this.#lessons?.show((shown) => this.#guarded(() => this.#store.dispatch({ type: 'lesson', shown }))),
+      this.#narration?.((text) =>
+        this.#guarded(() => this.#store.dispatch({ type: 'narration', text })),
+      ),
+      this.#lessons?.show((shown) =>
+        this.#guarded(() => this.#store.dispatch({ type: 'lesson', shown })),
+      ),
       this.#torture?.((run) => this.#guarded(() => this.#store.dispatch({ type: 'torture', run }))),
     ];
     this.#cleanups.push(...ends.filter((end) => end !== undefined));
@@ -264,7 +306,9 @@ class Session {
 
   async #playScenario(name: string | null): Promise<string> {
     if (this.#lessons !== null) return this.#lessons.playScenario(name);
-    throw new UsageError('scenarios are not available in this console', { next: 'raftkv-tui scenario ls' });
+    throw new UsageError('scenarios are not available in this console', {
+      next: 'raftkv-tui scenario ls',
+    });
   }
 
   async #saveRecording(file: string | null): Promise<string> {
@@ -281,7 +325,9 @@ class Session {
   readonly #takeKeys = (keys: readonly LineEditorInputEvent[]): void => {
     const now = this.#timers.now();
     const wall = this.#timers.wall();
-    this.#guarded(() => this.#store.dispatch(...keys.map((key) => ({ type: 'key', key, now, wall }) as const)));
+    this.#guarded(() =>
+      this.#store.dispatch(...keys.map((key) => ({ type: 'key', key, now, wall }) as const)),
+    );
     this.#awaitTypingPause();
   };
 
@@ -290,13 +336,27 @@ class Session {
     const dueAt = typingDueAt(this.#store.state);
     if (dueAt === null || this.#ended) return;
     this.#cancelTypingPause = this.#timers.after(Math.max(0, dueAt - this.#timers.now()), () => {
-      this.#guarded(() => this.#store.dispatch({ type: 'typing-pause', now: this.#timers.now(), wall: this.#timers.wall() }));
+      this.#guarded(() =>
+        this.#store.dispatch({
+          type: 'typing-pause',
+          now: this.#timers.now(),
+          wall: this.#timers.wall(),
+        }),
+      );
       this.#awaitTypingPause();
     });
   }
 
   readonly #takeClick = (x: number, y: number): void =>
-    this.#guarded(() => this.#store.dispatch({ type: 'click', x, y, now: this.#timers.now(), wall: this.#timers.wall() }));
+    this.#guarded(() =>
+      this.#store.dispatch({
+        type: 'click',
+        x,
+        y,
+        now: this.#timers.now(),
+        wall: this.#timers.wall(),
+      }),
+    );
 
   #takeBackground(background: Background | null): void {
     if (background === null || background === this.#background) return;
@@ -304,9 +364,13 @@ class Session {
     this.#guarded(() => this.#store.dispatch());
   }
 
-  readonly #takeSize = (size: Size): void => this.#guarded(() => this.#store.dispatch({ type: 'resize', size }));
+  readonly #takeSize = (size: Size): void =>
+    this.#guarded(() => this.#store.dispatch({ type: 'resize', size }));
 
-  /** Runs a callback of the console. If it throws, the console ends in order and restores the terminal. */
+  /**
+   * Runs a callback of the console. If it throws, the console ends in order and restores the
+   * terminal.
+   */
   #guarded(run: () => void): void {
     if (this.#ended) return;
     try {
@@ -347,7 +411,10 @@ class Session {
     const ends = own.length > 0 && (detach || !owned) && !state.replay && state.debug === null;
     const ended = `The faults of this console end with it: ${own.map(({ label }) => escapeForTerminal(label)).join('; ')}.`;
     if (detach) this.#driver.detach?.();
-    this.#end({ exitCode: 0, reason: [...(ends ? [ended] : []), ...(detach && owned ? running : [])].join('\n') });
+    this.#end({
+      exitCode: 0,
+      reason: [...(ends ? [ended] : []), ...(detach && owned ? running : [])].join('\n'),
+    });
   }
 
   async #suspend(): Promise<void> {
@@ -357,10 +424,13 @@ class Session {
     await this.#leaveScreen(async () => {
       wasStopped = await suspendProcessGroup();
     });
-    // A change of the terminal size while the process was stopped was not reported, so the signal is repeated.
+    // A change of the terminal size while the process was stopped was not reported, so the signal
+    // is repeated.
     process.emit('SIGWINCH', 'SIGWINCH');
     const seconds = Math.round((this.#timers.wall() - stopped) / 1_000);
-    const text = wasStopped ? `Back after ${seconds} s. The nodes kept running.` : NO_PARENT_SHELL_MESSAGE;
+    const text = wasStopped
+      ? `Back after ${seconds} s. The nodes kept running.`
+      : NO_PARENT_SHELL_MESSAGE;
     this.#guarded(() => this.#store.dispatch({ type: 'flash', text, severity: 'info' }));
   }
 
@@ -371,7 +441,9 @@ class Session {
     this.#cleanups.push(() => closing.abort());
     await this.#leaveScreen(async () => {
       // An editor in its own window leaves the terminal empty.
-      this.#stdout.write('raftkv-tui is waiting for your editor to close the file. Keys typed here are ignored.\n');
+      this.#stdout.write(
+        'raftkv-tui is waiting for your editor to close the file. Keys typed here are ignored.\n',
+      );
       outcome = await editInExternalEditor(text, process.env, closing.signal);
       if (!this.#ended) await discardInput(this.#stdin);
     });
@@ -413,8 +485,8 @@ class Session {
     this.#effects.stopPlaying();
     this.#effects.journeys.stop();
     for (const cleanup of this.#cleanups.reverse()) cleanup();
-    // Waits until Ink has written the control sequences that restore the terminal, because they must come before any other
-    // output.
+    // Waits until Ink has written the control sequences that restore the terminal, because they
+    // must come before any other output.
     void Promise.all([this.#exited, this.#effects.traffic.stop()]).then(() => {
       for (const cleanup of this.#lastCleanups) cleanup();
       this.#resolve(end);

@@ -1,8 +1,22 @@
 /** Frames with a title, and the small shapes that the widgets share. */
 
 import { clamp } from '../../base/numbers.ts';
-import { measureTextWidth, padEndToWidth, truncateTextToWidth } from '../../base/text/cell-width.ts';
-import { dim, fitRow, fitRows, type Row, rowWidth, type Span, type Style, span, truncateRow } from '../drawing/rows.ts';
+import {
+  measureTextWidth,
+  padEndToWidth,
+  truncateTextToWidth,
+} from '../../base/text/cell-width.ts';
+import {
+  dim,
+  fitRow,
+  fitRows,
+  type Row,
+  rowWidth,
+  type Span,
+  type Style,
+  span,
+  truncateRow,
+} from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 
 /** A frame is its four corners, then its horizontal and its vertical line. */
@@ -37,7 +51,8 @@ const SHAPES = {
   },
 } as const;
 
-export const shapesOf = (glyphs: Glyphs): (typeof SHAPES)[keyof typeof SHAPES] => SHAPES[glyphs.isUnicode ? 'unicode' : 'ascii'];
+export const shapesOf = (glyphs: Glyphs): (typeof SHAPES)[keyof typeof SHAPES] =>
+  SHAPES[glyphs.isUnicode ? 'unicode' : 'ascii'];
 
 export interface Box {
   readonly width: number;
@@ -55,17 +70,32 @@ export interface Box {
 export function drawBox(box: Box, rows: readonly Row[], glyphs: Glyphs): readonly Row[] {
   const { width, height, title, remark = [], note = [], style = 'dim' } = box;
   if (height < 2) return [];
-  const [topLeft, topRight, bottomLeft, bottomRight, line = '', side = ''] = shapesOf(glyphs)[box.isHeavy ? 'heavy' : 'light'];
+  const [topLeft, topRight, bottomLeft, bottomRight, line = '', side = ''] =
+    shapesOf(glyphs)[box.isHeavy ? 'heavy' : 'light'];
   const ink = (text: string): Span => span(text, style);
   const edge = (start: string, left: Row, right: Row, end: string): Row => {
-    const head = left.length === 0 ? [] : [ink(`${line} `), ...truncateRow(left, width - 5, glyphs.ellipsis), ink(' ')];
+    const head =
+      left.length === 0
+        ? []
+        : [ink(`${line} `), ...truncateRow(left, width - 5, glyphs.ellipsis), ink(' ')];
     const room = width - 2 - rowWidth(head);
-    const tail = right.length > 0 && rowWidth(right) + 4 <= room ? [ink(' '), ...right, ink(` ${line}`)] : [];
-    return [ink(start), ...head, ink(line.repeat(Math.max(0, room - rowWidth(tail)))), ...tail, ink(end)];
+    const tail =
+      right.length > 0 && rowWidth(right) + 4 <= room ? [ink(' '), ...right, ink(` ${line}`)] : [];
+    return [
+      ink(start),
+      ...head,
+      ink(line.repeat(Math.max(0, room - rowWidth(tail)))),
+      ...tail,
+      ink(end),
+    ];
   };
   return [
     edge(`${topLeft}`, title, remark, `${topRight}`),
-    ...fitRows(rows, height - 2).map((row) => [ink(side), ...fitRow(row, width - 2, glyphs.ellipsis), ink(side)]),
+    ...fitRows(rows, height - 2).map((row) => [
+      ink(side),
+      ...fitRow(row, width - 2, glyphs.ellipsis),
+      ink(side),
+    ]),
     edge(`${bottomLeft}`, note, [], `${bottomRight}`),
   ];
 }
@@ -91,7 +121,10 @@ export const firstFitting = (texts: readonly string[], width: number): string =>
 
 export function centre(text: string, width: number, glyphs: Glyphs): string {
   const cut = truncateTextToWidth(text, width, glyphs.ellipsis);
-  return padEndToWidth(' '.repeat(Math.max(0, Math.floor((width - measureTextWidth(cut)) / 2))) + cut, width);
+  return padEndToWidth(
+    ' '.repeat(Math.max(0, Math.floor((width - measureTextWidth(cut)) / 2))) + cut,
+    width,
+  );
 }
 
 export interface Label {
@@ -104,14 +137,26 @@ export function placeLabels(labels: readonly Label[], width: number): Row {
   const placed: Label[] = [];
   for (const { text, x: wanted } of labels) {
     const x = clamp(wanted, 0, width - text.cells);
-    if (placed.every((other) => x > other.x + other.text.cells || other.x > x + text.cells)) placed.push({ x, text });
+    if (placed.every((other) => x > other.x + other.text.cells || other.x > x + text.cells))
+      placed.push({ x, text });
   }
   placed.sort((a, b) => a.x - b.x);
-  return placed.flatMap(({ x, text }, i) => [blanks(x - (placed[i - 1]?.x ?? 0) - (placed[i - 1]?.text.cells ?? 0)), text]);
+  return placed.flatMap(({ x, text }, i) => [
+    blanks(x - (placed[i - 1]?.x ?? 0) - (placed[i - 1]?.text.cells ?? 0)),
+    text,
+  ]);
 }
 
-/** Frames rows of `width - 2` cells. The rules of their titles become the top line, and lines across. */
-export function framePanel(rows: readonly Row[], width: number, height: number, glyphs: Glyphs): readonly Row[] {
+/**
+ * Frames rows of `width - 2` cells. The rules of their titles become the top line, and lines
+ * across.
+ */
+export function framePanel(
+  rows: readonly Row[],
+  width: number,
+  height: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   if (height < 2) return [];
   const [topLeft, topRight, bottomLeft, bottomRight, line = '', side] = shapesOf(glyphs).light;
   const ink = (text = ''): Span => dim(text);
@@ -119,18 +164,23 @@ export function framePanel(rows: readonly Row[], width: number, height: number, 
   const framed = inner.map((row, y) => {
     const first = row[0];
     const last = row.at(-1);
-    const [leftJoint, rightJoint] = y === 0 ? [topLeft, topRight] : [glyphs.junctions.toRight, glyphs.junctions.toLeft];
+    const [leftJoint, rightJoint] =
+      y === 0 ? [topLeft, topRight] : [glyphs.junctions.toRight, glyphs.junctions.toLeft];
     const left = first?.style === 'dim' && first.text === `${line} ` ? leftJoint : side;
     const right = last?.style === 'dim' && last.text.endsWith(line) ? rightJoint : side;
     return [ink(left), ...row, ink(right)];
   });
   const bottom = (inner.at(-1) ?? []).map(({ text, cells, style }) =>
-    style === 'dim' && text === ` ${side} ` ? `${line}${shapesOf(glyphs).foot}${line}` : line.repeat(cells),
+    style === 'dim' && text === ` ${side} `
+      ? `${line}${shapesOf(glyphs).foot}${line}`
+      : line.repeat(cells),
   );
   return [...framed, [ink(`${bottomLeft}${bottom.join('')}${bottomRight}`)]];
 }
 
-/** Stacks framed panels so that the top line of each is also the bottom line of the one above it. */
+/**
+ * Stacks framed panels so that the top line of each is also the bottom line of the one above it.
+ */
 export function joinFrames(panels: readonly (readonly Row[])[], glyphs: Glyphs): readonly Row[] {
   const [topLeft, topRight] = shapesOf(glyphs).light;
   const { toRight, toLeft, top } = glyphs.junctions;

@@ -1,6 +1,11 @@
 /** Draws cluster events as rows with time, node, kind and text. */
 
-import { measureTextWidth, padEndToWidth, sanitizeUntrustedText, wrapTextByWord } from '../../base/text/cell-width.ts';
+import {
+  measureTextWidth,
+  padEndToWidth,
+  sanitizeUntrustedText,
+  wrapTextByWord,
+} from '../../base/text/cell-width.ts';
 import { shortenName } from '../../base/text/short-names.ts';
 import { formatPastTime } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
@@ -46,12 +51,17 @@ export function renderEvent(
   const room = Math.max(1, width - rowWidth(head) - 1);
   const text = sanitizeUntrustedText(event.text, width * MAX_LINES);
   // A command shows what the user typed, so it is never shortened or wrapped.
-  const showsAll = (event.kind === 'command' && event.severity === 'info') || measureTextWidth(text) <= room;
+  const showsAll =
+    (event.kind === 'command' && event.severity === 'info') || measureTextWidth(text) <= room;
   let lines: readonly string[] = [text];
-  // Without its reason, a command that failed would differ from one that succeeded only in its colour.
+  // Without its reason, a command that failed would differ from one that succeeded only in its
+  // colour.
   const mark = event.kind === 'command' && event.severity === 'error' ? 'error: ' : '';
-  if (!showsAll) lines = wraps ? wrap(text, room, glyphs) : [mark + shorten(text, room - mark.length)];
-  const steps = dim(isWide && event.steps !== undefined ? `  ${glyphs.next} ${event.steps.length} steps` : '');
+  if (!showsAll)
+    lines = wraps ? wrap(text, room, glyphs) : [mark + shorten(text, room - mark.length)];
+  const steps = dim(
+    isWide && event.steps !== undefined ? `  ${glyphs.next} ${event.steps.length} steps` : '',
+  );
   return lines.map((line, i) => {
     const row = [...(i === 0 ? head : [blanks(rowWidth(head))]), span(line, severityStyle(event))];
     const hasSteps = i === lines.length - 1 && rowWidth(row) + steps.cells <= width;
@@ -61,14 +71,17 @@ export function renderEvent(
 
 function wrap(text: string, width: number, { ellipsis }: Glyphs): readonly string[] {
   const lines = wrapTextByWord(text, width, ellipsis);
-  return lines.length <= MAX_LINES ? lines : [...lines.slice(0, MAX_LINES - 1), lines.slice(MAX_LINES - 1).join(' ')];
+  return lines.length <= MAX_LINES
+    ? lines
+    : [...lines.slice(0, MAX_LINES - 1), lines.slice(MAX_LINES - 1).join(' ')];
 }
 
 /** The longest beginning that fits and is a sentence itself; the whole text if there is none. */
 function shorten(text: string, width: number): string {
   const beginnings = [...text.matchAll(CLAUSES)].map(({ index }) => text.slice(0, index));
   // A beginning must not end within brackets or within a list of names.
-  const showsAll = (each: string): boolean => !/\([^)]*$/.test(each) && !/^, \S+(,| and) /.test(text.slice(each.length));
+  const showsAll = (each: string): boolean =>
+    !/\([^)]*$/.test(each) && !/^, \S+(,| and) /.test(text.slice(each.length));
   return firstFitting(beginnings.filter(showsAll).toReversed(), width) || text;
 }
 

@@ -1,4 +1,7 @@
-/** The panels that show what the cluster has done lately: the timeline, plots and events. They take the room that a view leaves. */
+/**
+ * The panels that show what the cluster has done lately: the timeline, plots and events. They take
+ * the room that a view leaves.
+ */
 
 import { formatWithCommas, startOfDay } from '../../base/text/wording.ts';
 import type { ClusterEvent } from '../../ops/cluster/driver.ts';
@@ -30,7 +33,12 @@ const MIN_EVENTS_ROWS = 5;
 export const USUAL_LIST_ROWS = 8;
 
 /** Fills an area of at least `TIMELINE_ROWS` rows with as many of the panels as fit. */
-export function drawHistoryPanels(state: State, { width, height }: Area, glyphs: Glyphs, panels: readonly HistoryPanel[]): Rows {
+export function drawHistoryPanels(
+  state: State,
+  { width, height }: Area,
+  glyphs: Glyphs,
+  panels: readonly HistoryPanel[],
+): Rows {
   const rest = height - TIMELINE_ROWS;
   const hasPlots = panels.includes('plots');
   const plotsAboveEvents = hasPlots ? measurePlots(state, rest - USUAL_LIST_ROWS) : 0;
@@ -45,22 +53,45 @@ export function drawHistoryPanels(state: State, { width, height }: Area, glyphs:
 
 /** A timeline of up to three rows has no frame. */
 export function drawTimePanel(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
-  const stepKeys = ['event-back', 'event-on'].flatMap((action) => findOfferedKey(state, action) ?? []).join(' ');
-  return drawTimeAt(state, shownPhases(state), Math.floor(state.wall / 1_000), stepKeys, width, height, glyphs);
+  const stepKeys = ['event-back', 'event-on']
+    .flatMap((action) => findOfferedKey(state, action) ?? [])
+    .join(' ');
+  return drawTimeAt(
+    state,
+    shownPhases(state),
+    Math.floor(state.wall / 1_000),
+    stepKeys,
+    width,
+    height,
+    glyphs,
+  );
 }
 
 const drawTimeAt = memoize(
   ['metrics', 'traffic', 'moment'],
-  (state, phases: readonly Phase[], second: number, stepKeys: string, width: number, height: number, glyphs: Glyphs): Rows => {
+  (
+    state,
+    phases: readonly Phase[],
+    second: number,
+    stepKeys: string,
+    width: number,
+    height: number,
+    glyphs: Glyphs,
+  ): Rows => {
     const { metrics, traffic, moment } = state;
     const samples = moment === null ? metrics.samples.slice(-width >> 1) : metrics.samples;
     const failed = traffic.samples.filter(({ refused, unknown }) => refused + unknown > 0);
     const timeline = {
       phases,
       writes: new Map(
-        samples.flatMap(({ second, writesPerSecond }) => (writesPerSecond === null ? [] : [[second, writesPerSecond]])),
+        samples.flatMap(({ second, writesPerSecond }) =>
+          writesPerSecond === null ? [] : [[second, writesPerSecond]],
+        ),
       ),
-      failures: failed.map(({ wall, refused, unknown }) => [wall - 1, refused > unknown ? 'refused' : 'unknown'] as const),
+      failures: failed.map(
+        ({ wall, refused, unknown }) =>
+          [wall - 1, refused > unknown ? 'refused' : 'unknown'] as const,
+      ),
       end: Math.max(second, moment === null ? 0 : (metrics.open?.second ?? 0)) * 1_000 + 999,
       cursor: moment?.wall ?? null,
     };
@@ -73,21 +104,37 @@ const drawTimeAt = memoize(
       (traffic.isRunning || hasFailures) && moment === null
         ? [
             dim(`traffic: ${formatWithCommas(acknowledged)} acknowledged`),
-            ...(refused === 0 ? [] : textRow(`  ${gap} ${formatWithCommas(refused)} refused`, 'bad')),
-            ...(unknown === 0 ? [] : textRow(`  ${unsure} ${formatWithCommas(unknown)} unknown`, 'warn')),
+            ...(refused === 0
+              ? []
+              : textRow(`  ${gap} ${formatWithCommas(refused)} refused`, 'bad')),
+            ...(unknown === 0
+              ? []
+              : textRow(`  ${unsure} ${formatWithCommas(unknown)} unknown`, 'warn')),
           ]
         : offer;
     const title = panelTitle('TIMELINE', width - 2, glyphs, remark);
-    return framePanel([title, ...drawTimeline(timeline, width - 2, height - 2, glyphs)], width, height, glyphs);
+    return framePanel(
+      [title, ...drawTimeline(timeline, width - 2, height - 2, glyphs)],
+      width,
+      height,
+      glyphs,
+    );
   },
 );
 
 export const drawEventsPanel = (state: State, { width, height }: Area, glyphs: Glyphs): Rows =>
   height === 0
     ? []
-    : framePanel(renderRecentEvents(state, startOfDay(state.wall), width - 2, height - 1, glyphs), width, height, glyphs);
+    : framePanel(
+        renderRecentEvents(state, startOfDay(state.wall), width - 2, height - 1, glyphs),
+        width,
+        height,
+        glyphs,
+      );
 
-const listMainEvents = memoize(['events'], ({ events }) => foldEvents(events.items).filter((event) => !isMinor(event)));
+const listMainEvents = memoize(['events'], ({ events }) =>
+  foldEvents(events.items).filter((event) => !isMinor(event)),
+);
 
 const renderRecentEvents = memoize(
   ['events', 'lesson'],
@@ -100,11 +147,17 @@ const renderRecentEvents = memoize(
       .slice(1 - height);
     const blocks = shown.map((event) => renderEvent(event, { shown, width, today, wraps }, glyphs));
     while (blocks.length > 1 && blocks.flat().length >= height) blocks.shift();
-    return [panelTitle('EVENTS', width, glyphs), ...(blocks.length === 0 ? [[dim(NO_EVENTS)]] : blocks.flat())];
+    return [
+      panelTitle('EVENTS', width, glyphs),
+      ...(blocks.length === 0 ? [[dim(NO_EVENTS)]] : blocks.flat()),
+    ];
   },
 );
 
-/** The cards show which nodes ask for pre-votes, and a prediction that held needs no mention. The Events view has both. */
+/**
+ * The cards show which nodes ask for pre-votes, and a prediction that held needs no mention. The
+ * Events view has both.
+ */
 const isMinor = ({ raft, kind, severity, fault }: ClusterEvent): boolean =>
   ((raft?.type === 'election' || raft?.type === 'vote-received') && raft.preVote) ||
   (kind === 'note' && fault !== null && severity === 'info');

@@ -18,7 +18,10 @@ export interface Arrow {
   readonly fate: 'received' | 'dropped' | 'in flight';
 }
 
-export const drawEmptyLanes = ({ ids, pitch, glyphs }: Lanes, line: string = glyphs.vertical): Span[] =>
+export const drawEmptyLanes = (
+  { ids, pitch, glyphs }: Lanes,
+  line: string = glyphs.vertical,
+): Span[] =>
   Array.from({ length: pitch * ids.length }, (_, x) => dim(x % pitch === 0 ? line : ' '));
 
 export function drawMark(cells: Span[], node: string, mark: Span, { ids, pitch }: Lanes): void {
@@ -35,7 +38,12 @@ export function drawArrow(cells: Span[], arrow: Arrow, lanes: Lanes): void {
   const from = ids.indexOf(arrow.from) * pitch;
   const to = ids.indexOf(arrow.to) * pitch;
   const direction = Math.sign(to - from);
-  cells.fill(span(fate === 'in flight' ? glyphs.absent : glyphs.horizontal, style), Math.min(from, to) + 1, Math.max(from, to));
+  cells.fill(
+    span(fate === 'in flight' ? glyphs.absent : glyphs.horizontal, style),
+    Math.min(from, to) + 1,
+    Math.max(from, to),
+  );
   cells[from] = span(glyphs.linkOk, style);
-  cells[to - direction] = fate === 'dropped' ? span(glyphs.down, 'bad') : span(direction > 0 ? '>' : '<', style);
+  cells[to - direction] =
+    fate === 'dropped' ? span(glyphs.down, 'bad') : span(direction > 0 ? '>' : '<', style);
 }

@@ -1,4 +1,7 @@
-/** Draws each node's log as blocks in the colour of their term: solid if committed, in brackets if not. */
+/**
+ * Draws each node's log as blocks in the colour of their term: solid if committed, in brackets if
+ * not.
+ */
 
 import { measureTextWidth } from '../../base/text/cell-width.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
@@ -27,7 +30,10 @@ export interface LogScene {
   readonly cursor?: number | null;
   /** Under load, the number of entries by which the statuses of healthy nodes differ. */
   readonly normalLag?: number;
-  /** One row stands for all nodes. It has more commands, which name their term only where it changes. */
+  /**
+   * One row stands for all nodes. It has more commands, which name their term only where it
+   * changes.
+   */
   readonly isFolded?: boolean;
   readonly minEntryCells?: number;
   readonly lesson?: LessonLog;
@@ -43,8 +49,12 @@ export function drawLogBlocks(
   const { logs, width, cursor = null, normalLag = 0, minEntryCells = 0 } = scene;
   const measure = (index: number): number => {
     const cells = nodes.map((node) => cellAt(node, index, logs));
-    const labels = cells.map((cell) => `${cell.state === 'doomed' ? 'x ' : ''}${entryLabels(scene, index, cell)[0] ?? ''}`);
-    return 3 + Math.max(minEntryCells - 3, String(index).length - 1, ...labels.map(measureTextWidth));
+    const labels = cells.map(
+      (cell) => `${cell.state === 'doomed' ? 'x ' : ''}${entryLabels(scene, index, cell)[0] ?? ''}`,
+    );
+    return (
+      3 + Math.max(minEntryCells - 3, String(index).length - 1, ...labels.map(measureTextWidth))
+    );
   };
   const measured = new Map<number, number>();
   const wanted = (index: number): number => {
@@ -69,7 +79,10 @@ export function drawLogBlocks(
       return cursor === null ? spans : clickable(spans, { type: 'row', index: block.last });
     });
     const remark = remarksOf(scene, node, blocks);
-    return [...row, span(firstFitting(remark, width - rowWidth(row)), node.status === null ? 'dim' : 'warn')];
+    return [
+      ...row,
+      span(firstFitting(remark, width - rowWidth(row)), node.status === null ? 'dim' : 'warn'),
+    ];
   });
   return { ruler: drawRuler(scene, columns, starts), rows };
 }
@@ -77,10 +90,15 @@ export function drawLogBlocks(
 export const drawLogLegend = (): Row => [solid(' committed ', 'dim'), dim(' [not committed]')];
 
 /**
- * Joins the neighbouring stretches in which a node's log is the same. The tip has a block even if it is committed, or a follower
- * that has not learned of the commit would seem to have more than its leader.
+ * Joins the neighbouring stretches in which a node's log is the same. The tip has a block even if
+ * it is committed, or a follower that has not learned of the commit would seem to have more than
+ * its leader.
  */
-function blocksOf(node: ObservedNode, columns: readonly LogColumn[], logs: ClusterStatusWithLogEntries): readonly Block[] {
+function blocksOf(
+  node: ObservedNode,
+  columns: readonly LogColumn[],
+  logs: ClusterStatusWithLogEntries,
+): readonly Block[] {
   const blocks: Block[] = [];
   for (const column of columns) {
     const last = column.type === 'tip' ? Math.max(1, node.status?.lastIndex ?? 0) : column.last;
@@ -90,7 +108,10 @@ function blocksOf(node: ObservedNode, columns: readonly LogColumn[], logs: Clust
     if (cell.state === 'absent' || cell.state === 'unknown') break;
     const before = blocks.at(-1);
     const isSame =
-      before?.type === 'stretch' && column.type === 'stretch' && before.state === cell.state && before.term === cell.term;
+      before?.type === 'stretch' &&
+      column.type === 'stretch' &&
+      before.state === cell.state &&
+      before.term === cell.term;
     if (isSame) blocks[blocks.length - 1] = { ...before, last, width: before.width + column.width };
     else blocks.push({ ...column, ...cell, last, ...(column.type === 'earlier' && { term: 0 }) });
   }
@@ -101,43 +122,72 @@ function drawBlock(scene: LogScene, block: Block): Span {
   const { glyphs } = scene;
   const room = block.width - 3;
   const mark = block.state === 'doomed' ? glyphs.broken : '';
-  const labels = block.type === 'entry' ? entryLabels(scene, block.first, block) : stretchLabels(scene, block);
+  const labels =
+    block.type === 'entry' ? entryLabels(scene, block.first, block) : stretchLabels(scene, block);
   // A command is cut rather than left out, as long as some of it remains.
   const isCut = block.type === 'entry' && labels.length > 2 && room >= 7;
-  const marked = labels.map((label) => (mark === '' ? label : `${mark}${label.length > 3 ? ' ' : ''}${label}`));
-  const label = isCut ? shorten(marked[0] ?? '', room, glyphs) : firstFitting([...marked, mark], room);
+  const marked = labels.map((label) =>
+    mark === '' ? label : `${mark}${label.length > 3 ? ' ' : ''}${label}`,
+  );
+  const label = isCut
+    ? shorten(marked[0] ?? '', room, glyphs)
+    : firstFitting([...marked, mark], room);
   const text = centre(label, room, glyphs);
-  if (block.state === 'committed' || block.state === 'compacted') return solid(` ${text} `, termStyle(block.term));
+  if (block.state === 'committed' || block.state === 'compacted')
+    return solid(` ${text} `, termStyle(block.term));
   return span(`[${text}]`, mark === '' ? termStyle(block.term) : 'bad');
 }
 
-/** A long write first loses the word after its count, and then the prefix that neighbouring keys often share: `T1 …/k2=7 +2`. */
+/**
+ * A long write first loses the word after its count, and then the prefix that neighbouring keys
+ * often share: `T1 …/k2=7 +2`.
+ */
 function shorten(label: string, room: number, { ellipsis }: Glyphs): string {
   const counted = label.replace(/(?<= \+[\d,]+) writes?$/, '');
-  return firstFitting([label, counted], room) || counted.replace(/(?<=^| )[^\s=]{2,}(?=\/[^\s=/]+=)/, ellipsis);
+  return (
+    firstFitting([label, counted], room) ||
+    counted.replace(/(?<=^| )[^\s=]{2,}(?=\/[^\s=/]+=)/, ellipsis)
+  );
 }
 
-function entryLabels({ logs, isFolded, lesson }: LogScene, index: number, { state, term }: LogMatrixCell): readonly string[] {
+function entryLabels(
+  { logs, isFolded, lesson }: LogScene,
+  index: number,
+  { state, term }: LogMatrixCell,
+): readonly string[] {
   if (term === 0) return state === 'compacted' ? ['snapshot', 'snap'] : [];
   const row =
-    findLoadedEntry(logs, { index, term }) ?? lesson?.entries.find((each) => each.index === index && each.term === term);
+    findLoadedEntry(logs, { index, term }) ??
+    lesson?.entries.find((each) => each.index === index && each.term === term);
   if (row === undefined) return [`T${term}`, String(term)];
   const label = labelEntry(row, lesson === undefined ? '' : LESSON_KEY_PREFIX);
   const continuesTerm =
-    isFolded && index > (lesson?.first ?? 1) && logs.status.nodes.every((node) => cellAt(node, index - 1, logs).term === term);
+    isFolded &&
+    index > (lesson?.first ?? 1) &&
+    logs.status.nodes.every((node) => cellAt(node, index - 1, logs).term === term);
   return [continuesTerm ? label : `T${term} ${label}`, `T${term}`, String(term)];
 }
 
-function stretchLabels({ glyphs, normalLag = 0 }: LogScene, { first, last, state, term, type }: Block): readonly string[] {
+function stretchLabels(
+  { glyphs, normalLag = 0 }: LogScene,
+  { first, last, state, term, type }: Block,
+): readonly string[] {
   if (state === 'compacted') return ['snapshot', 'snap'];
   if (type === 'set-up') return term === 0 ? [] : [`T${term}`, String(term)];
   const count = last - first + 1;
   const entries = formatCountWithNoun(count, 'entry', 'entries');
   if (type === 'tip' && state !== 'doomed') return [entries, String(count)];
-  if (term === 0) return state === 'committed' ? ['earlier entries', 'earlier'] : [entries, String(count)];
+  if (term === 0)
+    return state === 'committed' ? ['earlier entries', 'earlier'] : [entries, String(count)];
   const counted = [`term ${term} ${glyphs.dot} ${entries}`, `T${term} ${glyphs.dot} ${entries}`];
   // Under load the counts of healthy nodes differ only by the ages of their statuses.
-  if (state === 'committed') return [...(normalLag > 0 ? [] : counted.slice(0, 1)), `term ${term}`, `T${term}`, String(term)];
+  if (state === 'committed')
+    return [
+      ...(normalLag > 0 ? [] : counted.slice(0, 1)),
+      `term ${term}`,
+      `T${term}`,
+      String(term),
+    ];
   return [...counted, `T${term}`, String(term)];
 }
 
@@ -158,26 +208,33 @@ function remarksOf(
   return [[conflict, ...behind].join('; '), conflict, 'conflicts'];
 }
 
-function drawRuler({ glyphs, width, cursor = null }: LogScene, columns: readonly LogColumn[], starts: ReadonlySet<number>): Row {
+function drawRuler(
+  { glyphs, width, cursor = null }: LogScene,
+  columns: readonly LogColumn[],
+  starts: ReadonlySet<number>,
+): Row {
   if (columns.length === 0) return [dim('The logs are empty.')];
   let x = 0;
-  const labels = columns.flatMap(({ first, last, type, width: cells }, i): (Label & { readonly rank: number })[] => {
-    const start = x;
-    x += cells;
-    if (first === cursor) return [{ x: start, text: span(`${shapesOf(glyphs).down}${first}`, 'key'), rank: 0 }];
-    if (type === 'tip') return [];
-    if (type === 'set-up') return [{ x: start + 1, text: dim(String(last)), rank: 1 }];
-    const head = {
-      x: start + Number(type === 'entry'),
-      text: dim(`${i === 0 && first > 1 ? glyphs.ellipsis : ''}${first}`),
-      rank: 1,
-    };
-    const end = dim(String(last));
-    const heads = starts.has(first) ? [head] : [];
-    return last === first || columns[i + 1]?.type === 'stretch'
-      ? heads
-      : [...heads, { x: x - 1 - end.cells, text: end, rank: 2 }];
-  });
+  const labels = columns.flatMap(
+    ({ first, last, type, width: cells }, i): (Label & { readonly rank: number })[] => {
+      const start = x;
+      x += cells;
+      if (first === cursor)
+        return [{ x: start, text: span(`${shapesOf(glyphs).down}${first}`, 'key'), rank: 0 }];
+      if (type === 'tip') return [];
+      if (type === 'set-up') return [{ x: start + 1, text: dim(String(last)), rank: 1 }];
+      const head = {
+        x: start + Number(type === 'entry'),
+        text: dim(`${i === 0 && first > 1 ? glyphs.ellipsis : ''}${first}`),
+        rank: 1,
+      };
+      const end = dim(String(last));
+      const heads = starts.has(first) ? [head] : [];
+      return last === first || columns[i + 1]?.type === 'stretch'
+        ? heads
+        : [...heads, { x: x - 1 - end.cells, text: end, rank: 2 }];
+    },
+  );
   return placeLabels(
     labels.sort((a, b) => a.rank - b.rank),
     width,

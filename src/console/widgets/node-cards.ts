@@ -1,4 +1,7 @@
-/** Draws the nodes as cards, with a wall between groups that cannot reach each other, or as a table if cards do not fit. */
+/**
+ * Draws the nodes as cards, with a wall between groups that cannot reach each other, or as a table
+ * if cards do not fit.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
@@ -13,9 +16,23 @@ import { observeConnectivity } from '../../ops/explain/diagnosis/reports.ts';
 import type { ElectionStep } from '../../ops/explain/election-steps.ts';
 import { isCandidacy } from '../../ops/explain/explanation-context.ts';
 import { findNewestLinkFault } from '../../ops/explain/link-rule.ts';
-import { countLaggingEntries, doesClusterReportLogEntries, lacksSnapshot } from '../../ops/explain/log-cells.ts';
+import {
+  countLaggingEntries,
+  doesClusterReportLogEntries,
+  lacksSnapshot,
+} from '../../ops/explain/log-cells.ts';
 import { isOvertaken } from '../../ops/explain/recent-faults.ts';
-import { clickable, dim, fitRow, highlight, type Row, rowWidth, type Style, span, textRow } from '../drawing/rows.ts';
+import {
+  clickable,
+  dim,
+  fitRow,
+  highlight,
+  type Row,
+  rowWidth,
+  type Style,
+  span,
+  textRow,
+} from '../drawing/rows.ts';
 import { type Columns, column, table } from '../drawing/table.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 import { canExchange, linksOf } from '../state/link-state.ts';
@@ -59,7 +76,10 @@ const ROLE_CELLS = 12;
 /** A smaller lag passes in a moment. */
 const CLOSE_ENTRIES = 64;
 
-/** Takes at most `height` rows: 5 for short cards, and 7 for full ones with the captions of their groups. */
+/**
+ * Takes at most `height` rows: 5 for short cards, and 7 for full ones with the captions of their
+ * groups.
+ */
 export function drawNodes(scene: NodesScene, width: number, height: number): readonly Row[] {
   const { status, shown = status.nodes } = scene;
   const all = groupNodes(status);
@@ -67,7 +87,8 @@ export function drawNodes(scene: NodesScene, width: number, height: number): rea
     .map((group) => ({ ...group, nodes: group.nodes.filter((node) => shown.includes(node)) }))
     .filter(({ nodes }) => nodes.length > 0);
   const cardWidth = fitCards(status, shown.length, groups.length, width);
-  if (cardWidth === null || height < CARD.shortHeight || shown.length === 0) return drawTable(scene, groups, width, height);
+  if (cardWidth === null || height < CARD.shortHeight || shown.length === 0)
+    return drawTable(scene, groups, width, height);
   const cardHeight = height > CARD.height ? CARD.height : CARD.shortHeight;
   const spare = width - cardWidth * shown.length - WALL_CELLS * (groups.length - 1);
   const gap = spare >= shown.length + groups.length - 2 ? 1 : 0;
@@ -75,54 +96,83 @@ export function drawNodes(scene: NodesScene, width: number, height: number): rea
   const hasCaptions = height > cardHeight;
   const pillar = (text: string, style: Style): readonly Row[] =>
     Array.from({ length: cardHeight + Number(hasCaptions) }, () => textRow(text, style));
-  // The cells that remain widen the first cards, so that the row ends where the panels below it end.
+  // The cells that remain widen the first cards, so that the row ends where the panels below it
+  // end.
   const rest = cardWidth < CARD.most ? spare - gap * (shown.length + groups.length - 2) : 0;
   const widthOf = (node: ObservedNode): number => cardWidth + Number(shown.indexOf(node) < rest);
   const wall = ' '.repeat(gap);
   const blocks = groups.flatMap((group, i) => {
     const cards = beside(
       group.nodes.map((node, k) =>
-        drawCard(scene, node, widthOf(node), cardHeight, pad).map((row) => [blanks(k === 0 ? 0 : gap), ...row]),
+        drawCard(scene, node, widthOf(node), cardHeight, pad).map((row) => [
+          blanks(k === 0 ? 0 : gap),
+          ...row,
+        ]),
       ),
     );
     const cells = rowWidth(cards[0] ?? []);
-    const caption = all.length === 1 ? [] : [blanks(1), ...renderPhrase(captionOf(status, group), cells - 1)];
+    const caption =
+      all.length === 1 ? [] : [blanks(1), ...renderPhrase(captionOf(status, group), cells - 1)];
     const rows = hasCaptions ? [fitRow(caption, cells, ''), ...cards] : cards;
-    return i === 0 ? [rows] : [pillar(wall + shapesOf(scene.glyphs).wall.repeat(WALL_CELLS) + wall, 'bad'), rows];
+    return i === 0
+      ? [rows]
+      : [pillar(wall + shapesOf(scene.glyphs).wall.repeat(WALL_CELLS) + wall, 'bad'), rows];
   });
   const rows = beside(blocks);
   return rows.map((row) => [blanks(Math.floor((width - rowWidth(row)) / 2)), ...row]);
 }
 
 /** The rows that `drawNodes` needs at least, and can use at most. */
-export function measureNodes(status: ClusterStatus, width: number): { readonly least: number; readonly most: number } {
+export function measureNodes(
+  status: ClusterStatus,
+  width: number,
+): { readonly least: number; readonly most: number } {
   const groups = groupNodes(status).length;
   const rows = status.nodes.length + groups + 1;
-  if (fitCards(status, status.nodes.length, groups, width) === null) return { least: rows, most: rows };
+  if (fitCards(status, status.nodes.length, groups, width) === null)
+    return { least: rows, most: rows };
   return { least: CARD.shortHeight + Number(groups > 1), most: CARD.height + 1 };
 }
 
 const leastWidth = ({ nodes }: ClusterStatus): number =>
-  Math.max(CARD.least, ...nodes.map(({ status }) => `commit ${status?.commitIndex ?? 0}`.length + 2));
+  Math.max(
+    CARD.least,
+    ...nodes.map(({ status }) => `commit ${status?.commitIndex ?? 0}`.length + 2),
+  );
 
-function fitCards(status: ClusterStatus, count: number, groups: number, width: number): number | null {
+function fitCards(
+  status: ClusterStatus,
+  count: number,
+  groups: number,
+  width: number,
+): number | null {
   const least = leastWidth(status);
-  const each = (gaps: number): number => Math.floor((width - WALL_CELLS * (groups - 1) - gaps) / Math.max(1, count));
+  const each = (gaps: number): number =>
+    Math.floor((width - WALL_CELLS * (groups - 1) - gaps) / Math.max(1, count));
   const spaced = each(count + groups - 2);
   const cells = spaced >= least + 2 ? spaced : each(0);
   return cells < least ? null : Math.min(CARD.most, cells);
 }
 
-const renderPhrase = ({ texts, style }: Phrase, width: number): Row => textRow(firstFitting(texts, width), style);
+const renderPhrase = ({ texts, style }: Phrase, width: number): Row =>
+  textRow(firstFitting(texts, width), style);
 
 function captionOf(status: ClusterStatus, { nodes, hasQuorum }: NodeGroup): Phrase {
   const leads = nodes.some(({ id }) => id === status.leader);
   // With bad links within it, a majority may be unable to do either.
   const isConnected = nodes.every((from) =>
-    nodes.every((to) => findNewestLinkFault(status, from.id, to.id) === null && !isCut(status, from.id, to.id)),
+    nodes.every(
+      (to) =>
+        findNewestLinkFault(status, from.id, to.id) === null && !isCut(status, from.id, to.id),
+    ),
   );
-  if (hasQuorum && (!isConnected || (leads && whyWritesStop(status) !== null))) return { texts: ['majority'], style: 'warn' };
-  if (hasQuorum && leads) return { texts: ['majority: serves reads and writes', 'majority: serves', 'majority'], style: 'good' };
+  if (hasQuorum && (!isConnected || (leads && whyWritesStop(status) !== null)))
+    return { texts: ['majority'], style: 'warn' };
+  if (hasQuorum && leads)
+    return {
+      texts: ['majority: serves reads and writes', 'majority: serves', 'majority'],
+      style: 'good',
+    };
   if (hasQuorum) return { texts: ['majority: elects a leader', 'majority'], style: 'warn' };
   const { running, voters } = observeConnectivity(status);
   const members = nodes.filter(({ id }) => voters.includes(id));
@@ -130,7 +180,14 @@ function captionOf(status: ClusterStatus, { nodes, hasQuorum }: NodeGroup): Phra
     const share = `${members.filter(({ id }) => running.has(id)).length} of ${members.length} run`;
     return { texts: [`majority, but only ${share}`, `only ${share}`, share], style: 'warn' };
   }
-  return { texts: [`minority: cannot ${leads ? 'commit' : 'elect a leader'}`, 'minority: cut off', 'minority'], style: 'warn' };
+  return {
+    texts: [
+      `minority: cannot ${leads ? 'commit' : 'elect a leader'}`,
+      'minority: cut off',
+      'minority',
+    ],
+    style: 'warn',
+  };
 }
 
 function nameOf({ status, glyphs }: NodesScene, id: string, width: number): string {
@@ -157,15 +214,31 @@ function roleOf({ status, glyphs }: NodesScene, node: ObservedNode): Phrase {
   return { texts: [`${glyphs[glyph]} ${name}`, name], style };
 }
 
-/** Null unless the node asks for votes. Beside a leader that reaches `3/5`, `2/3` would read as a majority. */
+/**
+ * Null unless the node asks for votes. Beside a leader that reaches `3/5`, `2/3` would read as a
+ * majority.
+ */
 function votesOf({ glyphs }: NodesScene, node: ObservedNode): Phrase | null {
   const votes = countVotes(node);
   if (votes === null) return null;
   const [has, needs] = votes;
-  return { texts: [`has ${has}, needs ${needs}`, `${has}, needs ${needs}`, formatTally(has, needs, glyphs)], style: 'warn' };
+  return {
+    texts: [
+      `has ${has}, needs ${needs}`,
+      `${has}, needs ${needs}`,
+      formatTally(has, needs, glyphs),
+    ],
+    style: 'warn',
+  };
 }
 
-function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: number, pad: number): readonly Row[] {
+function drawCard(
+  scene: NodesScene,
+  node: ObservedNode,
+  width: number,
+  height: number,
+  pad: number,
+): readonly Row[] {
   const { status, glyphs } = scene;
   const { word, style } = nodeState(node, status);
   const commit = String(node.status?.commitIndex ?? '-');
@@ -182,11 +255,20 @@ function drawCard(scene: NodesScene, node: ObservedNode, width: number, height: 
     pair('commit', commit),
     contactOf(scene, node, room),
   ];
-  const note = problem === null ? [] : renderPhrase(problem, width - 5).filter(({ text }) => text !== '');
+  const note =
+    problem === null ? [] : renderPhrase(problem, width - 5).filter(({ text }) => text !== '');
   const frame = [style, problem?.style].find((each) => each !== 'plain') ?? 'dim';
   const title = titleOf(scene, node, width - 5);
   const remark = stepMarkOf(scene, node);
-  const box = { width, height, title, remark, note, style: remark.length > 0 ? 'key' : frame, isHeavy: word === 'leader' };
+  const box = {
+    width,
+    height,
+    title,
+    remark,
+    note,
+    style: remark.length > 0 ? 'key' : frame,
+    isHeavy: word === 'leader',
+  };
   const card = drawBox(
     box,
     rows.map((row) => [blanks(pad), ...row]),
@@ -202,12 +284,18 @@ const stepMarkOf = ({ steps, glyphs }: NodesScene, { id }: ObservedNode): Row =>
 /** During the steps of an election, a node's vote in it comes before its problems. */
 function noteOf(scene: NodesScene, node: ObservedNode): Phrase | null {
   const { id, status } = node;
-  if (scene.steps === undefined || node.state !== 'up' || status === null) return problemOf(scene, node);
+  if (scene.steps === undefined || node.state !== 'up' || status === null)
+    return problemOf(scene, node);
   if (countVotes(node) !== null) return votesOf(scene, node);
-  const isOfElection = scene.steps.some(({ event }) => event !== null && isCandidacy(event) && event.raft.term === status.term);
+  const isOfElection = scene.steps.some(
+    ({ event }) => event !== null && isCandidacy(event) && event.raft.term === status.term,
+  );
   if (!isOfElection || status.votedFor === null) return problemOf(scene, node);
   const name = nameOf(scene, status.votedFor, 10);
-  const texts = status.votedFor === id ? ['voted for itself', 'own vote'] : [`voted for ${name}`, `vote: ${name}`, name];
+  const texts =
+    status.votedFor === id
+      ? ['voted for itself', 'own vote']
+      : [`voted for ${name}`, `vote: ${name}`, name];
   return { texts, style: 'plain' };
 }
 
@@ -215,7 +303,13 @@ function noteOf(scene: NodesScene, node: ObservedNode): Phrase | null {
 function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
   const { status: cluster, glyphs, now, roundTrips } = scene;
   const { id, status } = node;
-  if (node.state !== 'up' || status === null || node.unknown !== undefined || node.silence !== undefined) return [];
+  if (
+    node.state !== 'up' ||
+    status === null ||
+    node.unknown !== undefined ||
+    node.silence !== undefined
+  )
+    return [];
   if (status.role === 'leader') {
     const { running, voters } = observeConnectivity(cluster);
     // A node in a later term rejects this leader's messages.
@@ -229,7 +323,10 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
     const tally = formatTally(reached.length, voters.length, glyphs);
     const count = `${reached.length}/${voters.length}`;
     return renderPhrase(
-      { texts: [`reaches ${tally} ${count}`, `reaches ${count}`, count], style: reached.length < voters.length ? 'warn' : 'dim' },
+      {
+        texts: [`reaches ${tally} ${count}`, `reaches ${count}`, count],
+        style: reached.length < voters.length ? 'warn' : 'dim',
+      },
       width,
     );
   }
@@ -237,37 +334,57 @@ function contactOf(scene: NodesScene, node: ObservedNode, width: number): Row {
   if (timer !== null) {
     const cells = Math.min(12, width - 6);
     const run = Math.round(timer.part * cells);
-    return [dim('timer '), span(glyphs.fold.repeat(run), 'warn'), dim(glyphs.dot.repeat(cells - run))];
+    return [
+      dim('timer '),
+      span(glyphs.fold.repeat(run), 'warn'),
+      dim(glyphs.dot.repeat(cells - run)),
+    ];
   }
   if (status.leader === null) return textRow('no leader', 'dim');
-  const rttMs = roundTrips && linksOf({ status: cluster, roundTrips }).get(`${status.leader}>${id}`)?.rttMs;
+  const rttMs =
+    roundTrips && linksOf({ status: cluster, roundTrips }).get(`${status.leader}>${id}`)?.rttMs;
   const leader = `${shapesOf(glyphs).from} ${nameOf(scene, status.leader, width - 2)}`;
-  const timed = rttMs == null ? [] : [`${leader} ${formatCompactTime(rttMs).padStart(width - leader.length - 1)}`];
-  return renderPhrase({ texts: [...timed, leader], style: (rttMs ?? 0) >= 50 ? 'warn' : 'dim' }, width);
+  const timed =
+    rttMs == null
+      ? []
+      : [`${leader} ${formatCompactTime(rttMs).padStart(width - leader.length - 1)}`];
+  return renderPhrase(
+    { texts: [...timed, leader], style: (rttMs ?? 0) >= 50 ? 'warn' : 'dim' },
+    width,
+  );
 }
 
 const warn = (...texts: readonly string[]): Phrase => ({ texts, style: 'warn' });
 
 const describeLag = (lag: number): Phrase => warn(`${formatWithCommas(lag)} behind`, 'behind');
 
-/** The worst thing about a node that its role and the walls do not show. A candidate's votes come before minor problems. */
+/**
+ * The worst thing about a node that its role and the walls do not show. A candidate's votes come
+ * before minor problems.
+ */
 function problemOf(scene: NodesScene, node: ObservedNode): Phrase | null {
   const { status, now, lateMs = Number.POSITIVE_INFINITY } = scene;
   const lag = countLaggingEntries(node, status);
   // The log panel has the lag of a stopped node, unless the cluster reports no entries.
-  if (node.state !== 'up') return lag > 0 && !doesClusterReportLogEntries(status) ? describeLag(lag) : null;
+  if (node.state !== 'up')
+    return lag > 0 && !doesClusterReportLogEntries(status) ? describeLag(lag) : null;
 
   const age = now - (node.seenAt ?? now);
   if (age > lateMs) return warn(`status is ${formatAge(age)} old`, 'old status', 'late');
   if (node.status?.fullDisk !== undefined) return { texts: ['disk full', 'full'], style: 'bad' };
-  if (node.alarms?.length) return { texts: [`alarm ${node.alarms.join(' ')}`, 'alarm'], style: 'bad' };
+  if (node.alarms?.length)
+    return { texts: [`alarm ${node.alarms.join(' ')}`, 'alarm'], style: 'bad' };
 
   const group = groupNodes(status).find(({ nodes }) => nodes.includes(node))?.nodes ?? [];
   return cutsOf(scene, node, group) ?? votesOf(scene, node) ?? minorProblemOf(scene, node, group);
 }
 
 /** The cuts between a node and the others on its side of the walls. */
-function cutsOf(scene: NodesScene, node: ObservedNode, group: readonly ObservedNode[]): Phrase | null {
+function cutsOf(
+  scene: NodesScene,
+  node: ObservedNode,
+  group: readonly ObservedNode[],
+): Phrase | null {
   const { status, glyphs } = scene;
   const peers = group.filter(({ state }) => state === 'up').map(({ id }) => id);
   const to = peers.filter((id) => isCut(status, node.id, id));
@@ -284,23 +401,38 @@ function cutsOf(scene: NodesScene, node: ObservedNode, group: readonly ObservedN
   return warn(long, `${wall} ${way}${names}`, `${wall} ${names}`, `${wall} ${lost.length} cut`);
 }
 
-function minorProblemOf(scene: NodesScene, node: ObservedNode, group: readonly ObservedNode[]): Phrase | null {
+function minorProblemOf(
+  scene: NodesScene,
+  node: ObservedNode,
+  group: readonly ObservedNode[],
+): Phrase | null {
   const { status, slowDisks, normalLag = 0 } = scene;
   const fault = status.faults.findLast(
-    (each) => each.nodes.includes(node.id) && each.kind !== 'partition' && each.kind !== 'isolate' && !isOvertaken(each, node),
+    (each) =>
+      each.nodes.includes(node.id) &&
+      each.kind !== 'partition' &&
+      each.kind !== 'isolate' &&
+      !isOvertaken(each, node),
   );
   if (fault !== undefined) return warn(fault.label, `${faultWord(fault)} fault`, faultWord(fault));
 
   const syncMs = slowDisks?.get(node.id);
-  if (syncMs !== undefined) return warn(`slow disk ${formatCompactTime(syncMs)}`, 'slow disk', 'slow');
+  if (syncMs !== undefined)
+    return warn(`slow disk ${formatCompactTime(syncMs)}`, 'slow disk', 'slow');
 
-  if (node.status === null || isOutdated(node) || group.every(({ id }) => id !== status.leader)) return null;
+  if (node.status === null || isOutdated(node) || group.every(({ id }) => id !== status.leader))
+    return null;
   if (lacksSnapshot(node, status)) return warn('needs the snapshot', 'no data');
   const lag = countLaggingEntries(node, status);
   return lag > Math.max(CLOSE_ENTRIES, normalLag) ? describeLag(lag) : null;
 }
 
-function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: number, height: number): readonly Row[] {
+function drawTable(
+  scene: NodesScene,
+  groups: readonly NodeGroup[],
+  width: number,
+  height: number,
+): readonly Row[] {
   const { status, glyphs, cursor } = scene;
   const nodes = groups.flatMap((group) => group.nodes);
   const columns: Columns<ObservedNode> = [
@@ -309,24 +441,46 @@ function drawTable(scene: NodesScene, groups: readonly NodeGroup[], width: numbe
       ...titleOf(scene, node, Math.floor(width / 3)),
       ...stepMarkOf(scene, node),
     ]),
-    column('', 90, (node) => renderPhrase(roleOf(scene, node), ROLE_CELLS), { minWidth: ROLE_CELLS }),
+    column('', 90, (node) => renderPhrase(roleOf(scene, node), ROLE_CELLS), {
+      minWidth: ROLE_CELLS,
+    }),
     column('', 80, (node) => [dim('term '), span(String(node.status?.term ?? '-'))]),
     column('', 70, (node) => [dim('commit '), span(String(node.status?.commitIndex ?? '-'))]),
     column('', 50, (node) => contactOf(scene, node, 14)),
-    column('', 60, (node) => renderPhrase(noteOf(scene, node) ?? { texts: [], style: 'dim' }, width / 4)),
+    column('', 60, (node) =>
+      renderPhrase(noteOf(scene, node) ?? { texts: [], style: 'dim' }, width / 4),
+    ),
   ];
   const [, ...lines] = table(nodes, columns, width - 2, glyphs);
   const rows = nodes.flatMap((node, i) => {
     const line = clickable(fitRow(lines[i] ?? [], width - 2, ' '), { type: 'node', node: node.id });
     const group = groups.slice(1).find((each) => each.nodes[0] === node);
-    const caption = group === undefined ? '' : ` below is the ${captionOf(status, group).texts[0]} `;
+    const caption =
+      group === undefined ? '' : ` below is the ${captionOf(status, group).texts[0]} `;
     const { wall } = shapesOf(glyphs);
-    const rule = textRow(` ${wall.repeat(3)}${caption}${wall.repeat(Math.max(0, width - 7 - measureTextWidth(caption)))}`, 'bad');
-    return [...(group === undefined ? [] : [rule]), node.id === cursor ? highlight(line, width - 2, '') : line];
+    const rule = textRow(
+      ` ${wall.repeat(3)}${caption}${wall.repeat(Math.max(0, width - 7 - measureTextWidth(caption)))}`,
+      'bad',
+    );
+    return [
+      ...(group === undefined ? [] : [rule]),
+      node.id === cursor ? highlight(line, width - 2, '') : line,
+    ];
   });
-  if (rows.length === 0) rows.push(textRow(status.nodes.length === 0 ? '' : ' No node matches. Esc clears the filter.', 'dim'));
+  if (rows.length === 0)
+    rows.push(
+      textRow(status.nodes.length === 0 ? '' : ' No node matches. Esc clears the filter.', 'dim'),
+    );
   const room = Math.min(rows.length, height - 2);
-  const top = clamp(rows.findIndex(([first]) => first?.selected) - Math.floor(room / 2), 0, rows.length - room);
+  const top = clamp(
+    rows.findIndex(([first]) => first?.selected) - Math.floor(room / 2),
+    0,
+    rows.length - room,
+  );
   const remark = room < rows.length ? textRow(`${rows.length - room} more`, 'dim') : [];
-  return drawBox({ width, height: room + 2, title: textRow('NODES', 'title'), remark }, rows.slice(top), glyphs);
+  return drawBox(
+    { width, height: room + 2, title: textRow('NODES', 'title'), remark },
+    rows.slice(top),
+    glyphs,
+  );
 }

@@ -17,12 +17,20 @@ import { lateAfterMs } from '../state/liveness.ts';
 import type { State } from '../state/state.ts';
 import { roleGlyph, roleName, roleStyle } from './nodes.ts';
 
-export function renderNodeDetails(state: State, node: ObservedNode, width: number, glyphs: Glyphs): readonly Row[] {
+export function renderNodeDetails(
+  state: State,
+  node: ObservedNode,
+  width: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   const process = labelled([
     [' pid', node.pid === null ? '-' : String(node.pid)],
     ['at', sanitizeUntrustedText(node.url, width)],
   ]);
-  const head: Row = [span(` ${roleGlyph(node, glyphs)} ${roleName(node)}`, roleStyle(node)), ...lastAnswer(state, node)];
+  const head: Row = [
+    span(` ${roleGlyph(node, glyphs)} ${roleName(node)}`, roleStyle(node)),
+    ...lastAnswer(state, node),
+  ];
   const { status } = node;
   const name = node.names?.[0] ? sanitizeUntrustedText(node.names[0], width) : node.id;
   const title = panelTitle(`NODE ${name}`, width, glyphs);
@@ -62,7 +70,10 @@ export function renderNodeDetails(state: State, node: ObservedNode, width: numbe
     labelled([
       [
         ' members',
-        joinWithConjunction([...status.configuration.voters, ...status.configuration.learners.map((id) => `${id} (learner)`)]),
+        joinWithConjunction([
+          ...status.configuration.voters,
+          ...status.configuration.learners.map((id) => `${id} (learner)`),
+        ]),
       ],
     ]),
     ...etcdApiRows(status, width),

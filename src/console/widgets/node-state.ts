@@ -13,9 +13,16 @@ export interface NodeState {
   readonly style: Style;
 }
 
-const state = (word: string, glyph: NodeState['glyph'], style: Style): NodeState => ({ word, glyph, style });
+const state = (word: string, glyph: NodeState['glyph'], style: Style): NodeState => ({
+  word,
+  glyph,
+  style,
+});
 
-export function nodeState(node: ObservedNode, { leader }: Pick<ClusterStatus, 'leader'> = { leader: node.id }): NodeState {
+export function nodeState(
+  node: ObservedNode,
+  { leader }: Pick<ClusterStatus, 'leader'> = { leader: node.id },
+): NodeState {
   const { silence, status, unknown } = node;
   if (unknown !== undefined) return state('unknown', 'unknown', 'warn');
   if (node.state === 'down') return state('down', 'down', 'bad');
@@ -24,10 +31,14 @@ export function nodeState(node: ObservedNode, { leader }: Pick<ClusterStatus, 'l
   if (node.state === 'paused') return state('paused', 'paused', 'warn');
   if (status === null) return state('starting', 'unknown', 'dim');
   const reason = whyNotServing(status);
-  if (reason !== null) return hasWithdrawn(status) ? state(reason, 'down', 'bad') : state(reason, 'follower', 'warn');
+  if (reason !== null)
+    return hasWithdrawn(status) ? state(reason, 'down', 'bad') : state(reason, 'follower', 'warn');
   if (status.role === 'leader')
-    return node.id === leader ? state('leader', 'leader', 'leader') : state('old leader', 'leader', 'warn');
-  if (status.role === 'follower' || status.role === 'learner') return state(status.role, status.role, 'plain');
+    return node.id === leader
+      ? state('leader', 'leader', 'leader')
+      : state('old leader', 'leader', 'warn');
+  if (status.role === 'follower' || status.role === 'learner')
+    return state(status.role, status.role, 'plain');
   return state(status.role === 'candidate' ? 'candidate' : 'pre-vote', 'candidate', 'warn');
 }
 
@@ -38,9 +49,22 @@ export function formatTally(count: number, of: number, glyphs: Glyphs): string {
 }
 
 /** The votes that a candidate has, and those that it needs; null for other nodes. */
-export function countVotes({ id, state, status }: ObservedNode): readonly [has: number, needs: number] | null {
-  if (state !== 'up' || status === null || !status.role.endsWith('candidate') || status.votes === null) return null;
-  return [new Set([...status.votes.granted, id]).size, majority(status.configuration.voters.length)];
+export function countVotes({
+  id,
+  state,
+  status,
+}: ObservedNode): readonly [has: number, needs: number] | null {
+  if (
+    state !== 'up' ||
+    status === null ||
+    !status.role.endsWith('candidate') ||
+    status.votes === null
+  )
+    return null;
+  return [
+    new Set([...status.votes.granted, id]).size,
+    majority(status.configuration.voters.length),
+  ];
 }
 
 /** One word for a fault. It is more exact than the kind, which is `link` for a cut. */
@@ -53,4 +77,5 @@ export function faultWord(fault: ActiveFault): string {
 const TERM_STYLES = ['term0', 'term1', 'term2', 'term3', 'term4'] as const;
 
 /** The colours repeat, so the number of a term is always shown as well. 0 is an unknown term. */
-export const termStyle = (term: number): Style => (term === 0 ? 'dim' : (TERM_STYLES[term % TERM_STYLES.length] ?? 'dim'));
+export const termStyle = (term: number): Style =>
+  term === 0 ? 'dim' : (TERM_STYLES[term % TERM_STYLES.length] ?? 'dim');

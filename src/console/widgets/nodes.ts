@@ -9,7 +9,8 @@ import { nodeState } from './node-state.ts';
 
 export const roleName = (node: ObservedNode): string => nodeState(node).word;
 export const roleStyle = (node: ObservedNode): Style => nodeState(node).style;
-export const roleGlyph = (node: ObservedNode, glyphs: Glyphs): string => glyphs[nodeState(node).glyph];
+export const roleGlyph = (node: ObservedNode, glyphs: Glyphs): string =>
+  glyphs[nodeState(node).glyph];
 
 /** A node's name for a table, shortened so that the nodes stay distinct. */
 export function nodeLabel(
@@ -26,7 +27,10 @@ export function nodeLabel(
   );
 }
 
-/** Draws two cells at the start of a node's row: the first marks the cursor, the second a node that the user has marked. */
+/**
+ * Draws two cells at the start of a node's row: the first marks the cursor, the second a node that
+ * the user has marked.
+ */
 export function cursorAndMark(here: boolean, marked: boolean, glyphs: Glyphs): Row {
   return [span(here ? glyphs.cursor : ' ', 'key'), span(marked ? glyphs.mark : ' ', 'key')];
 }

@@ -14,9 +14,14 @@ import { isHigh, type Plot, pointOf } from './plot-list.ts';
 const MAX_SECONDS = 60;
 /** A new console shows only this much time, so that its plots do not begin nearly empty. */
 const YOUNG_SECONDS = 15;
-/** An idle cluster gets a sample only every few seconds. An older one would pass for the present. */
+/**
+ * An idle cluster gets a sample only every few seconds. An older one would pass for the present.
+ */
 export const CURRENT_SECONDS = 5;
-/** Earlier trouble that was this many times worse goes off the scale, so that it does not hide the present one. */
+/**
+ * Earlier trouble that was this many times worse goes off the scale, so that it does not hide the
+ * present one.
+ */
 const OUTDATED_FACTOR = 4;
 
 export interface PlotAxes {
@@ -32,7 +37,12 @@ export interface PlotAxes {
 export function planAxes({ metrics, wall }: State, plot: Plot, cells: number): PlotAxes {
   const age = wall / 1_000 - (metrics.samples[0]?.second ?? Number.POSITIVE_INFINITY);
   const cellsPerSecond = Math.ceil(cells / (age < YOUNG_SECONDS ? YOUNG_SECONDS : MAX_SECONDS));
-  const samples = metricSeries(metrics, wall, Math.ceil(cells / cellsPerSecond), (sample) => sample);
+  const samples = metricSeries(
+    metrics,
+    wall,
+    Math.ceil(cells / cellsPerSecond),
+    (sample) => sample,
+  );
   const values = samples.map((sample) => (sample && pointOf(plot, sample)?.value) ?? null);
   const usual = findUsualPeak(values);
   const current = findUsualPeak(values.slice(-CURRENT_SECONDS));
@@ -41,7 +51,12 @@ export function planAxes({ metrics, wall }: State, plot: Plot, cells: number): P
 }
 
 /** Draws a bar for each second, from the top row down. A second without a value stays blank. */
-export function drawBars(axes: PlotAxes, values: readonly (number | null)[], rows: number, glyphs: Glyphs): readonly Row[] {
+export function drawBars(
+  axes: PlotAxes,
+  values: readonly (number | null)[],
+  rows: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   const { plot, cells, cellsPerSecond, top } = axes;
   const oldestCells = cells - (values.length - 1) * cellsPerSecond;
   return Array.from({ length: rows }, (_, y) => {
@@ -94,5 +109,7 @@ export const drawMarksLegend = (glyphs: Glyphs): Row => [
 function markOf(event: ClusterEvent, glyphs: Glyphs): Span | null {
   if (event.kind === 'fault' || (event.kind === 'command' && event.fault !== null))
     return event.severity === 'warn' || event.kind === 'command' ? FAULT_MARK : HEAL_MARK;
-  return isRaftEventOfType(event, 'role') && event.raft.role === 'leader' ? span(glyphs.leader, 'leader') : null;
+  return isRaftEventOfType(event, 'role') && event.raft.role === 'leader'
+    ? span(glyphs.leader, 'leader')
+    : null;
 }

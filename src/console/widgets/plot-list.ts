@@ -11,9 +11,15 @@ import { SLOW_SYNC_MS } from '../state/slow-disks.ts';
 interface PlotBase {
   readonly title: string;
   readonly text: (value: number) => string;
-  /** Lower limit for the value at the plot's upper edge, so that small fluctuations do not look large. */
+  /**
+   * Lower limit for the value at the plot's upper edge, so that small fluctuations do not look
+   * large.
+   */
   readonly least: number;
-  /** A delay from this value on is remarkable. On the dashboard the scale reaches it, so a healthy value looks low. */
+  /**
+   * A delay from this value on is remarkable. On the dashboard the scale reaches it, so a healthy
+   * value looks low.
+   */
   readonly high?: number;
   /** Rates of work have the colour of the timeline's writes. */
   readonly style?: Style;
@@ -53,13 +59,34 @@ export const NODE_PLOTS: readonly NodePlot[] = [
     none: 'no recent syncs',
   },
   REACTION_TIME,
-  { title: 'LAG', figure: 'lag', about: 'missing entries', text: formatWithCommas, least: 10, none: 'no leader' },
-  { title: 'MEMORY', figure: 'memoryMiB', about: 'resident', text: (value) => formatByteSize(value * MIB), least: 1 },
+  {
+    title: 'LAG',
+    figure: 'lag',
+    about: 'missing entries',
+    text: formatWithCommas,
+    least: 10,
+    none: 'no leader',
+  },
+  {
+    title: 'MEMORY',
+    figure: 'memoryMiB',
+    about: 'resident',
+    text: (value) => formatByteSize(value * MIB),
+    least: 1,
+  },
 ];
 
 const RATE = { text: formatWithCommas, least: 10, style: 'good' } as const;
-const COMMITS: Plot = { ...RATE, title: 'COMMITS PER SECOND', pick: ({ commitsPerSecond }) => commitsPerSecond };
-const ETCD_CALLS: Plot = { ...RATE, title: 'ETCD CALLS PER SECOND', pick: ({ etcdCallsPerSecond = null }) => etcdCallsPerSecond };
+const COMMITS: Plot = {
+  ...RATE,
+  title: 'COMMITS PER SECOND',
+  pick: ({ commitsPerSecond }) => commitsPerSecond,
+};
+const ETCD_CALLS: Plot = {
+  ...RATE,
+  title: 'ETCD CALLS PER SECOND',
+  pick: ({ etcdCallsPerSecond = null }) => etcdCallsPerSecond,
+};
 const COMMIT_TIME: Plot = {
   title: 'COMMIT TIME',
   isEstimate: true,
@@ -76,7 +103,10 @@ export const UNCOMMITTED: Plot = {
   least: 10,
 };
 
-/** The main plots of the whole cluster. The first is left out where room is short, since the header shows its figure. */
+/**
+ * The main plots of the whole cluster. The first is left out where room is short, since the header
+ * shows its figure.
+ */
 export const listClusterPlots = ({ samples }: MetricsHistory): readonly Plot[] =>
   samples.some(({ etcdCallsPerSecond }) => etcdCallsPerSecond != null)
     ? [COMMITS, ETCD_CALLS, COMMIT_TIME]
@@ -96,7 +126,8 @@ export function pointOf(plot: Plot, sample: MetricsSample): PlotPoint | null {
   }
   let worst: PlotPoint | null = null;
   for (const [node, { [plot.figure]: reading }] of sample.nodes)
-    if (reading.value !== null && reading.value > (worst?.value ?? -1)) worst = { ...reading, node };
+    if (reading.value !== null && reading.value > (worst?.value ?? -1))
+      worst = { ...reading, node };
   return worst;
 }
 
@@ -106,8 +137,10 @@ export function isUnreported({ figure }: NodePlot, { samples }: MetricsHistory):
   return readings.length > 0 && readings.every((each) => each[figure].note === 'not reported');
 }
 
-export const isHigh = ({ high = Number.POSITIVE_INFINITY }: Plot, value: number | null = null): boolean =>
-  value !== null && value >= high;
+export const isHigh = (
+  { high = Number.POSITIVE_INFINITY }: Plot,
+  value: number | null = null,
+): boolean => value !== null && value >= high;
 
 export function formatPoint(plot: Plot, { value, note }: PlotPoint): string {
   if (note === 'waits') return `waits ${formatAge(value)}`;

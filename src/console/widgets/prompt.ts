@@ -14,15 +14,27 @@ import type { Prompt } from '../actions/prompt.ts';
 import { dim, type Row, span, TEXT_CURSOR } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
 
-export function renderPromptLine(prompt: string, line: LineEditorState, width: number, glyphs: Glyphs, ghost = ''): Row {
-  const lead = truncateTextToWidth(line.search === null ? prompt : searchPrompt(line), Math.floor(width / 2), glyphs.ellipsis);
+export function renderPromptLine(
+  prompt: string,
+  line: LineEditorState,
+  width: number,
+  glyphs: Glyphs,
+  ghost = '',
+): Row {
+  const lead = truncateTextToWidth(
+    line.search === null ? prompt : searchPrompt(line),
+    Math.floor(width / 2),
+    glyphs.ellipsis,
+  );
   const room = Math.max(2, width - measureTextWidth(lead) - 1);
   const afterCursor = sanitizeUntrustedText(line.text.slice(line.cursor), room);
   const left = textBeforeCursor(line.text.slice(0, line.cursor), room - 1, glyphs);
   const used = measureTextWidth(left);
   const right = textPrefixOfWidth(afterCursor, room - used);
   const grey =
-    right === '' && line.search === null ? textPrefixOfWidth(sanitizeUntrustedText(ghost, room), Math.max(0, room - used)) : '';
+    right === '' && line.search === null
+      ? textPrefixOfWidth(sanitizeUntrustedText(ghost, room), Math.max(0, room - used))
+      : '';
   return [span(lead, 'title'), span(left), TEXT_CURSOR, span(right), span(grey, 'ghost')];
 }
 
@@ -42,7 +54,12 @@ export function textBeforeCursor(before: string, width: number, glyphs: Glyphs):
 }
 
 /** Without candidates, draws the commands of a pasted list. */
-export function renderCandidates({ candidates, line }: Prompt, width: number, maxRows: number, glyphs: Glyphs): readonly Row[] {
+export function renderCandidates(
+  { candidates, line }: Prompt,
+  width: number,
+  maxRows: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   if (maxRows === 0) return [];
   if (candidates.length === 0)
     return listCommands(line.text, maxRows).map((text, i) => [
@@ -50,7 +67,10 @@ export function renderCandidates({ candidates, line }: Prompt, width: number, ma
     ]);
   const described = candidates.some(({ summary }) => summary !== '');
   if (described) {
-    const longest = Math.min(24, Math.max(...candidates.map(({ text }) => measureTextWidth(sanitizeUntrustedText(text, 24)))));
+    const longest = Math.min(
+      24,
+      Math.max(...candidates.map(({ text }) => measureTextWidth(sanitizeUntrustedText(text, 24)))),
+    );
     const rows = candidates.map(
       ({ text, summary }): Row => [
         span(
@@ -60,11 +80,14 @@ export function renderCandidates({ candidates, line }: Prompt, width: number, ma
         dim(summary),
       ],
     );
-    return rows.length <= maxRows ? rows : [...rows.slice(0, maxRows - 1), [dim(`  ${rows.length - maxRows + 1} more`)]];
+    return rows.length <= maxRows
+      ? rows
+      : [...rows.slice(0, maxRows - 1), [dim(`  ${rows.length - maxRows + 1} more`)]];
   }
   const cellWidth = Math.min(
     width - 2,
-    3 + Math.max(...candidates.map(({ text }) => measureTextWidth(sanitizeUntrustedText(text, 40)))),
+    3 +
+      Math.max(...candidates.map(({ text }) => measureTextWidth(sanitizeUntrustedText(text, 40)))),
   );
   const perRow = Math.max(1, Math.floor((width - 2) / cellWidth));
   const rows: Row[] = [];
@@ -73,12 +96,16 @@ export function renderCandidates({ candidates, line }: Prompt, width: number, ma
       .slice(i, i + perRow)
       .map(({ text }) =>
         span(
-          padEndToWidth(truncateTextToWidth(sanitizeUntrustedText(text, 40), cellWidth - 1, glyphs.ellipsis), cellWidth),
+          padEndToWidth(
+            truncateTextToWidth(sanitizeUntrustedText(text, 40), cellWidth - 1, glyphs.ellipsis),
+            cellWidth,
+          ),
           'key',
         ),
       );
     rows.push([span('  '), ...line]);
   }
-  const isPart = candidates.length > rows.length * perRow || candidates.some(({ isOneOfMore }) => isOneOfMore);
+  const isPart =
+    candidates.length > rows.length * perRow || candidates.some(({ isOneOfMore }) => isOneOfMore);
   return isPart ? [...rows.slice(0, maxRows - 1), [dim('  and more')]] : rows;
 }

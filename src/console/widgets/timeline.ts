@@ -1,6 +1,10 @@
 /** Draws writes, leaders and faults on one time axis, one column for each half second. */
 
-import { isSingleWidthText, padEndToWidth, sanitizeUntrustedText } from '../../base/text/cell-width.ts';
+import {
+  isSingleWidthText,
+  padEndToWidth,
+  sanitizeUntrustedText,
+} from '../../base/text/cell-width.ts';
 import { shortenName } from '../../base/text/short-names.ts';
 import { dim, type Row, type Span, type Style, span } from '../drawing/rows.ts';
 import type { Glyphs } from '../drawing/theme.ts';
@@ -34,14 +38,24 @@ const LEAST_PEAK = 8;
 /** Even an idle console has the figure of a second within this time. */
 const FIGURE_DELAY_MS = 6_000;
 
-/** Two rows show writes and leaders, the third faults, the fourth the axis. Further rows make the bars taller. */
-export function drawTimeline(timeline: Timeline, width: number, height: number, glyphs: Glyphs): readonly Row[] {
+/**
+ * Two rows show writes and leaders, the third faults, the fourth the axis. Further rows make the
+ * bars taller.
+ */
+export function drawTimeline(
+  timeline: Timeline,
+  width: number,
+  height: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   const { phases, end, cursor } = timeline;
   const count = Math.max(1, width - LABEL_CELLS - 1);
   // The drawing moves once a second.
   const present = Math.floor(end / 1_000 + 1) * 1_000 - count * COLUMN_MS;
   const start =
-    cursor === null ? present : Math.min(present, (Math.floor(cursor / COLUMN_MS) - count + (count >> 2)) * COLUMN_MS);
+    cursor === null
+      ? present
+      : Math.min(present, (Math.floor(cursor / COLUMN_MS) - count + (count >> 2)) * COLUMN_MS);
   const recent = phases.slice(
     Math.max(
       0,
@@ -54,7 +68,10 @@ export function drawTimeline(timeline: Timeline, width: number, height: number, 
     if (cursor !== null && from > cursor) return { from, phases: [] };
     // Columns share their list until a phase begins, which saves most of the work.
     if (touching.length !== 1 || recent.some(({ at }) => at >= from && at < from + COLUMN_MS))
-      touching = recent.filter(({ at }, i) => at < from + COLUMN_MS && (recent[i + 1]?.at ?? Number.POSITIVE_INFINITY) > from);
+      touching = recent.filter(
+        ({ at }, i) =>
+          at < from + COLUMN_MS && (recent[i + 1]?.at ?? Number.POSITIVE_INFINITY) > from,
+      );
     return { from, phases: touching };
   });
   const x = cursor === null ? null : Math.floor((cursor - start) / COLUMN_MS);
@@ -66,7 +83,9 @@ export function drawTimeline(timeline: Timeline, width: number, height: number, 
     ['faults', drawFaults(columns, glyphs)],
     ['', drawAxis(timeline, columns, x, glyphs)],
   ];
-  return rows.slice(0, height).map(([label, row]) => [dim(` ${label}`.padEnd(LABEL_CELLS)), ...row]);
+  return rows
+    .slice(0, height)
+    .map(([label, row]) => [dim(` ${label}`.padEnd(LABEL_CELLS)), ...row]);
 }
 
 /** Splits a list wherever the key changes. */
@@ -93,12 +112,18 @@ function drawWrites(
   glyphs: Glyphs,
 ): readonly Row[] {
   // The present second has no figure yet.
-  const rateOf = ({ from }: Column): number => writes.get(Math.floor(Math.min(from, end - 1_000) / 1_000)) ?? 0;
+  const rateOf = ({ from }: Column): number =>
+    writes.get(Math.floor(Math.min(from, end - 1_000) / 1_000)) ?? 0;
   const known = failures.filter(([wall]) => wall <= (shownAt ?? wall));
-  const outcomes = new Map(known.map(([wall, outcome]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, outcome]));
+  const outcomes = new Map(
+    known.map(([wall, outcome]) => [Math.floor(wall / COLUMN_MS) * COLUMN_MS, outcome]),
+  );
   const newest = Math.max(...writes.keys());
   // The seconds after the newest figure will still get theirs, unless the figures have ceased.
-  const missedBefore = writes.size > 0 && end - newest * 1_000 > FIGURE_DELAY_MS ? Number.POSITIVE_INFINITY : newest * 1_000;
+  const missedBefore =
+    writes.size > 0 && end - newest * 1_000 > FIGURE_DELAY_MS
+      ? Number.POSITIVE_INFINITY
+      : newest * 1_000;
   // A dot says that nothing was written, so a second that the console has missed stays blank.
   const isMissed = ({ from, phases }: Column): boolean =>
     phases.length === 0 || (from < missedBefore && !writes.has(Math.floor(from / 1_000)));
@@ -108,7 +133,8 @@ function drawWrites(
     if (x === cursor) return [y === 0 ? shapesOf(glyphs).down : glyphs.vertical, 'key'];
     const failure = outcomes.get(column.from);
     if (failure === 'unknown') return [y > 0 ? ' ' : shapesOf(glyphs).unsure, 'warn'];
-    if (failure === 'refused' || isStopped(column)) return [y > 0 ? ' ' : shapesOf(glyphs).gap, 'bad'];
+    if (failure === 'refused' || isStopped(column))
+      return [y > 0 ? ' ' : shapesOf(glyphs).gap, 'bad'];
     const count = column.phases.length === 0 ? 0 : rateOf(column);
     if (count === 0) return [y > 0 || isMissed(column) ? ' ' : glyphs.dot, 'dim'];
     return [drawBarCell(count / peak, y, height, glyphs), 'good'];
@@ -130,21 +156,34 @@ function drawLeaders(columns: readonly Column[], glyphs: Glyphs): Row {
   return runs.flatMap(({ items: [phase], items: { length } }, i): readonly Span[] => {
     if (phase === undefined) return [blanks(length)];
     if (phase.leader === null)
-      return [span(firstFitting([' none', 'none'], length).padEnd(length), phase.reason === null ? 'dim' : 'bad')];
+      return [
+        span(
+          firstFitting([' none', 'none'], length).padEnd(length),
+          phase.reason === null ? 'dim' : 'bad',
+        ),
+      ];
     const name = shortenName(phase.leader, names, 20, glyphs.ellipsis);
     // A blank parts two leaders also without colours.
     const cells = length > 1 && runs[i + 1]?.items[0]?.leader ? length - 1 : length;
-    const text = firstFitting([` ${name} ${glyphs.dot} term ${phase.term} `, ` ${name} T${phase.term}`, ` ${name}`, name], cells);
+    const text = firstFitting(
+      [` ${name} ${glyphs.dot} term ${phase.term} `, ` ${name} T${phase.term}`, ` ${name}`, name],
+      cells,
+    );
     return [solid(padEndToWidth(text, cells), termStyle(phase.term)), blanks(length - cells)];
   });
 }
 
-/** Each fault begins with a mark, and a line continues while any is active. Its command is drawn where there is room. */
+/**
+ * Each fault begins with a mark, and a line continues while any is active. Its command is drawn
+ * where there is room.
+ */
 function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
   if (columns.every(({ phases }) => phases.every(({ faults }) => faults.length === 0))) return [];
   const active = columns.map(({ phases }) => phases.flatMap(({ faults }) => faults));
   const starts = active.map((faults, x) =>
-    faults.findLast(({ id, since }) => !active[x - 1]?.some((fault) => fault.id === id && fault.since === since)),
+    faults.findLast(
+      ({ id, since }) => !active[x - 1]?.some((fault) => fault.id === id && fault.since === since),
+    ),
   );
   const cells = active.map(({ length }, x) => {
     if (starts[x]) return glyphs.commit;
@@ -155,17 +194,25 @@ function drawFaults(columns: readonly Column[], glyphs: Glyphs): Row {
     if (fault === undefined) continue;
     const command = sanitizeUntrustedText(fault.label, 40);
     const names = [...(isSingleWidthText(command) ? [command] : []), faultWord(fault)];
-    const isFree = (from: number, to: number): boolean => from >= 0 && to <= line.length && /^[ ╌-]*$/.test(line.slice(from, to));
+    const isFree = (from: number, to: number): boolean =>
+      from >= 0 && to <= line.length && /^[ ╌-]*$/.test(line.slice(from, to));
     const [from, name] =
-      [...names.map((each) => [x + 1, each] as const), ...names.map((each) => [x - each.length - 2, each] as const)].find(
-        ([at, each]) => isFree(at, at + each.length + 2),
-      ) ?? [];
-    if (from !== undefined && name !== undefined) line = `${line.slice(0, from)} ${name} ${line.slice(from + name.length + 2)}`;
+      [
+        ...names.map((each) => [x + 1, each] as const),
+        ...names.map((each) => [x - each.length - 2, each] as const),
+      ].find(([at, each]) => isFree(at, at + each.length + 2)) ?? [];
+    if (from !== undefined && name !== undefined)
+      line = `${line.slice(0, from)} ${name} ${line.slice(from + name.length + 2)}`;
   }
   return [span(line, 'warn')];
 }
 
-function drawAxis({ phases, end }: Timeline, columns: readonly Column[], cursor: number | null, glyphs: Glyphs): Row {
+function drawAxis(
+  { phases, end }: Timeline,
+  columns: readonly Column[],
+  cursor: number | null,
+  glyphs: Glyphs,
+): Row {
   const start = columns[0]?.from ?? 0;
   const ago = (x: number): string => {
     const seconds = Math.floor(end / 1_000) - Math.floor((start + x * COLUMN_MS) / 1_000);
@@ -174,12 +221,14 @@ function drawAxis({ phases, end }: Timeline, columns: readonly Column[], cursor:
   const gaps = listOutages(phases).flatMap((outage): readonly Label[] => {
     const { from: at, to: until } = outage;
     // The header has the length of an outage that continues.
-    if (at === null || until === null || until < start || at >= start + columns.length * COLUMN_MS) return [];
+    if (at === null || until === null || until < start || at >= start + columns.length * COLUMN_MS)
+      return [];
     const text = span(`no writes for ${formatOutageLength(outage)}`, 'bad');
     const x = Math.floor(((at + until) / 2 - start) / COLUMN_MS - text.cells / 2);
     return [{ x: Math.min(x, columns.length - text.cells - 5), text }];
   });
-  const wordsAt = (x: number): string => (x + 8 > columns.length ? glyphs.commit : `${glyphs.commit} ${ago(x)}`);
+  const wordsAt = (x: number): string =>
+    x + 8 > columns.length ? glyphs.commit : `${glyphs.commit} ${ago(x)}`;
   const mark = cursor === null ? [] : [{ x: cursor, text: span(wordsAt(cursor), 'key') }];
   const ends = [columns.length - 1, 0].map((x) => ({ x, text: dim(ago(x)) }));
   return placeLabels([...mark, ...gaps.toReversed(), ...ends], columns.length);

@@ -5,7 +5,10 @@ import { LatencyHistogram } from './latency-histogram.ts';
 
 const BENCHMARK_SLICE_COUNT = 60;
 
-/** Throughput and latency in one sixtieth of a benchmark's measured period: one point of the charts over time. */
+/**
+ * Throughput and latency in one sixtieth of a benchmark's measured period: one point of the charts
+ * over time.
+ */
 export interface BenchmarkTimeSlice {
   readonly perSecond: number;
   readonly p99Ms: number;
@@ -15,11 +18,20 @@ export interface BenchmarkMeasurements {
   readonly operations: number;
   readonly seconds: number;
   readonly perSecond: number;
-  /** Latencies of the benchmark's operations in milliseconds, from when an operation was due until its response. */
+  /**
+   * Latencies of the benchmark's operations in milliseconds, from when an operation was due until
+   * its response.
+   */
   readonly latency: LatencyHistogram;
-  /** Operations that were due while all clients were busy, and never sent. `latency` includes their waiting time. */
+  /**
+   * Operations that were due while all clients were busy, and never sent. `latency` includes their
+   * waiting time.
+   */
   readonly neverSent: number;
-  /** Delay caused by the load generator: milliseconds from when an operation was due and a client was free until it was sent. */
+  /**
+   * Delay caused by the load generator: milliseconds from when an operation was due and a client
+   * was free until it was sent.
+   */
   readonly lateness: LatencyHistogram;
   readonly errors: ReadonlyMap<ErrorKind | 'OTHER', number>;
   /** Failed operations are not in `latency`. */
@@ -27,7 +39,10 @@ export interface BenchmarkMeasurements {
   readonly slices: readonly BenchmarkTimeSlice[];
 }
 
-/** All times are milliseconds of one clock. Operations due before `measureFrom` are warm-up and not measured. */
+/**
+ * All times are milliseconds of one clock. Operations due before `measureFrom` are warm-up and not
+ * measured.
+ */
 export class BenchmarkRecorder {
   readonly #measureFrom: number;
   readonly #endsAt: number;
@@ -72,7 +87,10 @@ export class BenchmarkRecorder {
     this.#latency.record(now - due);
   }
 
-  /** An operation of the warm-up counts if it fails later: it may have blocked its client for the whole run. */
+  /**
+   * An operation of the warm-up counts if it fails later: it may have blocked its client for the
+   * whole run.
+   */
   failed(due: number, now: number, error: unknown): void {
     if (now < this.#measureFrom) return;
     if (now - due > (this.#slowestFailure?.tookMs ?? -1))
@@ -81,14 +99,20 @@ export class BenchmarkRecorder {
     this.#errors.set(kind, (this.#errors.get(kind) ?? 0) + 1);
   }
 
-  /** Without the operations that were never sent, the slowest moments would be missing from the latencies. */
+  /**
+   * Without the operations that were never sent, the slowest moments would be missing from the
+   * latencies.
+   */
   wasNeverSent(due: number, now: number, times: number): void {
     if (due < this.#measureFrom) return;
     this.#neverSent += times;
     this.#latency.record(now - due, times);
   }
 
-  /** Returns the measurements of the benchmark. `now` is earlier than the planned end if the load was interrupted. */
+  /**
+   * Returns the measurements of the benchmark. `now` is earlier than the planned end if the load
+   * was interrupted.
+   */
   result(now: number): BenchmarkMeasurements {
     const perSecond = 1_000 / this.#sliceMs;
     const seconds = Math.max(0, Math.min(now, this.#endsAt) - this.#measureFrom) / 1_000;
@@ -101,7 +125,10 @@ export class BenchmarkRecorder {
       lateness: this.#lateness,
       errors: this.#errors,
       slowestFailure: this.#slowestFailure,
-      slices: this.#slices.map((slice) => ({ perSecond: slice.count * perSecond, p99Ms: slice.percentile(0.99) })),
+      slices: this.#slices.map((slice) => ({
+        perSecond: slice.count * perSecond,
+        p99Ms: slice.percentile(0.99),
+      })),
     };
   }
 }

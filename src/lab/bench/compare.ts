@@ -10,12 +10,20 @@ export function readBenchmarkBaseline(file: string): BenchmarkResult {
   try {
     return BenchmarkResult.parse(JSON.parse(editedText(readFileSync(file))));
   } catch {
-    throw new UsageError(`${file} is not a measurement`, { next: 'save one with bench --out FILE' });
+    throw new UsageError(`${file} is not a measurement`, {
+      next: 'save one with bench --out FILE',
+    });
   }
 }
 
-/** Throws a UsageError that names the differing settings, since the results could not be compared. */
-export function assertSameBenchmarkLoad(wanted: BenchmarkLoadSettings, baseline: BenchmarkResult, file: string): void {
+/**
+ * Throws a UsageError that names the differing settings, since the results could not be compared.
+ */
+export function assertSameBenchmarkLoad(
+  wanted: BenchmarkLoadSettings,
+  baseline: BenchmarkResult,
+  file: string,
+): void {
   const unlike = differingOptions(wanted, baseline);
   if (unlike.length === 0) return;
   throw new UsageError(`${file} measured a different load: ${unlike.join(', ')}`, {
@@ -44,23 +52,44 @@ function microsOf({ usage }: BenchmarkResult, role: string): number | null {
   return known.length === 0 ? null : known.reduce((sum, micros) => sum + micros, 0) / known.length;
 }
 
-export function computeBenchmarkRatios(now: BenchmarkResult, then: BenchmarkResult): Readonly<Record<string, number | null>> {
+export function computeBenchmarkRatios(
+  now: BenchmarkResult,
+  then: BenchmarkResult,
+): Readonly<Record<string, number | null>> {
   return Object.fromEntries(ROWS.map(([name, of]) => [name, ratioOf(of(now), of(then))]));
 }
 
-export function formatBenchmarkComparison(now: BenchmarkResult, then: BenchmarkResult, file: string): readonly string[] {
+export function formatBenchmarkComparison(
+  now: BenchmarkResult,
+  then: BenchmarkResult,
+  file: string,
+): readonly string[] {
   const rows = ROWS.map(([name, of, digits]) => {
     const here = of(now);
     const there = of(then);
     const ratio = ratioOf(here, there);
-    return [name, here?.toFixed(digits) ?? '-', there?.toFixed(digits) ?? '-', ratio === null ? '-' : `${ratio.toFixed(2)} x`];
+    return [
+      name,
+      here?.toFixed(digits) ?? '-',
+      there?.toFixed(digits) ?? '-',
+      ratio === null ? '-' : `${ratio.toFixed(2)} x`,
+    ];
   });
-  const machine = ({ machine: { cores, model, node } }: BenchmarkResult): string => `${cores} x ${model}, Node ${node}`;
+  const machine = ({ machine: { cores, model, node } }: BenchmarkResult): string =>
+    `${cores} x ${model}, Node ${node}`;
   const elsewhere =
-    machine(now) === machine(then) ? [] : [`note: the saved measurement ran on ${machine(then)}, this one on ${machine(now)}`];
-  return [`compared with ${file}`, ...alignTextColumns([['', 'now', 'then', 'ratio'], ...rows], [1, 2, 3]), ...elsewhere];
+    machine(now) === machine(then)
+      ? []
+      : [`note: the saved measurement ran on ${machine(then)}, this one on ${machine(now)}`];
+  return [
+    `compared with ${file}`,
+    ...alignTextColumns([['', 'now', 'then', 'ratio'], ...rows], [1, 2, 3]),
+    ...elsewhere,
+  ];
 }
 
 function ratioOf(now: number | null, then: number | null): number | null {
-  return now === null || then === null || then === 0 ? null : Math.round((now / then) * 1_000) / 1_000;
+  return now === null || then === null || then === 0
+    ? null
+    : Math.round((now / then) * 1_000) / 1_000;
 }

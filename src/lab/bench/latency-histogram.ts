@@ -1,12 +1,15 @@
 /**
- * Latencies of benchmark operations in milliseconds, kept in Node's histogram: constant memory, and no percentile more than 1 %
- * too high.
+ * Latencies of benchmark operations in milliseconds, kept in Node's histogram: constant memory, and
+ * no percentile more than 1 % too high.
  */
 import { createHistogram } from 'node:perf_hooks';
 import { clamp } from '../../base/numbers.ts';
 
 const NS_PER_MS = 1_000_000;
-/** Longest benchmark latency that is recorded exactly, in nanoseconds: one hour. A longer one is recorded as one hour. */
+/**
+ * Longest benchmark latency that is recorded exactly, in nanoseconds: one hour. A longer one is
+ * recorded as one hour.
+ */
 const MAX_NS = 3_600_000 * NS_PER_MS;
 
 export class LatencyHistogram {
@@ -31,10 +34,16 @@ export class LatencyHistogram {
     return this.count === 0 ? 0 : this.#nanoseconds.mean / NS_PER_MS;
   }
 
-  /** The latency in milliseconds that `fraction` of all operations did not exceed; 0 if nothing was recorded. */
+  /**
+   * The latency in milliseconds that `fraction` of all operations did not exceed; 0 if nothing was
+   * recorded.
+   */
   percentile(fraction: number): number {
     if (this.count === 0) return 0;
-    return Math.min(this.#maxMs, this.#nanosecondsAt(Math.max(1, Math.ceil(fraction * this.count))) / NS_PER_MS);
+    return Math.min(
+      this.#maxMs,
+      this.#nanosecondsAt(Math.max(1, Math.ceil(fraction * this.count))) / NS_PER_MS,
+    );
   }
 
   /** Counts the latencies in each of `cells` logarithmic steps from the smallest to the largest. */
@@ -53,7 +62,10 @@ export class LatencyHistogram {
     });
   }
 
-  /** The recorded latency with this rank, in nanoseconds. Ranks go from 1 for the shortest to `count` for the longest. */
+  /**
+   * The recorded latency with this rank, in nanoseconds. Ranks go from 1 for the shortest to
+   * `count` for the longest.
+   */
   #nanosecondsAt(rank: number): number {
     return this.#nanoseconds.percentile((100 * rank) / this.count);
   }

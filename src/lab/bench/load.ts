@@ -1,21 +1,34 @@
-/** Generates a benchmark load: many clients that each wait for a response before the next request, or a fixed request rate. */
+/**
+ * Generates a benchmark load: many clients that each wait for a response before the next request,
+ * or a fixed request rate.
+ */
 
 import { setMaxListeners } from 'node:events';
 import { RpcError } from '../../base/errors.ts';
 import { pause } from '../../base/wait.ts';
-import type { CallOptions, LeaderOrAnyNodeReadRouting, ReadOptions, WriteOptions } from '../../client/kv-client.ts';
+import type {
+  CallOptions,
+  LeaderOrAnyNodeReadRouting,
+  ReadOptions,
+  WriteOptions,
+} from '../../client/kv-client.ts';
 import type { TransactionRequest } from '../../client/transaction.ts';
 import type { BENCH_MIXES } from '../../ops/commands/programs/lab.ts';
 import { type BenchmarkMeasurements, BenchmarkRecorder } from './benchmark-recorder.ts';
 import { createClosedLoopPacer, createOpenLoopPacer } from './pace.ts';
 
-/** Kinds of benchmark load. `lease` reads under a leader lease; `keep-alive` renews leases of keys. */
+/**
+ * Kinds of benchmark load. `lease` reads under a leader lease; `keep-alive` renews leases of keys.
+ */
 export type BenchmarkOperationMix = (typeof BENCH_MIXES)[number];
 
 export interface BenchmarkTarget {
   put(key: string, value: string | Uint8Array, options?: WriteOptions): Promise<unknown>;
   get(key: string, options?: ReadOptions): Promise<unknown>;
-  range(query: { readonly start: string; readonly limit: number }, options?: ReadOptions): Promise<unknown>;
+  range(
+    query: { readonly start: string; readonly limit: number },
+    options?: ReadOptions,
+  ): Promise<unknown>;
   /** Runs a transaction. Called only by the benchmark load `txn`. */
   transaction?(request: TransactionRequest, options?: WriteOptions): Promise<unknown>;
   grantLease?(ttlMs: number, options?: CallOptions): Promise<{ readonly id: number }>;
@@ -27,7 +40,10 @@ export interface BenchmarkOptions {
   readonly seconds: number;
   readonly warmUpSeconds: number;
   readonly mix: BenchmarkOperationMix;
-  /** Operations started per second. Null: each client starts its next operation when its last one has ended. */
+  /**
+   * Operations started per second. Null: each client starts its next operation when its last one
+   * has ended.
+   */
   readonly rate: number | null;
   readonly valueBytes: number;
   readonly keys: number;
@@ -37,7 +53,10 @@ export interface BenchmarkOptions {
 
 export interface BenchmarkCallbacks {
   progress?(elapsedMs: number, operations: number): void;
-  /** Called when the measured period begins or ends, with the number of successes so far. The load continues. */
+  /**
+   * Called when the measured period begins or ends, with the number of successes so far. The load
+   * continues.
+   */
   measured?(phase: 'begin' | 'end', completed: number): Promise<void>;
 }
 
@@ -81,33 +100,40 @@ export async function runBenchmarkLoad(
   const measureFrom = startsAt + warmUpSeconds * 1_000;
   const endsAt = measureFrom + seconds * 1_000;
   const tally = new BenchmarkRecorder(measureFrom, endsAt);
-  const pace = rate === null ? createClosedLoopPacer(endsAt) : createOpenLoopPacer(rate, startsAt, endsAt);
+  const pace =
+    rate === null ? createClosedLoopPacer(endsAt) : createOpenLoopPacer(rate, startsAt, endsAt);
   const client = async (kv: BenchmarkTarget): Promise<void> => {
     while (!signal.aborted) {
       const freeAt = performance.now();
       const due = pace.next(freeAt);
       if (due === null) return;
-      // A benchmark operation that is already due starts without an await, which would add to its measured latency.
+      // A benchmark operation that is already due starts without an await, which would add to its
+      // measured latency.
       if (due > freeAt) await pause(due - performance.now(), signal);
       if (signal.aborted) return;
       tally.sent(due, Math.max(due, freeAt), performance.now());
-      // The latency of a benchmark operation counts from when it was due, not from when it was sent. A stall thus also counts for
-      // the operations it delayed.
+      // The latency of a benchmark operation counts from when it was due, not from when it was
+      // sent. A stall thus also counts for the operations it delayed.
       try {
         await run(kv);
         tally.succeeded(due, performance.now());
       } catch (error) {
-        if (error instanceof RpcError && error.data.reason === 'limited-token') refused.abort(error);
+        if (error instanceof RpcError && error.data.reason === 'limited-token')
+          refused.abort(error);
         if (!signal.aborted) tally.failed(due, performance.now(), error);
       }
       watcher.progress?.(performance.now() - startsAt, tally.operations);
     }
   };
   const watching = watchMeasured(watcher, measureFrom, endsAt, signal, () => tally.completed);
-  await Promise.all([watching, ...Array.from({ length: clients }, (_, i) => client(kvs[i % kvs.length] ?? noClient()))]);
+  await Promise.all([
+    watching,
+    ...Array.from({ length: clients }, (_, i) => client(kvs[i % kvs.length] ?? noClient())),
+  ]);
   refused.signal.throwIfAborted();
   const now = performance.now();
-  if (!signal.aborted) for (const { due, times } of pace.leftOver()) tally.wasNeverSent(due, now, times);
+  if (!signal.aborted)
+    for (const { due, times } of pace.leftOver()) tally.wasNeverSent(due, now, times);
   return tally.result(now);
 }
 
@@ -142,7 +168,12 @@ function createOperation(options: BenchmarkOptions): BenchmarkOperation {
     case 'lease':
       return (kv) => kv.get(anyKey(), { ...calls, consistency: 'lease' });
     case 'stale':
-      return (kv) => kv.get(anyKey(), { ...calls, consistency: 'stale', ...(readFrom === 'any' ? { readFrom } : {}) });
+      return (kv) =>
+        kv.get(anyKey(), {
+          ...calls,
+          consistency: 'stale',
+          ...(readFrom === 'any' ? { readFrom } : {}),
+        });
     case 'range':
       return (kv) => kv.range({ start: anyKey(), limit: RANGE_ROWS }, reads);
     case 'mixed':
@@ -151,9 +182,14 @@ function createOperation(options: BenchmarkOptions): BenchmarkOperation {
       return (kv) => {
         const from = anyKey();
         const to = anyKey();
-        // The store refuses a transaction that writes the same key twice, so the benchmark merges equal keys.
+        // The store refuses a transaction that writes the same key twice, so the benchmark merges
+        // equal keys.
         const success = [...new Set([from, to])].map((key) => ({ put: key, value }));
-        const request = { compare: [{ key: from, exists: true }], success, failure: [{ get: from }] };
+        const request = {
+          compare: [{ key: from, exists: true }],
+          success,
+          failure: [{ get: from }],
+        };
         return kv.transaction?.(request, writes) ?? withoutTransactions();
       };
     case 'keep-alive':
@@ -171,7 +207,9 @@ function keepAliveOperation(calls: CallOptions): BenchmarkOperation {
 }
 
 function withoutTransactions(): never {
-  throw new RpcError('METHOD_NOT_FOUND', { detail: 'this store has neither transactions nor leases' });
+  throw new RpcError('METHOD_NOT_FOUND', {
+    detail: 'this store has neither transactions nor leases',
+  });
 }
 
 function keyOf(number: number): string {

@@ -1,4 +1,6 @@
-/** Prints the results of a benchmark: numbers, the distribution of latencies, and charts over time. */
+/**
+ * Prints the results of a benchmark: numbers, the distribution of latencies, and charts over time.
+ */
 
 import { escapeForTerminal } from '../../base/safe.ts';
 import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../base/text/braille.ts';
@@ -16,12 +18,28 @@ export function formatBenchmarkReport(
   { latency, slices, slowestFailure }: BenchmarkMeasurements,
   ascii: boolean,
 ): readonly string[] {
-  const { clients, connections, errors, latencyMs, mix, rate, readFrom, seconds, throughput, valueSize } = result;
+  const {
+    clients,
+    connections,
+    errors,
+    latencyMs,
+    mix,
+    rate,
+    readFrom,
+    seconds,
+    throughput,
+    valueSize,
+  } = result;
   const where = readFrom === 'any' ? ', reads from all nodes in turn' : '';
-  const pace = rate === null ? 'no rate limit' : `${formatWithCommas(rate)}/s, latency measured from the scheduled time`;
+  const pace =
+    rate === null
+      ? 'no rate limit'
+      : `${formatWithCommas(rate)}/s, latency measured from the scheduled time`;
   const shape = latency.shape(HISTOGRAM_ROWS);
   const max = Math.max(1, ...shape.map(({ count }) => count));
-  const failed = Object.entries(errors).map(([kind, count]) => `  ${kind} ${formatWithCommas(count)}`);
+  const failed = Object.entries(errors).map(
+    ([kind, count]) => `  ${kind} ${formatWithCommas(count)}`,
+  );
   return [
     `${mix}: ${formatCountWithNoun(clients, 'client')}, ${formatCountWithNoun(connections, 'connection')}, ${valueSize} B values, ${pace}${where}`,
     `${formatWithCommas(result.operations)} operations in ${seconds.toFixed(1)} s: ${formatWithCommas(throughput)}/s`,
@@ -29,13 +47,18 @@ export function formatBenchmarkReport(
     ...alignTextColumns(
       [
         ['latency', ...LATENCY_PERCENTILES.map(([name]) => name), 'max'],
-        ['ms', ...LATENCY_PERCENTILES.map(([name]) => latencyMs[name].toFixed(2)), latencyMs.max.toFixed(2)],
+        [
+          'ms',
+          ...LATENCY_PERCENTILES.map(([name]) => latencyMs[name].toFixed(2)),
+          latencyMs.max.toFixed(2),
+        ],
       ],
       [1, 2, 3, 4, 5, 6],
     ),
     ...paceLines(result),
     ...shape.map(
-      ({ upTo, count }) => `  to ${upTo.toFixed(2).padStart(9)} ms ${renderProgressBar(count / max)} ${formatWithCommas(count)}`,
+      ({ upTo, count }) =>
+        `  to ${upTo.toFixed(2).padStart(9)} ms ${renderProgressBar(count / max)} ${formatWithCommas(count)}`,
     ),
     '',
     ...plotBenchmarkTimeline('operations/s', slices, ({ perSecond }) => perSecond, ascii),
@@ -50,7 +73,9 @@ export function formatBenchmarkReport(
 function failureLines(slowest: BenchmarkMeasurements['slowestFailure']): readonly string[] {
   if (slowest === null) return [];
   const took = formatWithCommas(Math.round(slowest.tookMs));
-  return [`Latencies exclude failed operations. The slowest failed after ${took} ms: ${escapeForTerminal(slowest.message)}`];
+  return [
+    `Latencies exclude failed operations. The slowest failed after ${took} ms: ${escapeForTerminal(slowest.message)}`,
+  ];
 }
 
 function paceLines({ latenessMs, neverSent, rate }: BenchmarkResult): readonly string[] {
@@ -63,7 +88,10 @@ function paceLines({ latenessMs, neverSent, rate }: BenchmarkResult): readonly s
   ];
 }
 
-/** Draws a benchmark value over time, with one point per time slice. The vertical axis starts at zero. */
+/**
+ * Draws a benchmark value over time, with one point per time slice. The vertical axis starts at
+ * zero.
+ */
 export function plotBenchmarkTimeline(
   title: string,
   slices: readonly BenchmarkTimeSlice[],
@@ -97,6 +125,14 @@ function usageLines({ rolesChanged, usage }: BenchmarkResult): readonly string[]
     figure(microsPerOperation, 1, ' us'),
     figure(memoryBytes === null ? null : memoryBytes / 1_048_576, 0, ' MiB'),
   ]);
-  const changed = rolesChanged ? ['note: roles changed during the run, so these costs do not belong to a single role'] : [];
-  return [...alignTextColumns([['node', 'role', 'of a core', 'an operation', 'resident'], ...rows], [2, 3, 4]), ...changed];
+  const changed = rolesChanged
+    ? ['note: roles changed during the run, so these costs do not belong to a single role']
+    : [];
+  return [
+    ...alignTextColumns(
+      [['node', 'role', 'of a core', 'an operation', 'resident'], ...rows],
+      [2, 3, 4],
+    ),
+    ...changed,
+  ];
 }

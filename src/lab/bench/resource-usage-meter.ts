@@ -2,24 +2,39 @@
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterDriver, ObservedNode } from '../../ops/cluster/driver.ts';
 
-/** Resource usage of one node, or of the benchmark program itself, during the measured period. Unknown numbers are null. */
+/**
+ * Resource usage of one node, or of the benchmark program itself, during the measured period.
+ * Unknown numbers are null.
+ */
 export interface ProcessResourceUsage {
   readonly node: NodeId | null;
   readonly role: string;
-  /** Share of one processor core that the process used: 1 is a core that was always busy. Null if unknown. */
+  /**
+   * Share of one processor core that the process used: 1 is a core that was always busy. Null if
+   * unknown.
+   */
   readonly coreShare: number | null;
-  /** Processor time (user and system) of the process, divided by the number of operations of the whole load, in microseconds. */
+  /**
+   * Processor time (user and system) of the process, divided by the number of operations of the
+   * whole load, in microseconds.
+   */
   readonly microsPerOperation: number | null;
   readonly memoryBytes: number | null;
 }
 
 export interface ResourceUsageReport {
   readonly rows: readonly ProcessResourceUsage[];
-  /** True if an election or a restart happened during the benchmark: usage then cannot be attributed to leader or follower. */
+  /**
+   * True if an election or a restart happened during the benchmark: usage then cannot be attributed
+   * to leader or follower.
+   */
   readonly rolesChanged: boolean;
 }
 
-/** Processor time (`busyMs`) that a benchmarked process has used up to the moment `atMs`, both in milliseconds. */
+/**
+ * Processor time (`busyMs`) that a benchmarked process has used up to the moment `atMs`, both in
+ * milliseconds.
+ */
 interface CpuSample {
   readonly busyMs: number;
   readonly atMs: number;
@@ -54,12 +69,17 @@ export class ResourceUsageMeter {
     });
   }
 
-  /** The measured resource usage; null unless it was read at both the start and the end of the benchmark's measured period. */
+  /**
+   * The measured resource usage; null unless it was read at both the start and the end of the
+   * benchmark's measured period.
+   */
   report(): ResourceUsageReport | null {
     const [from, to] = this.#samples;
     if (from === undefined || to === undefined) return null;
     const perMs = (to.completed - from.completed) / (to.atMs - from.atMs);
-    const rows = to.nodes.map((node) => nodeUsage(from.nodes.find(({ id }) => id === node.id) ?? null, node, perMs));
+    const rows = to.nodes.map((node) =>
+      nodeUsage(from.nodes.find(({ id }) => id === node.id) ?? null, node, perMs),
+    );
     const share = shareOf(from.self, to.self);
     const self: ProcessResourceUsage = {
       node: null,
@@ -73,7 +93,11 @@ export class ResourceUsageMeter {
   }
 }
 
-function nodeUsage(before: ObservedNode | null, { id, state, status }: ObservedNode, perMs: number): ProcessResourceUsage {
+function nodeUsage(
+  before: ObservedNode | null,
+  { id, state, status }: ObservedNode,
+  perMs: number,
+): ProcessResourceUsage {
   const share = shareOf(cpuSampleOf(before), cpuSampleOf({ status }));
   return {
     node: id,

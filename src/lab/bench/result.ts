@@ -6,7 +6,10 @@ import { BENCH_MIXES } from '../../ops/commands/programs/lab.ts';
 
 const amount = z.number().min(0);
 
-/** The options of a benchmark. The results of two benchmarks are compared only when all options are equal. */
+/**
+ * The options of a benchmark. The results of two benchmarks are compared only when all options are
+ * equal.
+ */
 const BenchmarkLoadSettings = z.object({
   mix: z.enum(BENCH_MIXES),
   clients: z.int(),
@@ -33,7 +36,15 @@ export const BenchmarkResult = z.object({
   operations: amount,
   seconds: amount,
   throughput: amount,
-  latencyMs: z.object({ mean: amount, p50: amount, p90: amount, p99: amount, 'p99.9': amount, 'p99.99': amount, max: amount }),
+  latencyMs: z.object({
+    mean: amount,
+    p50: amount,
+    p90: amount,
+    p99: amount,
+    'p99.9': amount,
+    'p99.99': amount,
+    max: amount,
+  }),
   neverSent: amount,
   latenessMs: z.object({ p50: amount, p99: amount, max: amount }),
   errors: z.record(z.string(), amount),
@@ -43,7 +54,10 @@ export const BenchmarkResult = z.object({
 });
 export type BenchmarkResult = z.infer<typeof BenchmarkResult>;
 
-export const LATENCY_PERCENTILES: readonly (readonly [keyof BenchmarkResult['latencyMs'], number])[] = [
+export const LATENCY_PERCENTILES: readonly (readonly [
+  keyof BenchmarkResult['latencyMs'],
+  number,
+])[] = [
   ['p50', 0.5],
   ['p90', 0.9],
   ['p99', 0.99],
@@ -56,8 +70,14 @@ export function describeLocalMachine(): BenchmarkResult['machine'] {
   return { cores: all.length, model: all[0]?.model ?? 'unknown', node: process.version };
 }
 
-/** Describes each option that differs between two benchmarks, with both values; empty if all are equal. */
-export function differingOptions(one: BenchmarkLoadSettings, other: BenchmarkLoadSettings): readonly string[] {
+/**
+ * Describes each option that differs between two benchmarks, with both values; empty if all are
+ * equal.
+ */
+export function differingOptions(
+  one: BenchmarkLoadSettings,
+  other: BenchmarkLoadSettings,
+): readonly string[] {
   return (Object.keys(BenchmarkLoadSettings.shape) as (keyof BenchmarkLoadSettings)[])
     .filter((name) => one[name] !== other[name])
     .map((name) => `${name} ${one[name] ?? 'unlimited'} instead of ${other[name] ?? 'unlimited'}`);

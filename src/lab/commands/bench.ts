@@ -21,16 +21,28 @@ import {
 import { type BenchmarkOptions, prefillBenchmarkKeys, runBenchmarkLoad } from '../bench/load.ts';
 import { formatBenchmarkReport } from '../bench/report.ts';
 import { ResourceUsageMeter, type ResourceUsageReport } from '../bench/resource-usage-meter.ts';
-import { type BenchmarkLoadSettings, type BenchmarkResult, describeLocalMachine, LATENCY_PERCENTILES } from '../bench/result.ts';
+import {
+  type BenchmarkLoadSettings,
+  type BenchmarkResult,
+  describeLocalMachine,
+  LATENCY_PERCENTILES,
+} from '../bench/result.ts';
 
-export async function runBenchmarkCommand(invocation: CliCommandInvocation<'bench'>): Promise<number> {
+export async function runBenchmarkCommand(
+  invocation: CliCommandInvocation<'bench'>,
+): Promise<number> {
   const { io, globals, flags } = invocation;
   const interrupt = installInterruptHandler();
   const drivers: ClusterDriver[] = [];
   const progress = new ProgressBar(io.err, globals.quiet);
   try {
     const { connections, compare: baselineFile, out, warmUp, valueSize, ...rest } = flags;
-    const load = { ...rest, warmUpSeconds: warmUp, valueBytes: valueSize, signal: interrupt.signal };
+    const load = {
+      ...rest,
+      warmUpSeconds: warmUp,
+      valueBytes: valueSize,
+      signal: interrupt.signal,
+    };
     if (out !== null) checkWritable(out);
     checkValueSize(load);
     const baseline = baselineFile === null ? null : readBenchmarkBaseline(baselineFile);
@@ -38,17 +50,26 @@ export async function runBenchmarkCommand(invocation: CliCommandInvocation<'benc
     drivers.push(first);
     for (let i = 1; i < connections; i += 1) drivers.push(await io.open(globals, { watch: false }));
     const requested = loadSettings(load, connections, first.status().nodes.length);
-    if (baseline !== null && baselineFile !== null) assertSameBenchmarkLoad(requested, baseline, baselineFile);
+    if (baseline !== null && baselineFile !== null)
+      assertSameBenchmarkLoad(requested, baseline, baselineFile);
     const { measured, usage } = await measure(drivers, first, load, progress);
     progress.end();
     const result = resultOf(requested, measured, usage);
-    const compared = baseline === null ? {} : { comparedWith: baselineFile, ratios: computeBenchmarkRatios(result, baseline) };
+    const compared =
+      baseline === null
+        ? {}
+        : { comparedWith: baselineFile, ratios: computeBenchmarkRatios(result, baseline) };
     if (out !== null) writeFileSync(out, `${stringifyTerminalSafeJson(result)}\n`);
     const lines = formatBenchmarkReport(result, measured, !isUtf8Locale(io.env));
     const ratioLines =
-      baseline === null || baselineFile === null ? [] : ['', ...formatBenchmarkComparison(result, baseline, baselineFile)];
+      baseline === null || baselineFile === null
+        ? []
+        : ['', ...formatBenchmarkComparison(result, baseline, baselineFile)];
     const saved = out === null ? [] : [`saved in ${out}`];
-    await printLinesOrJson(io, globals, [...lines, ...ratioLines, ...saved], { ...result, ...compared });
+    await printLinesOrJson(io, globals, [...lines, ...ratioLines, ...saved], {
+      ...result,
+      ...compared,
+    });
     return result.operations > 0 ? 0 : 4;
   } finally {
     progress.end();
@@ -72,7 +93,9 @@ function checkWritable(file: string): void {
 function checkValueSize({ mix, valueBytes }: BenchmarkOptions): void {
   const max = (LIMITS.recordBytes - LIMITS.keyBytes) / 2;
   if (mix === 'txn' && valueBytes > max)
-    throw new UsageError('two values of this size do not fit into one transaction', { next: `--value-size ${max} at most` });
+    throw new UsageError('two values of this size do not fit into one transaction', {
+      next: `--value-size ${max} at most`,
+    });
 }
 
 async function measure(
@@ -80,7 +103,10 @@ async function measure(
   first: ClusterDriver,
   load: BenchmarkOptions,
   progress: ProgressBar,
-): Promise<{ readonly measured: BenchmarkMeasurements; readonly usage: ResourceUsageReport | null }> {
+): Promise<{
+  readonly measured: BenchmarkMeasurements;
+  readonly usage: ResourceUsageReport | null;
+}> {
   if (load.mix !== 'put') {
     await prefillBenchmarkKeys(first.kv, load, (done) =>
       progress.update({ done, total: load.keys, count: done, noun: 'keys filled in' }),
@@ -113,20 +139,33 @@ function resultOf(
   usage: ResourceUsageReport | null,
 ): BenchmarkResult {
   const { errors, latency, lateness, neverSent, operations, perSecond, seconds, slices } = measured;
-  const at = Object.fromEntries(LATENCY_PERCENTILES.map(([name, fraction]) => [name, round(latency.percentile(fraction))]));
+  const at = Object.fromEntries(
+    LATENCY_PERCENTILES.map(([name, fraction]) => [name, round(latency.percentile(fraction))]),
+  );
   return {
     ...requested,
     machine: describeLocalMachine(),
     operations,
     seconds: round(seconds),
     throughput: Math.round(perSecond),
-    latencyMs: { mean: round(latency.mean), ...at, max: round(latency.max) } as BenchmarkResult['latencyMs'],
+    latencyMs: {
+      mean: round(latency.mean),
+      ...at,
+      max: round(latency.max),
+    } as BenchmarkResult['latencyMs'],
     neverSent,
-    latenessMs: { p50: round(lateness.percentile(0.5)), p99: round(lateness.percentile(0.99)), max: round(lateness.max) },
+    latenessMs: {
+      p50: round(lateness.percentile(0.5)),
+      p99: round(lateness.percentile(0.99)),
+      max: round(lateness.max),
+    },
     errors: Object.fromEntries(errors),
     usage: [...(usage?.rows ?? [])],
     rolesChanged: usage?.rolesChanged ?? false,
-    slices: slices.map((slice) => ({ perSecond: round(slice.perSecond), p99Ms: round(slice.p99Ms) })),
+    slices: slices.map((slice) => ({
+      perSecond: round(slice.perSecond),
+      p99Ms: round(slice.p99Ms),
+    })),
   };
 }
 

@@ -1,4 +1,7 @@
-/** `check FILE`: checks a recorded history for linearizability, and draws the operations that violate it. */
+/**
+ * `check FILE`: checks a recorded history for linearizability, and draws the operations that
+ * violate it.
+ */
 import { createReadStream } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -8,7 +11,11 @@ import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { RecordedOperation } from '../../check/history.ts';
-import { LinearizabilityChecker, type LinearizabilityReport, MAX_SEARCH_STATES } from '../../check/linearizability-checker.ts';
+import {
+  LinearizabilityChecker,
+  type LinearizabilityReport,
+  MAX_SEARCH_STATES,
+} from '../../check/linearizability-checker.ts';
 import { HistoryParser } from '../../check/parse-history.ts';
 import { renderTimelineText } from '../../check/timeline.ts';
 import { renderTimelineHtml } from '../../check/timeline-html.ts';
@@ -22,12 +29,15 @@ const MAX_NAMED = 5;
 
 const EXIT = { linearizable: 0, 'not-linearizable': 5, 'gave-up': 1 } as const;
 
-export async function runCheckHistoryCommand(invocation: CliCommandInvocation<'check'>): Promise<number> {
+export async function runCheckHistoryCommand(
+  invocation: CliCommandInvocation<'check'>,
+): Promise<number> {
   const { io, globals, args, flags } = invocation;
   const path = args[0] ?? '-';
   const budget = flags.budget ?? MAX_SEARCH_STATES;
   const page = flags.html;
-  // The HTML file is opened before the check, so that the check's result is not lost when the file cannot be written.
+  // The HTML file is opened before the check, so that the check's result is not lost when the file
+  // cannot be written.
   const pageFile = page === null ? null : await openPage(page);
   const progress = new ProgressBar(io.err, globals.quiet);
   const startedAt = performance.now();
@@ -43,8 +53,17 @@ export async function runCheckHistoryCommand(invocation: CliCommandInvocation<'c
       ascii: invocation.flags.ascii || !isUtf8Locale(io.env),
     });
     const drawn = timeline.length === 0 ? [] : ['', ...timeline];
-    const lines = [...summary, ...(page === null ? [] : [`the timeline was saved to ${page}`]), ...drawn];
-    await printLinesOrJson(io, globals, lines, { file: path, ...reportJson(report), ...stats, html: page });
+    const lines = [
+      ...summary,
+      ...(page === null ? [] : [`the timeline was saved to ${page}`]),
+      ...drawn,
+    ];
+    await printLinesOrJson(io, globals, lines, {
+      file: path,
+      ...reportJson(report),
+      ...stats,
+      html: page,
+    });
     return EXIT[report.verdict];
   } finally {
     progress.end();
@@ -60,18 +79,30 @@ async function openPage(path: string): Promise<FileHandle> {
   }
 }
 
-/** Throws a UsageError if the history is unreadable, so that this is not reported as a failed check. */
-async function read(path: string, io: CliIo, progress: ProgressBar): Promise<readonly RecordedOperation[]> {
+/**
+ * Throws a UsageError if the history is unreadable, so that this is not reported as a failed check.
+ */
+async function read(
+  path: string,
+  io: CliIo,
+  progress: ProgressBar,
+): Promise<readonly RecordedOperation[]> {
   const reader = new HistoryParser();
   const decoder = new TextDecoder('utf-8', { fatal: true });
-  const bytes: AsyncIterable<unknown> = path === '-' ? io.input : createReadStream(path, { highWaterMark: 262_144 });
+  const bytes: AsyncIterable<unknown> =
+    path === '-' ? io.input : createReadStream(path, { highWaterMark: 262_144 });
   let done = 0;
   try {
     for await (const chunk of bytes) {
       const piece = chunk instanceof Uint8Array ? chunk : Buffer.from(String(chunk));
       done += piece.length;
       reader.push(decoder.decode(piece, { stream: true }));
-      progress.update({ done, total: null, count: reader.operations.length, noun: 'operations read' });
+      progress.update({
+        done,
+        total: null,
+        count: reader.operations.length,
+        noun: 'operations read',
+      });
     }
     reader.push(decoder.decode());
     if (reader.end().length === 0) throw new Error('it contains no operations');
@@ -110,11 +141,13 @@ function statisticsOf(
   { groups }: LinearizabilityReport,
   elapsedMs: number,
 ): Statistics & { readonly groups: number } {
-  const count = (is: (operation: RecordedOperation) => boolean): number => history.filter(is).length;
+  const count = (is: (operation: RecordedOperation) => boolean): number =>
+    history.filter(is).length;
   return {
     operations: history.length,
     processes: new Set(history.map(({ process }) => process)).size,
-    keys: new Set(history.flatMap((operation) => keysTouchedByOperation(operation, new Map()))).size,
+    keys: new Set(history.flatMap((operation) => keysTouchedByOperation(operation, new Map())))
+      .size,
     unknown: count(({ outcome }) => outcome === 'unknown'),
     failed: count(({ outcome }) => outcome === 'failed'),
     stale: count(({ stale }) => stale),
@@ -123,7 +156,11 @@ function statisticsOf(
   };
 }
 
-function summaryLines(report: LinearizabilityReport, stats: Statistics, budget: number): readonly string[] {
+function summaryLines(
+  report: LinearizabilityReport,
+  stats: Statistics,
+  budget: number,
+): readonly string[] {
   const asides = [
     stats.unknown > 0 ? `${formatWithCommas(stats.unknown)} with unknown outcome` : null,
     stats.failed > 0 ? `${formatWithCommas(stats.failed)} failed` : null,
@@ -143,11 +180,19 @@ function verdictLine({ verdict, givenUp, groups }: LinearizabilityReport, budget
   if (verdict === 'linearizable') return 'linearizable';
   if (verdict === 'not-linearizable') return 'NOT linearizable';
   const names = givenUp.slice(0, MAX_NAMED).map((keys) => keys.join('+'));
-  const more = givenUp.length > MAX_NAMED ? ` and ${formatWithCommas(givenUp.length - MAX_NAMED)} more` : '';
+  const more =
+    givenUp.length > MAX_NAMED ? ` and ${formatWithCommas(givenUp.length - MAX_NAMED)} more` : '';
   return `GAVE UP after ${formatWithCommas(budget)} states, which is not a pass. Undecided: ${formatWithCommas(givenUp.length)} of ${formatCountWithNoun(groups, 'group')} (${names.join(', ')}${more}); raise --budget`;
 }
 
-function reportJson({ verdict, violations, culprit, states, revisions, givenUp }: LinearizabilityReport): object {
+function reportJson({
+  verdict,
+  violations,
+  culprit,
+  states,
+  revisions,
+  givenUp,
+}: LinearizabilityReport): object {
   const order = culprit?.order ?? null;
   return {
     verdict,
@@ -155,7 +200,12 @@ function reportJson({ verdict, violations, culprit, states, revisions, givenUp }
     culprit:
       culprit === null || order === null
         ? null
-        : { keys: culprit.group.keys, placed: order.placed.length, of: culprit.group.operations.length, state: order.state },
+        : {
+            keys: culprit.group.keys,
+            placed: order.placed.length,
+            of: culprit.group.operations.length,
+            state: order.state,
+          },
     states,
     revisions,
     givenUp,

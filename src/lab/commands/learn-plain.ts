@@ -1,4 +1,7 @@
-/** Runs a lesson as plain text, and reads one line for each answer. With --json, it prints one document at the end. */
+/**
+ * Runs a lesson as plain text, and reads one line for each answer. With --json, it prints one
+ * document at the end.
+ */
 import { createInterface, type Interface } from 'node:readline';
 import type { CliCommandInvocation } from '../../ops/terminal/io.ts';
 import { printLinesOrJson } from '../../ops/terminal/print.ts';
@@ -23,10 +26,15 @@ export interface PlainTextLessonOptions {
   readonly signal: AbortSignal;
 }
 
-/** The source of the user's answers in a lesson: the input or a given list. Null ends the lesson. */
+/**
+ * The source of the user's answers in a lesson: the input or a given list. Null ends the lesson.
+ */
 type Answer = (page: LessonPage) => Promise<LessonUserInput | null>;
 
-/** Resolves with the exit code: 130 if the user left early, 5 if a step failed and could not be repeated. */
+/**
+ * Resolves with the exit code: 130 if the user left early, 5 if a step failed and could not be
+ * repeated.
+ */
 export async function runPlainTextLesson(
   invocation: CliCommandInvocation<'learn'>,
   plain: PlainTextLessonOptions,
@@ -37,7 +45,9 @@ export async function runPlainTextLesson(
   const isScripted = globals.json || list !== null;
   const answers = isScripted ? null : new AnswerReader(createInterface({ input: io.input }));
   const pages = new Map<number, LessonPage>();
-  const printer = new LessonPagePrinter((text) => (globals.json ? Promise.resolve() : printLinesOrJson(io, globals, text, null)));
+  const printer = new LessonPagePrinter((text) =>
+    globals.json ? Promise.resolve() : printLinesOrJson(io, globals, text, null),
+  );
   try {
     const exit = await runPages(plain, {
       restart: flags.restart || isScripted,
@@ -49,7 +59,12 @@ export async function runPlainTextLesson(
     });
     await printer.done;
     if (globals.json)
-      await printLinesOrJson(io, globals, [], lessonTranscriptJson(lesson, language, exit === 0, [...pages.values()]));
+      await printLinesOrJson(
+        io,
+        globals,
+        [],
+        lessonTranscriptJson(lesson, language, exit === 0, [...pages.values()]),
+      );
     return exit;
   } finally {
     answers?.close();
@@ -99,7 +114,9 @@ async function runPages(
   }
 }
 
-/** Takes the answers to a lesson's questions from a list (`--answers`) instead of standard input. */
+/**
+ * Takes the answers to a lesson's questions from a list (`--answers`) instead of standard input.
+ */
 function fromList(list: readonly string[]): Answer {
   let at = 0;
   return (page) => {
@@ -110,7 +127,10 @@ function fromList(list: readonly string[]): Answer {
   };
 }
 
-/** Parses a choice (letter or number), a guess, or an empty line to continue. Null if the page does not accept it. */
+/**
+ * Parses a choice (letter or number), a guess, or an empty line to continue. Null if the page does
+ * not accept it.
+ */
 function parseLessonInput(line: string, { kind, choices }: LessonPage): LessonUserInput | null {
   const word = line.trim().toLowerCase();
   if (word === '') return { type: 'next' };
@@ -123,7 +143,10 @@ function parseLessonInput(line: string, { kind, choices }: LessonPage): LessonUs
   return kind === 'guess' && /^\d{1,6}$/.test(word) ? { type: 'guess', value: Number(word) } : null;
 }
 
-/** Reads one line for each page. After the input ends, a failed step ends the lesson and other pages continue. */
+/**
+ * Reads one line for each page. After the input ends, a failed step ends the lesson and other pages
+ * continue.
+ */
 class AnswerReader {
   readonly #reader: Interface;
   readonly #waiting: string[] = [];

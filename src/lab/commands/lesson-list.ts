@@ -1,6 +1,10 @@
 /** Lists the lessons and the user's progress, as text and as JSON. */
 
-import { measureTextWidth, padEndToWidth, wrapMultilingualText } from '../../base/text/cell-width.ts';
+import {
+  measureTextWidth,
+  padEndToWidth,
+  wrapMultilingualText,
+} from '../../base/text/cell-width.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { LESSON_FAQ_ENTRIES } from '../../ops/explain/lesson-topics.ts';
 import type { Lesson } from '../lesson/lesson.ts';
@@ -30,15 +34,25 @@ const EXERCISE_SUMMARIES: Readonly<Record<(typeof EXERCISES)[number], BilingualT
 };
 
 /** Formats the lessons and exercises to choose from, one a line, so that all fit 80x24. */
-export function formatLessonMenu(progress: LessonProgressStore, language: LessonLanguage): readonly string[] {
+export function formatLessonMenu(
+  progress: LessonProgressStore,
+  language: LessonLanguage,
+): readonly string[] {
   const names = Math.max(...LESSONS.map(({ name }) => name.length));
-  const line = (i: number, name: string, text: string): string => `${String(i + 1).padStart(2)} ${name.padEnd(names)}  ${text}`;
+  const line = (i: number, name: string, text: string): string =>
+    `${String(i + 1).padStart(2)} ${name.padEnd(names)}  ${text}`;
   const lessons = LESSONS.map((lesson, i) => {
     const state = stateOf(lesson, progress, language);
     const summary = lesson.summary[language];
-    return line(i, lesson.name, state === NEW[language] ? summary : `${summary} (${state.replace(/^\S+ /, '')})`);
+    return line(
+      i,
+      lesson.name,
+      state === NEW[language] ? summary : `${summary} (${state.replace(/^\S+ /, '')})`,
+    );
   });
-  const exercises = EXERCISES.map((name, i) => line(LESSONS.length + i, name, EXERCISE_SUMMARIES[name][language]));
+  const exercises = EXERCISES.map((name, i) =>
+    line(LESSONS.length + i, name, EXERCISE_SUMMARIES[name][language]),
+  );
   return [LESSONS_HEAD[language], ...lessons, '', EXERCISES_HEAD[language], ...exercises, ''];
 }
 
@@ -46,18 +60,24 @@ export function formatLessonMenu(progress: LessonProgressStore, language: Lesson
 export const findExercise = (word: string): string | undefined =>
   EXERCISES.find((name, i) => name === word || String(LESSONS.length + i + 1) === word);
 
-export function formatLessonList(progress: LessonProgressStore, language: LessonLanguage): readonly string[] {
+export function formatLessonList(
+  progress: LessonProgressStore,
+  language: LessonLanguage,
+): readonly string[] {
   const names = Math.max(...LESSONS.map(({ name }) => name.length));
   const states = LESSONS.map((lesson) => stateOf(lesson, progress, language));
   const widest = Math.max(...states.map(measureTextWidth));
   return LESSONS.flatMap(({ name, title, summary, nodes }, i) => [
     `${i + 1} ${name.padEnd(names)}  ${padEndToWidth(states[i] ?? '', widest)}  ${title[language]} (${sizeOf(nodes)[language]})`,
     ...wrapMultilingualText(summary[language], MAX_CELLS, '').map((line) => `    ${line}`),
-    ...LESSON_FAQ_ENTRIES.filter(({ lesson }) => lesson === name).map(({ question }) => `    ? ${question[language]}`),
+    ...LESSON_FAQ_ENTRIES.filter(({ lesson }) => lesson === name).map(
+      ({ question }) => `    ? ${question[language]}`,
+    ),
   ]);
 }
 
-const sizeOf = (nodes: number): BilingualText => bilingual(formatCountWithNoun(nodes, 'node'), `${nodes} 个节点`);
+const sizeOf = (nodes: number): BilingualText =>
+  bilingual(formatCountWithNoun(nodes, 'node'), `${nodes} 个节点`);
 
 function stateOf(lesson: Lesson, progress: LessonProgressStore, language: LessonLanguage): string {
   const { done } = progress.of(lesson);
@@ -66,8 +86,14 @@ function stateOf(lesson: Lesson, progress: LessonProgressStore, language: Lesson
   return (done ? DONE : NEW)[language];
 }
 
-/** The page at which an interrupted lesson continues, for the lesson list; null if the lesson was not begun. */
-function positionOf(lesson: Lesson, progress: LessonProgressStore): { readonly step: number; readonly of: number } | null {
+/**
+ * The page at which an interrupted lesson continues, for the lesson list; null if the lesson was
+ * not begun.
+ */
+function positionOf(
+  lesson: Lesson,
+  progress: LessonProgressStore,
+): { readonly step: number; readonly of: number } | null {
   const now = progress.of(lesson);
   if (!isLessonStarted(now)) return null;
   const lengths = lesson.parts.map(({ steps }) => steps.length);
@@ -75,7 +101,10 @@ function positionOf(lesson: Lesson, progress: LessonProgressStore): { readonly s
   return { step: sum(lengths.slice(0, now.part)) + now.step + 1, of: sum(lengths) };
 }
 
-export function lessonListJson(progress: LessonProgressStore, language: LessonLanguage): readonly object[] {
+export function lessonListJson(
+  progress: LessonProgressStore,
+  language: LessonLanguage,
+): readonly object[] {
   return LESSONS.map((lesson) => {
     const { name, title, summary, nodes, minutes } = lesson;
     const { done, verdicts } = progress.of(lesson);

@@ -11,11 +11,20 @@ import { describeVerdict, LESSON_PANE_TEXTS } from '../lesson/wording.ts';
 const LINE_CELLS = 80;
 
 const PROMPTS = {
-  ask: bilingual('[letter: your prediction, Enter: skip, back, q]', '[输入字母作预测，Enter 跳过，back 上一页，q 退出]'),
-  guess: bilingual('[number: your prediction, Enter: skip, back, q]', '[输入数字作预测，Enter 跳过，back 上一页，q 退出]'),
+  ask: bilingual(
+    '[letter: your prediction, Enter: skip, back, q]',
+    '[输入字母作预测，Enter 跳过，back 上一页，q 退出]',
+  ),
+  guess: bilingual(
+    '[number: your prediction, Enter: skip, back, q]',
+    '[输入数字作预测，Enter 跳过，back 上一页，q 退出]',
+  ),
   ready: bilingual('[Enter: do it, back, q]', '[Enter 执行，back 上一页，q 退出]'),
   trouble: bilingual('[r: repeat this part, q]', '[r 重做本节，q 退出]'),
-  outcome: bilingual('[Enter: continue, r: repeat this part, back, q]', '[Enter 继续，r 重做本节，back 上一页，q 退出]'),
+  outcome: bilingual(
+    '[Enter: continue, r: repeat this part, back, q]',
+    '[Enter 继续，r 重做本节，back 上一页，q 退出]',
+  ),
   other: bilingual('[Enter: continue, back, q]', '[Enter 继续，back 上一页，q 退出]'),
 } as const;
 
@@ -45,7 +54,9 @@ export class LessonPagePrinter {
     if (!page.past) {
       const calls = page.programs?.calls ?? [];
       lines.push(
-        ...calls.slice(this.#printedCalls).flatMap((call) => describeCall(call, page.language).map((line) => `  ${line}`)),
+        ...calls
+          .slice(this.#printedCalls)
+          .flatMap((call) => describeCall(call, page.language).map((line) => `  ${line}`)),
       );
       this.#printedCalls = calls.length;
     }
@@ -63,9 +74,12 @@ function headOf(page: LessonPage): readonly string[] {
   const { title, part, step, of, text, because, choices, remember, language } = page;
   const judged = describeVerdict(page);
   const lasting = remember === null ? [] : [`${LESSON_PANE_TEXTS.remember[language]}${remember}`];
-  const paragraphs = [...(judged === null ? [] : [judged]), ...(because === null ? [] : [because]), ...lasting, text].flatMap(
-    (each) => wrapMultilingualText(each, LINE_CELLS, '…'),
-  );
+  const paragraphs = [
+    ...(judged === null ? [] : [judged]),
+    ...(because === null ? [] : [because]),
+    ...lasting,
+    text,
+  ].flatMap((each) => wrapMultilingualText(each, LINE_CELLS, '…'));
   const answers = choices.flatMap((choice, i) =>
     wrapMultilingualText(choice.text, LINE_CELLS - 5, '…').map((line, row) =>
       row === 0 ? `  ${'abcd'.charAt(i)}  ${line}` : `     ${line}`,
@@ -79,11 +93,19 @@ function formatLessonDrawing({ rows }: LessonDrawing): readonly string[] {
 }
 
 function promptOf({ kind, language, unit }: LessonPage): string {
-  const known = kind === 'ask' || kind === 'guess' || kind === 'ready' || kind === 'trouble' || kind === 'outcome';
+  const known =
+    kind === 'ask' ||
+    kind === 'guess' ||
+    kind === 'ready' ||
+    kind === 'trouble' ||
+    kind === 'outcome';
   return `${PROMPTS[known ? kind : 'other'][language]}${kind === 'guess' ? ` (${unit})` : ''}`;
 }
 
-/** The complete lesson with its pages as one JSON document. `done`: whether the user completed the lesson. */
+/**
+ * The complete lesson with its pages as one JSON document. `done`: whether the user completed the
+ * lesson.
+ */
 export function lessonTranscriptJson(
   lesson: Lesson,
   language: LessonLanguage,
@@ -105,8 +127,12 @@ export function lessonTranscriptJson(
         : { deeds: page.statements.map(({ text, lines }) => ({ deed: text, answer: lines })) }),
       ...(page.choices.length === 0 ? {} : { choices: page.choices }),
       ...(page.chosen === null ? {} : { chosen: page.chosen }),
-      ...(page.verdict === null ? {} : { verdict: page.verdict, predicted: page.predicted, because: page.because }),
-      ...(page.figure === null ? {} : { figure: formatLessonDrawing(page.figure), caption: page.caption }),
+      ...(page.verdict === null
+        ? {}
+        : { verdict: page.verdict, predicted: page.predicted, because: page.because }),
+      ...(page.figure === null
+        ? {}
+        : { figure: formatLessonDrawing(page.figure), caption: page.caption }),
     })),
   };
 }

@@ -1,7 +1,11 @@
 import { join } from 'node:path';
 import Conf from 'conf';
 import { errorMessageOf } from '../../base/cluster-error.ts';
-import { findJsonFileProblem, readPreferenceFile, userConfigDir } from '../../ops/terminal/settings-file.ts';
+import {
+  findJsonFileProblem,
+  readPreferenceFile,
+  userConfigDir,
+} from '../../ops/terminal/settings-file.ts';
 import type { Lesson, LessonName } from '../lesson/lesson.ts';
 import { type LessonProgressState, parseLessonProgress } from '../lesson/progress.ts';
 
@@ -27,13 +31,21 @@ export class LessonProgressStore {
   }
 
   of(lesson: Lesson): LessonProgressState {
-    return parseLessonProgress(this.problem === null ? this.#read()[lesson.name] : undefined, lesson);
+    return parseLessonProgress(
+      this.problem === null ? this.#read()[lesson.name] : undefined,
+      lesson,
+    );
   }
 
   save(name: LessonName, progress: LessonProgressState): void {
     if (this.problem !== null) return;
     try {
-      const file = { projectName: 'raftkv-tui', cwd: this.#dir, configName: 'lessons', configFileMode: 0o600 };
+      const file = {
+        projectName: 'raftkv-tui',
+        cwd: this.#dir,
+        configName: 'lessons',
+        configFileMode: 0o600,
+      };
       new Conf({ ...file, deserialize: () => this.#read() }).set(name, progress);
     } catch {
       // Only the progress is lost, and the lesson continues.

@@ -3,7 +3,9 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CliIo } from '../../ops/terminal/io.ts';
 
-/** Waits after a scenario's text until the reader has read it; longer when the text asks something. */
+/**
+ * Waits after a scenario's text until the reader has read it; longer when the text asks something.
+ */
 export type NarrationPacer = (text: string, asks: boolean, signal: AbortSignal) => Promise<void>;
 
 /** Milliseconds for which a scenario pauses per character of its text: 20 characters a second. */
@@ -13,7 +15,10 @@ const THOUGHT_MS = 4_000;
 
 export const NO_NARRATION_DELAY: NarrationPacer = () => Promise.resolve();
 
-/** Creates a pacer that pauses a scenario in proportion to the length of each text. `speed` 2 halves the pauses. */
+/**
+ * Creates a pacer that pauses a scenario in proportion to the length of each text. `speed` 2 halves
+ * the pauses.
+ */
 export function createReadingPacer(speed: number): NarrationPacer {
   return async (text, asks, signal) => {
     const ms = PAUSE_MS + text.length * CHARACTER_MS + (asks ? THOUGHT_MS : 0);
@@ -21,8 +26,14 @@ export function createReadingPacer(speed: number): NarrationPacer {
   };
 }
 
-/** Creates a pacer that pauses a scenario until the user presses Enter. After the end of the input, it does not wait. */
-export function createEnterPacer(io: CliIo): { readonly pace: NarrationPacer; readonly close: () => void } {
+/**
+ * Creates a pacer that pauses a scenario until the user presses Enter. After the end of the input,
+ * it does not wait.
+ */
+export function createEnterPacer(io: CliIo): {
+  readonly pace: NarrationPacer;
+  readonly close: () => void;
+} {
   const lines = createInterface({ input: io.input });
   let isOver = false;
   let goOn = (): void => {};

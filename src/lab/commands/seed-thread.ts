@@ -7,4 +7,6 @@ import { simulateSingleSeed } from './simulation-workers.ts';
 const overrides: SimOptionOverrides = workerData;
 const port = parentPort;
 assert(port !== null, 'this file is the entry of a thread');
-port.on('message', async (seed: number) => port.postMessage(await simulateSingleSeed(seed, overrides)));
+port.on('message', async (seed: number) =>
+  port.postMessage(await simulateSingleSeed(seed, overrides)),
+);

@@ -4,9 +4,19 @@ import { alignTextColumns } from '../../base/text/columns.ts';
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
 import { describeSimFault, SIM_FAULT_KINDS, type SimFaultKind } from '../sim/faults/faults.ts';
-import { MIN_SEEDS_FOR_WINDOWS, sumWindowCounts, WINDOWS, type Window, type WindowCounts } from '../sim/faults/windows.ts';
+import {
+  MIN_SEEDS_FOR_WINDOWS,
+  sumWindowCounts,
+  WINDOWS,
+  type Window,
+  type WindowCounts,
+} from '../sim/faults/windows.ts';
 import { formatSimOptions, type SimOptionOverrides, type SimOptions } from '../sim/options.ts';
-import { computeSimRecoveryP99Ms, MIN_SEEDS_FOR_RECOVERY_P99, RECOVERY_P99_LIMIT_MS } from '../sim/recovery.ts';
+import {
+  computeSimRecoveryP99Ms,
+  MIN_SEEDS_FOR_RECOVERY_P99,
+  RECOVERY_P99_LIMIT_MS,
+} from '../sim/recovery.ts';
 import type { SimInvariantViolation, SimResult } from '../sim/run.ts';
 import type { ShrunkSimFaultSchedule } from '../sim/shrink.ts';
 
@@ -18,7 +28,10 @@ export interface SimulationTotals {
   readonly virtualMs: number;
   readonly faults: Readonly<Partial<Record<SimFaultKind, number>>>;
   readonly windows: WindowCounts;
-  /** Windows that no fault hit, which fail the run; null if it is too short or too narrow to expect all. */
+  /**
+   * Windows that no fault hit, which fail the run; null if it is too short or too narrow to expect
+   * all.
+   */
   readonly missedWindows: readonly Window[] | null;
   readonly ok: number;
   readonly failed: number;
@@ -35,29 +48,45 @@ export interface SimulationTotals {
   /** The seeds that ended at a loss through a wrong folder that no node could have recognised. */
   readonly excusedSeeds: readonly number[];
   readonly slowest: { readonly seed: number; readonly recoveryMs: number } | null;
-  /** Over the seeds that recovered: the time from healing the faults until every client was served again. */
+  /**
+   * Over the seeds that recovered: the time from healing the faults until every client was served
+   * again.
+   */
   readonly recoveryP99Ms: number | null;
-  /** Upper limit of `recoveryP99Ms`, above which the simulation run fails; null when there are too few seeds to judge it. */
+  /**
+   * Upper limit of `recoveryP99Ms`, above which the simulation run fails; null when there are too
+   * few seeds to judge it.
+   */
   readonly recoveryLimitMs: number | null;
 }
 
 export type SimulationVerdict = 'kept' | 'gave-up' | 'slow' | 'missed';
 
-/** The verdict on a simulation run without invariant violations: passed, histories left unchecked, slow recovery, a window missed. */
+/**
+ * The verdict on a simulation run without invariant violations: passed, histories left unchecked,
+ * slow recovery, a window missed.
+ */
 export function simulationVerdict({
   missedWindows,
   historiesGivenUp,
   recoveryP99Ms,
   recoveryLimitMs,
 }: SimulationTotals): SimulationVerdict {
-  if (recoveryP99Ms !== null && recoveryLimitMs !== null && recoveryP99Ms > recoveryLimitMs) return 'slow';
+  if (recoveryP99Ms !== null && recoveryLimitMs !== null && recoveryP99Ms > recoveryLimitMs)
+    return 'slow';
   if (missedWindows !== null && missedWindows.length > 0) return 'missed';
   return historiesGivenUp > 0 ? 'gave-up' : 'kept';
 }
 
-/** For a run without violations. `maxUndecided` is the number of histories that may remain undecided. */
+/**
+ * For a run without violations. `maxUndecided` is the number of histories that may remain
+ * undecided.
+ */
 export function hasSimulationPassed(totals: SimulationTotals, maxUndecided: number): boolean {
-  return ['kept', 'gave-up'].includes(simulationVerdict(totals)) && totals.historiesGivenUp <= maxUndecided;
+  return (
+    ['kept', 'gave-up'].includes(simulationVerdict(totals)) &&
+    totals.historiesGivenUp <= maxUndecided
+  );
 }
 
 const VERDICT_WORDS: Readonly<Record<SimulationVerdict, string>> = {
@@ -78,7 +107,8 @@ export function sumSimulationResults(
     overrides = {},
   }: { readonly elapsedMs: number; readonly jobs: number; readonly overrides?: SimOptionOverrides },
 ): SimulationTotals {
-  const sum = (part: (result: SimResult) => number): number => results.reduce((total, result) => total + part(result), 0);
+  const sum = (part: (result: SimResult) => number): number =>
+    results.reduce((total, result) => total + part(result), 0);
   const faults: Partial<Record<SimFaultKind, number>> = {};
   for (const kind of SIM_FAULT_KINDS) {
     const count = sum(({ figures }) => figures.faults[kind] ?? 0);
@@ -90,8 +120,13 @@ export function sumSimulationResults(
     if (recoveryMs > (slowest?.recoveryMs ?? -1)) slowest = { seed: options.seed, recoveryMs };
   }
   const windows = sumWindowCounts(results.map(({ figures }) => figures.windows));
-  const expectsAll = results.length >= MIN_SEEDS_FOR_WINDOWS && overrides.nodes === undefined && overrides.seconds === undefined;
-  const maxUndecided = results.filter(({ figures }) => figures.historyChecked !== true && figures.excuse === undefined);
+  const expectsAll =
+    results.length >= MIN_SEEDS_FOR_WINDOWS &&
+    overrides.nodes === undefined &&
+    overrides.seconds === undefined;
+  const maxUndecided = results.filter(
+    ({ figures }) => figures.historyChecked !== true && figures.excuse === undefined,
+  );
   return {
     seeds: results.length,
     jobs,
@@ -112,7 +147,9 @@ export function sumSimulationResults(
     snapshotsInstalled: sum(({ figures }) => figures.snapshots.installed),
     historiesGivenUp: maxUndecided.length,
     givenUpSeeds: maxUndecided.slice(0, GIVEN_UP_NAMED).map(({ options }) => options.seed),
-    excusedSeeds: results.filter(({ figures }) => figures.excuse !== undefined).map(({ options }) => options.seed),
+    excusedSeeds: results
+      .filter(({ figures }) => figures.excuse !== undefined)
+      .map(({ options }) => options.seed),
     slowest,
     recoveryP99Ms: computeSimRecoveryP99Ms(results),
     recoveryLimitMs: results.length < MIN_SEEDS_FOR_RECOVERY_P99 ? null : RECOVERY_P99_LIMIT_MS,
@@ -122,11 +159,17 @@ export function sumSimulationResults(
 export const formatSimulationOptions = (options: SimOptions): readonly string[] =>
   alignTextColumns([...formatSimOptions(options)]);
 
-export function formatSimulationResults(results: readonly SimResult[], totals: SimulationTotals): readonly string[] {
+export function formatSimulationResults(
+  results: readonly SimResult[],
+  totals: SimulationTotals,
+): readonly string[] {
   const [only] = results;
   const rows: [string, string][] = [
     ['seeds', describeSeeds(totals)],
-    ['virtual time', `${formatPreciseTime(totals.virtualMs)} in ${formatPreciseTime(totals.elapsedMs)}${describeJobs(totals)}`],
+    [
+      'virtual time',
+      `${formatPreciseTime(totals.virtualMs)} in ${formatPreciseTime(totals.elapsedMs)}${describeJobs(totals)}`,
+    ],
     [
       'operations',
       `${formatWithCommas(totals.ok)} ok, ${formatWithCommas(totals.failed)} refused, ${formatWithCommas(totals.unknown)} unknown; ${formatWithCommas(totals.committed)} entries committed`,
@@ -140,10 +183,20 @@ export function formatSimulationResults(results: readonly SimResult[], totals: S
       `${formatWithCommas(totals.snapshotsTaken)} taken, ${formatWithCommas(totals.snapshotsInstalled)} installed from a leader`,
     ],
     ['faults', describeFaults(totals)],
-    ...WINDOWS.map((name, index): [string, string] => [index === 0 ? 'windows' : '', describeWindows(name, totals)]),
+    ...WINDOWS.map((name, index): [string, string] => [
+      index === 0 ? 'windows' : '',
+      describeWindows(name, totals),
+    ]),
     ['recovery', describeRecovery(totals)],
-    ['slowest recovery', totals.slowest === null ? 'none' : `${totals.slowest.recoveryMs} ms, seed ${totals.slowest.seed}`],
-    ...(results.length === 1 && only !== undefined ? ([['trace hash', only.hash]] satisfies [string, string][]) : []),
+    [
+      'slowest recovery',
+      totals.slowest === null
+        ? 'none'
+        : `${totals.slowest.recoveryMs} ms, seed ${totals.slowest.seed}`,
+    ],
+    ...(results.length === 1 && only !== undefined
+      ? ([['trace hash', only.hash]] satisfies [string, string][])
+      : []),
     ['histories', describeHistories(totals)],
     ['verdict', VERDICT_WORDS[simulationVerdict(totals)]],
   ];
@@ -164,10 +217,19 @@ function describeRecovery({ recoveryP99Ms, recoveryLimitMs }: SimulationTotals):
   return `99 % of the seeds served every client within ${recoveryP99Ms} ms after all faults were healed, scaled for distances (${limit})`;
 }
 
-const describeJobs = ({ jobs }: SimulationTotals): string => (jobs === 1 ? '' : `, ${jobs} seeds at a time`);
+const describeJobs = ({ jobs }: SimulationTotals): string =>
+  jobs === 1 ? '' : `, ${jobs} seeds at a time`;
 
-function describeHistories({ seeds, historiesGivenUp, givenUpSeeds, excusedSeeds }: SimulationTotals): string {
-  const excused = excusedSeeds.length === 0 ? '' : `, ${excusedSeeds.length} ended by a wrong folder without a witness`;
+function describeHistories({
+  seeds,
+  historiesGivenUp,
+  givenUpSeeds,
+  excusedSeeds,
+}: SimulationTotals): string {
+  const excused =
+    excusedSeeds.length === 0
+      ? ''
+      : `, ${excusedSeeds.length} ended by a wrong folder without a witness`;
   const judged = `${formatWithCommas(seeds - historiesGivenUp - excusedSeeds.length)} linearizable${excused}`;
   if (historiesGivenUp === 0) return `${judged}, 0 undecided`;
   const named = givenUpSeeds.join(', ') + (historiesGivenUp > givenUpSeeds.length ? ', …' : '');
@@ -175,7 +237,9 @@ function describeHistories({ seeds, historiesGivenUp, givenUpSeeds, excusedSeeds
 }
 
 function describeSeeds({ seeds, elapsedMs }: SimulationTotals): string {
-  return elapsedMs > 0 ? `${formatWithCommas(seeds)}, ${formatWithCommas((seeds / elapsedMs) * 60_000)} a minute` : String(seeds);
+  return elapsedMs > 0
+    ? `${formatWithCommas(seeds)}, ${formatWithCommas((seeds / elapsedMs) * 60_000)} a minute`
+    : String(seeds);
 }
 
 function describeFaults({ faults }: SimulationTotals): string {
@@ -184,13 +248,20 @@ function describeFaults({ faults }: SimulationTotals): string {
   return `${formatWithCommas(all)}: ${counts.map(([kind, count]) => `${kind} ${formatWithCommas(count)}`).join(', ')}`;
 }
 
-export function simulationResultsJson(results: readonly SimResult[], totals: SimulationTotals): unknown {
+export function simulationResultsJson(
+  results: readonly SimResult[],
+  totals: SimulationTotals,
+): unknown {
   const [only] = results;
-  const single = results.length === 1 && only !== undefined ? { options: only.options, hash: only.hash } : {};
+  const single =
+    results.length === 1 && only !== undefined ? { options: only.options, hash: only.hash } : {};
   return { verdict: simulationVerdict(totals), ...single, ...totals };
 }
 
-/** Reports the violated invariant, the last events, the needed faults and the command that repeats the seed. */
+/**
+ * Reports the violated invariant, the last events, the needed faults and the command that repeats
+ * the seed.
+ */
 export function formatSimulationFailure(
   failed: SimResult,
   { schedule, result, runs }: ShrunkSimFaultSchedule,
@@ -202,10 +273,14 @@ export function formatSimulationFailure(
     `  ${failed.failure?.message ?? ''}`,
     '',
     `${schedule.length} of its ${failed.schedule.length} faults are enough to reproduce it (found in ${runs} runs):`,
-    ...(schedule.length === 0 ? ['  none'] : schedule.map((fault) => `  ${describeSimFault(fault)}`)),
+    ...(schedule.length === 0
+      ? ['  none']
+      : schedule.map((fault) => `  ${describeSimFault(fault)}`)),
     '',
     'the last events with these faults alone:',
-    ...(failure?.last ?? []).slice(-LAST_SHOWN).map(({ atMs, who, what }) => `  ${(atMs / 1_000).toFixed(4)} s  ${who}  ${what}`),
+    ...(failure?.last ?? [])
+      .slice(-LAST_SHOWN)
+      .map(({ atMs, who, what }) => `  ${(atMs / 1_000).toFixed(4)} s  ${who}  ${what}`),
     `  ${failure?.message ?? ''}`,
     '',
     `trace hash ${failed.hash}`,
@@ -213,9 +288,22 @@ export function formatSimulationFailure(
   ];
 }
 
-export function simulationFailureJson(failed: SimResult, { schedule, result }: ShrunkSimFaultSchedule, replay: string): unknown {
+export function simulationFailureJson(
+  failed: SimResult,
+  { schedule, result }: ShrunkSimFaultSchedule,
+  replay: string,
+): unknown {
   const { options, hash, failure, figures } = failed;
-  return { verdict: 'broken', options, hash, failure, figures, shrunk: { schedule, failure: result.failure }, replay };
+  return {
+    verdict: 'broken',
+    options,
+    hash,
+    failure,
+    figures,
+    shrunk: { schedule, failure: result.failure },
+    replay,
+  };
 }
 
-const seconds = (failure: SimInvariantViolation | null): string => `${((failure?.atMs ?? 0) / 1_000).toFixed(3)} virtual seconds`;
+const seconds = (failure: SimInvariantViolation | null): string =>
+  `${((failure?.atMs ?? 0) / 1_000).toFixed(3)} virtual seconds`;

@@ -1,4 +1,6 @@
-/** `simulate`: simulates seeds on all cores until all have passed or one has violated an invariant. */
+/**
+ * `simulate`: simulates seeds on all cores until all have passed or one has violated an invariant.
+ */
 
 import { randomInt } from 'node:crypto';
 import { closeSync, openSync, writeSync } from 'node:fs';
@@ -21,9 +23,16 @@ import {
   simulationResultsJson,
   sumSimulationResults,
 } from './simulate-report.ts';
-import { createSimulationWorkers, simulateSeedRange, simulationSeedAt } from './simulation-workers.ts';
+import {
+  createSimulationWorkers,
+  simulateSeedRange,
+  simulationSeedAt,
+} from './simulation-workers.ts';
 
-/** No invariant was violated, but recovery was slow, histories are undecided, or no fault hit one of the critical `WINDOWS`. */
+/**
+ * No invariant was violated, but recovery was slow, histories are undecided, or no fault hit one of
+ * the critical `WINDOWS`.
+ */
 const EXIT_NOT_PASSED = 1;
 const EXIT_VIOLATION = 5;
 const EXIT_INTERRUPTED = 130;
@@ -38,20 +47,42 @@ interface Settings {
   readonly trace: string | null;
 }
 
-export async function runSimulationCommand({ io, globals, flags }: CliCommandInvocation<'simulate'>): Promise<number> {
+export async function runSimulationCommand({
+  io,
+  globals,
+  flags,
+}: CliCommandInvocation<'simulate'>): Promise<number> {
   const settings = parseSettings(flags);
   if (settings.seeds === 1 && !globals.json)
-    await printLinesOrJson(io, globals, formatSimulationOptions(generateSimOptions(settings.seed, settings.overrides)), null);
+    await printLinesOrJson(
+      io,
+      globals,
+      formatSimulationOptions(generateSimOptions(settings.seed, settings.overrides)),
+      null,
+    );
   const startedAt = performance.now();
   const { results, interrupted } = await runAll(settings, new ProgressBar(io.err, globals.quiet));
   const elapsedMs = performance.now() - startedAt;
   // Simulations are deterministic, so the last seed is simulated again to record its trace.
   if (settings.trace !== null && results.length > 0)
-    await writeTrace(settings.trace, simulationSeedAt(settings.seed, results.length - 1), settings.overrides);
+    await writeTrace(
+      settings.trace,
+      simulationSeedAt(settings.seed, results.length - 1),
+      settings.overrides,
+    );
   const failed = results.find(({ failure }) => failure !== null);
   if (failed !== undefined) return reportFailure(failed, settings, { io, globals });
-  const totals = sumSimulationResults(results, { elapsedMs, jobs: settings.jobs, overrides: settings.overrides });
-  await printLinesOrJson(io, globals, formatSimulationResults(results, totals), simulationResultsJson(results, totals));
+  const totals = sumSimulationResults(results, {
+    elapsedMs,
+    jobs: settings.jobs,
+    overrides: settings.overrides,
+  });
+  await printLinesOrJson(
+    io,
+    globals,
+    formatSimulationResults(results, totals),
+    simulationResultsJson(results, totals),
+  );
   if (interrupted) return EXIT_INTERRUPTED;
   return hasSimulationPassed(totals, settings.maxUndecided) ? 0 : EXIT_NOT_PASSED;
 }
@@ -65,7 +96,8 @@ async function runAll(
   const interrupt = seeds > 1 ? installInterruptHandler() : null;
   const signal = interrupt?.signal ?? new AbortController().signal;
   try {
-    const onDone = (done: number): void => progress.update({ done, total: seeds, count: done, noun: 'seeds' });
+    const onDone = (done: number): void =>
+      progress.update({ done, total: seeds, count: done, noun: 'seeds' });
     const results = await simulateSeedRange(
       { first: seed, count: seeds, signal, onDone },
       createSimulationWorkers(jobs, overrides),
@@ -96,7 +128,11 @@ function parseSettings(flags: ProgramFlags['simulate']): Settings {
   };
 }
 
-async function writeTrace(path: string, seed: number, overrides: SimOptionOverrides): Promise<void> {
+async function writeTrace(
+  path: string,
+  seed: number,
+  overrides: SimOptionOverrides,
+): Promise<void> {
   const file = openSync(path, 'w');
   const lines: string[] = [];
   const flush = (): void => {
@@ -120,7 +156,8 @@ async function reportFailure(
   settings: Settings,
   { io, globals }: Pick<CliCommandInvocation, 'io' | 'globals'>,
 ): Promise<number> {
-  if (!globals.quiet) io.err.write('an invariant was violated; searching for the faults that cause it\n');
+  if (!globals.quiet)
+    io.err.write('an invariant was violated; searching for the faults that cause it\n');
   const runOptions: SimRunOptions = { options: failed.options };
   const shrunk = await shrinkFaultSchedule(runOptions, failed);
   const replay = formatReplayCommand(failed.options.seed, settings.overrides);

@@ -1,4 +1,6 @@
-/** Runs the seeds of `simulate` on several threads. Results are reported in the order of the seeds. */
+/**
+ * Runs the seeds of `simulate` on several threads. Results are reported in the order of the seeds.
+ */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { threadModuleUrl } from '../../base/package-files.ts';
@@ -26,15 +28,18 @@ export interface SimulationSeedRange {
 export const simulationSeedAt = (first: number, index: number): number => (first + index) % 2 ** 32;
 
 /**
- * Simulates all seeds in order, up to the first that violates an invariant; every lower seed is complete by then. After an
- * interruption, returns the results before the first unfinished seed. Rejects when a thread fails.
+ * Simulates all seeds in order, up to the first that violates an invariant; every lower seed is
+ * complete by then. After an interruption, returns the results before the first unfinished seed.
+ * Rejects when a thread fails.
  */
 export async function simulateSeedRange(
   { first, count, signal, onDone }: SimulationSeedRange,
   workers: readonly SimulationWorker[],
 ): Promise<readonly SimResult[]> {
   const results = new Map<number, SimResult>();
-  const interrupted = new Promise<null>((resolve) => signal.addEventListener('abort', () => resolve(null), { once: true }));
+  const interrupted = new Promise<null>((resolve) =>
+    signal.addEventListener('abort', () => resolve(null), { once: true }),
+  );
   let next = 0;
   let end = count;
   const work = async (worker: SimulationWorker): Promise<void> => {
@@ -54,19 +59,37 @@ export async function simulateSeedRange(
     for (const worker of workers) worker.close();
   }
   const inOrder: SimResult[] = [];
-  for (let result = results.get(0); result !== undefined && inOrder.length < end; result = results.get(inOrder.length)) {
+  for (
+    let result = results.get(0);
+    result !== undefined && inOrder.length < end;
+    result = results.get(inOrder.length)
+  ) {
     inOrder.push(result);
   }
   return inOrder;
 }
 
-/** Creates the workers of `simulate`: for one job, the current thread; for several jobs, one thread each. */
-export function createSimulationWorkers(jobs: number, overrides: SimOptionOverrides): readonly SimulationWorker[] {
-  return jobs === 1 ? [inlineWorker(overrides)] : Array.from({ length: jobs }, () => threadWorker(overrides));
+/**
+ * Creates the workers of `simulate`: for one job, the current thread; for several jobs, one thread
+ * each.
+ */
+export function createSimulationWorkers(
+  jobs: number,
+  overrides: SimOptionOverrides,
+): readonly SimulationWorker[] {
+  return jobs === 1
+    ? [inlineWorker(overrides)]
+    : Array.from({ length: jobs }, () => threadWorker(overrides));
 }
 
-/** Simulates one seed. Drops the operations of the result, since those of thousands of runs would fill the memory. */
-export async function simulateSingleSeed(seed: number, overrides: SimOptionOverrides): Promise<SimResult> {
+/**
+ * Simulates one seed. Drops the operations of the result, since those of thousands of runs would
+ * fill the memory.
+ */
+export async function simulateSingleSeed(
+  seed: number,
+  overrides: SimOptionOverrides,
+): Promise<SimResult> {
   const result = await simulateCluster({ options: generateSimOptions(seed, overrides) });
   return { ...result, schedule: result.failure === null ? [] : result.schedule, operations: [] };
 }
@@ -100,7 +123,8 @@ function threadWorker(overrides: SimOptionOverrides): SimulationWorker {
           settle();
           reject(error);
         };
-        const onExit = (code: number): void => onError(new Error(`the thread of seed ${seed} ended with code ${code}`));
+        const onExit = (code: number): void =>
+          onError(new Error(`the thread of seed ${seed} ended with code ${code}`));
         thread.on('message', onMessage).on('error', onError).on('exit', onExit);
         thread.postMessage(seed);
       }),

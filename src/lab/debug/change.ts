@@ -3,8 +3,15 @@ import { formatElectionReason } from '../../base/text/election-reason.ts';
 import type { ClusterStatus, ObservedNode } from '../../ops/cluster/driver.ts';
 import type { MessageLog } from '../../ops/cluster/trace/message-log.ts';
 
-/** Says which roles, terms and commit indexes differ between two moments, and which entries were replaced; null if nothing. */
-export function describeChange(before: ClusterStatus, after: ClusterStatus, log: MessageLog): string | null {
+/**
+ * Says which roles, terms and commit indexes differ between two moments, and which entries were
+ * replaced; null if nothing.
+ */
+export function describeChange(
+  before: ClusterStatus,
+  after: ClusterStatus,
+  log: MessageLog,
+): string | null {
   const sentences = after.nodes.flatMap((node) => {
     const earlier = before.nodes.find(({ id }) => id === node.id);
     return earlier === undefined ? [] : (describeNode(earlier, node, log) ?? []);
@@ -12,7 +19,11 @@ export function describeChange(before: ClusterStatus, after: ClusterStatus, log:
   return sentences.length === 0 ? null : sentences.join(' ');
 }
 
-function describeNode({ status: was }: ObservedNode, { id, status }: ObservedNode, log: MessageLog): string | null {
+function describeNode(
+  { status: was }: ObservedNode,
+  { id, status }: ObservedNode,
+  log: MessageLog,
+): string | null {
   if (status === null) return was === null ? null : `${id} is down.`;
   const { role, term, commitIndex } = status;
   if (was === null) return `${id} has started as a ${role} in term ${term}.`;
@@ -27,7 +38,9 @@ function describeNode({ status: was }: ObservedNode, { id, status }: ObservedNod
   }
   if (term !== was.term) return `${id} has seen the newer term ${term} and adopts it.`;
   const { first, terms } = was.tail;
-  const replaced = terms.findIndex((old, i) => (status.tail.terms[first + i - status.tail.first] ?? old) !== old);
+  const replaced = terms.findIndex(
+    (old, i) => (status.tail.terms[first + i - status.tail.first] ?? old) !== old,
+  );
   if (replaced >= 0)
     return `${id} deletes its entries from index ${first + replaced} on, because they conflict with the leader's log.`;
   if (commitIndex === was.commitIndex) return null;

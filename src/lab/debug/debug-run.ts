@@ -1,4 +1,7 @@
-/** One virtual cluster on which moves are played, with its trace and its events. It only goes forward. */
+/**
+ * One virtual cluster on which moves are played, with its trace and its events. It only goes
+ * forward.
+ */
 
 import { InvariantViolation } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
@@ -24,7 +27,8 @@ export class DebugRun {
   readonly env: VirtualEnvironment;
   log = new MessageLog();
   readonly #words = new EventFormatter();
-  #begun: { readonly interpreter: ScenarioInterpreter; readonly context: ScenarioContext } | null = null;
+  #begun: { readonly interpreter: ScenarioInterpreter; readonly context: ScenarioContext } | null =
+    null;
   readonly events: ClusterEvent[] = [];
   #seq = 0;
   /** The requests without an answer: their lines, by name. */
@@ -60,7 +64,10 @@ export class DebugRun {
     });
   }
 
-  /** `cluster` is the first statement of a scenario. The moves of `setup` follow it, and come before step 0. */
+  /**
+   * `cluster` is the first statement of a scenario. The moves of `setup` follow it, and come before
+   * step 0.
+   */
   static async open(cluster: string, setup: readonly Move[] = []): Promise<DebugRun> {
     const statement = parseScenarioStatement(cluster);
     if (statement.type !== 'cluster') throw new UsageError('a scenario begins with its cluster');
@@ -77,7 +84,10 @@ export class DebugRun {
     run.outputs.clear();
     run.events.length = 0;
     run.log.clear();
-    run.log.note(run.movedAt, leader === null ? 'Ready: there is no leader.' : `Ready: ${leader} leads term ${term}.`);
+    run.log.note(
+      run.movedAt,
+      leader === null ? 'Ready: there is no leader.' : `Ready: ${leader} leads term ${term}.`,
+    );
     return run;
   }
 
@@ -91,8 +101,8 @@ export class DebugRun {
   }
 
   /**
-   * Plays a move, unless it comes more than `budgetMs` after the previous one: then only that time passes, and the result is
-   * false. Throws a UsageError for a statement that cannot be executed.
+   * Plays a move, unless it comes more than `budgetMs` after the previous one: then only that time
+   * passes, and the result is false. Throws a UsageError for a statement that cannot be executed.
    */
   async play(move: Move, budgetMs = Number.POSITIVE_INFINITY): Promise<boolean> {
     const dueMs = move === STEP ? LONGEST_STEP_MS : move.waitMs;
@@ -107,7 +117,13 @@ export class DebugRun {
     } catch (error) {
       if (!(error instanceof InvariantViolation)) throw error;
       this.violation = error;
-      this.#emit({ kind: 'note', severity: 'error', text: `invariant violated: ${error.message}`, node: null, fault: null });
+      this.#emit({
+        kind: 'note',
+        severity: 'error',
+        text: `invariant violated: ${error.message}`,
+        node: null,
+        fault: null,
+      });
     }
     this.#noteAnswers();
     this.step += 1;
@@ -116,7 +132,10 @@ export class DebugRun {
     return true;
   }
 
-  /** Plays moves again without tracing them, since tracing takes a third of the time. `log` is the trace that they gave before. */
+  /**
+   * Plays moves again without tracing them, since tracing takes a third of the time. `log` is the
+   * trace that they gave before.
+   */
   async replayUntraced(moves: readonly Move[], log: MessageLog): Promise<void> {
     this.env.flights.isCountingOnly = true;
     for (const move of moves) await this.play(move);
@@ -124,7 +143,10 @@ export class DebugRun {
     this.log = log.copy();
   }
 
-  get #scenario(): { readonly interpreter: ScenarioInterpreter; readonly context: ScenarioContext } {
+  get #scenario(): {
+    readonly interpreter: ScenarioInterpreter;
+    readonly context: ScenarioContext;
+  } {
     if (this.#begun === null) throw new Error('the run has not begun');
     return this.#begun;
   }
@@ -183,12 +205,15 @@ export class DebugRun {
       this.#requests.delete(name);
       this.isNotable = true;
       // The client's own message for an unknown outcome is too long for this line.
-      const [answer = 'done'] = hasUnknownOutcome(outcome) ? formatCommandOutcome(outcome, outcome.isRead) : outcome.lines;
+      const [answer = 'done'] = hasUnknownOutcome(outcome)
+        ? formatCommandOutcome(outcome, outcome.isRead)
+        : outcome.lines;
       this.log.note(this.env.now, `< ${text}: ${answer}`);
     }
   }
 
   #emit(event: Omit<ClusterEvent, 'seq' | 'time'> & { readonly node: NodeId | null }): void {
-    if (this.events.push({ ...event, seq: ++this.#seq, time: this.env.now }) > LIMITS.eventRing) this.events.shift();
+    if (this.events.push({ ...event, seq: ++this.#seq, time: this.env.now }) > LIMITS.eventRing)
+      this.events.shift();
   }
 }

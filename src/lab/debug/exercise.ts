@@ -1,6 +1,7 @@
 /**
- * The goals of a scenario, and how far the student has come. A goal consists of the statements from its `goal` to the next one.
- * Those that act on the cluster are the author's solution, which only `raftkv-tui scenario` plays.
+ * The goals of a scenario, and how far the student has come. A goal consists of the statements from
+ * its `goal` to the next one. Those that act on the cluster are the author's solution, which only
+ * `raftkv-tui scenario` plays.
  */
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -39,7 +40,8 @@ export class Exercise {
       const goal = this.#goals.at(-1);
       if (statement.type === 'expect') goal?.checks.push({ ...statement, line });
       if (statement.type !== 'say') continue;
-      if (statement.role === 'goal') this.#goals.push({ text: statement.text, hints: [], conclusions: [], checks: [] });
+      if (statement.role === 'goal')
+        this.#goals.push({ text: statement.text, hints: [], conclusions: [], checks: [] });
       else (statement.role === 'hint' ? goal?.hints : goal?.conclusions)?.push(statement.text);
     }
   }
@@ -78,7 +80,8 @@ export class Exercise {
     for (const { checks } of this.#goals.slice(this.#reachedAt.length)) {
       const failed: Check[] = [];
       // A condition cannot be judged after the student has removed a node that it names.
-      for (const check of checks) if (!(await run.holds(check.condition).catch(() => false))) failed.push(check);
+      for (const check of checks)
+        if (!(await run.holds(check.condition).catch(() => false))) failed.push(check);
       this.#problem = failed.find(({ otherwise }) => otherwise !== undefined)?.otherwise ?? null;
       if (failed.length > 0) return;
       this.#reachedAt.push(run.step);

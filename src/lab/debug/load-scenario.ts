@@ -1,4 +1,7 @@
-/** Turns a scenario into moves, so that its waits can be taken step by step. What it shows and expects is left out. */
+/**
+ * Turns a scenario into moves, so that its waits can be taken step by step. What it shows and
+ * expects is left out.
+ */
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import { SCENARIO_TIMEOUT_MS } from '../scenario/interpreter.ts';
@@ -12,13 +15,16 @@ import { Timeline } from './timeline.ts';
 const ANSWER_MS = 600_000;
 
 /**
- * Returns a timeline at its beginning. Of an exercise, only the statements before the first goal are played, and they cannot be
- * taken back. Throws a UsageError that names the line which cannot be played.
+ * Returns a timeline at its beginning. Of an exercise, only the statements before the first goal
+ * are played, and they cannot be taken back. Throws a UsageError that names the line which cannot
+ * be played.
  */
 export async function loadScenario({ blocks, file, title }: ScenarioScript): Promise<Timeline> {
   const sentences = blocks.flatMap((block) => block.sentences);
   const cluster = sentences.find(({ statement }) => statement.type === 'cluster')?.text ?? '';
-  const firstGoal = sentences.findIndex(({ statement }) => statement.type === 'say' && statement.role === 'goal');
+  const firstGoal = sentences.findIndex(
+    ({ statement }) => statement.type === 'say' && statement.role === 'goal',
+  );
   let timeline = await Timeline.open(cluster);
   await loadAll(timeline, file, firstGoal < 0 ? sentences : sentences.slice(0, firstGoal));
   if (firstGoal < 0) await timeline.back(() => false);
@@ -32,10 +38,17 @@ export async function loadScenario({ blocks, file, title }: ScenarioScript): Pro
 }
 
 /** The name of the exercise in which a run was saved. */
-export const exerciseOf = ({ title }: ScenarioScript): string | undefined => / in the exercise (\S+)\.$/.exec(title)?.[1];
+export const exerciseOf = ({ title }: ScenarioScript): string | undefined =>
+  / in the exercise (\S+)\.$/.exec(title)?.[1];
 
-/** Continues an exercise where the run was saved. If the exercise now begins differently, the run opens without its goals. */
-export async function resumeExercise(exercise: ScenarioScript, saved: ScenarioScript): Promise<Timeline> {
+/**
+ * Continues an exercise where the run was saved. If the exercise now begins differently, the run
+ * opens without its goals.
+ */
+export async function resumeExercise(
+  exercise: ScenarioScript,
+  saved: ScenarioScript,
+): Promise<Timeline> {
   const timeline = await loadScenario(exercise);
   const setup = formatMoves(timeline.setup, new Map());
   const sentences = saved.blocks.flatMap((block) => block.sentences).slice(1);
@@ -44,10 +57,15 @@ export async function resumeExercise(exercise: ScenarioScript, saved: ScenarioSc
   return timeline;
 }
 
-async function loadAll(timeline: Timeline, file: string, sentences: readonly ScenarioLine[]): Promise<void> {
+async function loadAll(
+  timeline: Timeline,
+  file: string,
+  sentences: readonly ScenarioLine[],
+): Promise<void> {
   for (const sentence of sentences) {
     await load(timeline, sentence).catch((error: unknown) => {
-      if (timeline.run.violation === null) throw new UsageError(`${file}:${sentence.line}: ${errorMessageOf(error)}`);
+      if (timeline.run.violation === null)
+        throw new UsageError(`${file}:${sentence.line}: ${errorMessageOf(error)}`);
     });
     if (timeline.run.violation !== null) return;
   }
@@ -68,7 +86,8 @@ async function load(timeline: Timeline, { statement, text }: ScenarioLine): Prom
     case 'pass':
       return timeline.until(() => false, statement.ms);
     case 'wait':
-      if (await timeline.until(() => timeline.run.holds(statement.condition), SCENARIO_TIMEOUT_MS)) return null;
+      if (await timeline.until(() => timeline.run.holds(statement.condition), SCENARIO_TIMEOUT_MS))
+        return null;
       throw new UsageError(`${text}: still false after ${SCENARIO_TIMEOUT_MS / 1_000} s`);
     case 'finish':
       return finish(statement.name);

@@ -16,7 +16,10 @@ export interface StatementMove {
 export type Move = typeof STEP | StatementMove;
 
 /** `outputs`: what the statements printed, by the position of their move. */
-export function formatMoves(moves: readonly Move[], outputs: ReadonlyMap<number, readonly string[]>): readonly string[] {
+export function formatMoves(
+  moves: readonly Move[],
+  outputs: ReadonlyMap<number, readonly string[]>,
+): readonly string[] {
   const lines: string[] = [];
   let steps = 0;
   for (const [at, move] of moves.entries()) {
@@ -27,16 +30,24 @@ export function formatMoves(moves: readonly Move[], outputs: ReadonlyMap<number,
     }
     steps = 0;
     const output = outputs.get(at) ?? [];
-    lines.push(...formatWait(move.waitMs), move.line, ...(output.length === 0 ? [] : ['----', ...output, '']));
+    lines.push(
+      ...formatWait(move.waitMs),
+      move.line,
+      ...(output.length === 0 ? [] : ['----', ...output, '']),
+    );
   }
   return lines;
 }
 
 export const formatWait = (ms: number): readonly string[] => (ms === 0 ? [] : [`wait ${ms}ms`]);
 
-/** The command for an action, with its nodes named: a typed one may mean the cursor's node, or a random one. */
+/**
+ * The command for an action, with its nodes named: a typed one may mean the cursor's node, or a
+ * random one.
+ */
 export function formatAction(action: ClusterAction): string {
-  const flag = (name: string, isSet: boolean | undefined): string => (isSet === true ? ` --${name}` : '');
+  const flag = (name: string, isSet: boolean | undefined): string =>
+    isSet === true ? ` --${name}` : '';
   switch (action.type) {
     case 'restart':
     case 'resume':
@@ -61,9 +72,12 @@ export function formatAction(action: ClusterAction): string {
     case 'defragment':
     case 'disarm':
     case 'stop':
-      throw new UsageError('this needs real nodes: virtual ones have no addresses, folders or processes', {
-        next: 'try it after raftkv-tui start',
-      });
+      throw new UsageError(
+        'this needs real nodes: virtual ones have no addresses, folders or processes',
+        {
+          next: 'try it after raftkv-tui start',
+        },
+      );
     case 'stall':
       return formatFaultCommand(action);
     case 'rot':
@@ -71,7 +85,9 @@ export function formatAction(action: ClusterAction): string {
     default: {
       const forMs = action.forMs === null ? '' : ` --for ${action.forMs}ms`;
       return (
-        (cutCommandOf(action) ?? formatFaultCommand(action)) + flag('instead', action.type === 'link' && action.instead) + forMs
+        (cutCommandOf(action) ?? formatFaultCommand(action)) +
+        flag('instead', action.type === 'link' && action.instead) +
+        forMs
       );
     }
   }

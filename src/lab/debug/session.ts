@@ -6,7 +6,12 @@ import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { clamp } from '../../base/numbers.ts';
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import type { ClusterDebugger, DebuggerRequest, DebuggerStatus, SentCommandResult } from '../../ops/cluster/trace/debugger.ts';
+import type {
+  ClusterDebugger,
+  DebuggerRequest,
+  DebuggerStatus,
+  SentCommandResult,
+} from '../../ops/cluster/trace/debugger.ts';
 import { describeSplitVote } from '../../ops/cluster/trace/split-vote.ts';
 import type { CommandResult } from '../../ops/commands/command.ts';
 import { describeWriteError, expandHome } from '../../ops/commands/typed-path.ts';
@@ -22,7 +27,10 @@ import type { Timeline } from './timeline.ts';
 
 const DEFAULT_SPEED = 0.1;
 const TICK_MS = 100;
-/** Below real time, a running cluster stops at each message that is not a heartbeat: for this long, divided by the speed. */
+/**
+ * Below real time, a running cluster stops at each message that is not a heartbeat: for this long,
+ * divided by the speed.
+ */
 const DWELL_MS = 40;
 const LONGEST_DWELL_MS = 2_000;
 const READING_MS_PER_CHARACTER = 50;
@@ -58,12 +66,17 @@ export class DebugSession implements ClusterDebugger {
   readonly #listeners = new Set<() => void>();
   readonly #pending = new Set<Pending>();
   #queue: Promise<unknown> = Promise.resolve();
-  /** The steps at which the user was before each request or action. `undo` returns to the newest. */
+  /**
+   * The steps at which the user was before each request or action. `undo` returns to the newest.
+   */
   #stops: number[] = [];
   /** Explains the position that the last request led to. */
   #summary: string | null = null;
   #isUnsaved = false;
-  /** Moves back that wait for their turn become one: a held key must not cause a replay for each repeat. */
+  /**
+   * Moves back that wait for their turn become one: a held key must not cause a replay for each
+   * repeat.
+   */
   #nextBack: { request: GoRequest; readonly done: Promise<string> } | null = null;
   #speed = DEFAULT_SPEED;
   #isRunning = false;
@@ -90,8 +103,13 @@ export class DebugSession implements ClusterDebugger {
       title,
       narration: run.narration,
       violation: run.violation?.message ?? null,
-      summary: sent ?? run.summary ?? ([describeSplitVote(cluster), this.#summary].filter(Boolean).join(' ') || null),
-      logs: new Map(cluster.nodes.map(({ id, status }) => [id, this.#logOf(id, status?.lastIndex)])),
+      summary:
+        sent ??
+        run.summary ??
+        ([describeSplitVote(cluster), this.#summary].filter(Boolean).join(' ') || null),
+      logs: new Map(
+        cluster.nodes.map(({ id, status }) => [id, this.#logOf(id, status?.lastIndex)]),
+      ),
       nextWrite: this.#nextWrite,
       goal: exercise?.status ?? null,
       isUnsaved: this.#isUnsaved,
@@ -131,20 +149,34 @@ export class DebugSession implements ClusterDebugger {
 
   async send(line: string, signal: AbortSignal, emit: Pending['emit']): Promise<SentCommandResult> {
     if (/[\r\n]/.test(line))
-      throw new UsageError('a scenario has one statement per line', { next: 'write a line break as "\\n"' });
+      throw new UsageError('a scenario has one statement per line', {
+        next: 'write a line break as "\\n"',
+      });
     const statement = parseScenarioStatement(line);
-    if (statement.type !== 'command' || specOfCommand(statement) === null) throw new UsageError(`${line} cannot be sent here`);
+    if (statement.type !== 'command' || specOfCommand(statement) === null)
+      throw new UsageError(`${line} cannot be sent here`);
     if (REAL_TIME_COMMANDS.test(statement.line))
-      throw new UsageError('this command renews a lease by the real clock', { next: 'use lease grant and put --lease' });
+      throw new UsageError('this command renews a lease by the real clock', {
+        next: 'use lease grant and put --lease',
+      });
     const { promise, resolve } = Promise.withResolvers<SentCommandResult>();
     const pending = await this.#serialize(async () => {
       const name = requestName(this.timeline);
       const at = this.timeline.run.step;
-      const begun = { name, at, line, emit, resolve, emitted: 0, move: await this.#act(`begin ${name}: ${line}`) };
+      const begun = {
+        name,
+        at,
+        line,
+        emit,
+        resolve,
+        emitted: 0,
+        move: await this.#act(`begin ${name}: ${line}`),
+      };
       this.#pending.add(begun);
       return begun;
     });
-    const abort = (): void => this.#end(pending, noAnswer('Not waiting for the answer. The request continues.'));
+    const abort = (): void =>
+      this.#end(pending, noAnswer('Not waiting for the answer. The request continues.'));
     signal.addEventListener('abort', abort);
     return promise.finally(() => signal.removeEventListener('abort', abort));
   }
@@ -192,13 +224,15 @@ export class DebugSession implements ClusterDebugger {
         if (flight === undefined) throw new UsageError('That message is no longer in flight.');
         await this.#act(formatFlightStatement(request.verb, flight, flights));
         const { kind, from, to } = flight.message;
-        if (request.verb !== 'deliver') this.#summary = `The ${kind} from ${from} to ${to} ${FLIGHT_FATES[request.verb]}.`;
+        if (request.verb !== 'deliver')
+          this.#summary = `The ${kind} from ${from} to ${to} ${FLIGHT_FATES[request.verb]}.`;
         return '';
       }
       case 'timeout': {
         const before = timeline.run.env.driver.status();
         await this.#act(`timeout ${request.node}`);
-        const wasLeader = before.nodes.find(({ id }) => id === request.node)?.status?.role === 'leader';
+        const wasLeader =
+          before.nodes.find(({ id }) => id === request.node)?.status?.role === 'leader';
         this.#summary =
           wasLeader && before.nodes.length > 1
             ? `The clock of ${request.node} skipped a whole timeout, in which it heard no follower. Such a leader steps down; this check is not in the paper.`
@@ -239,7 +273,8 @@ export class DebugSession implements ClusterDebugger {
   async #undo(): Promise<string> {
     const { step, waitedMs } = this.timeline.run;
     // Time that passed without a step is also taken back.
-    const stop = this.#stops.findLast((each) => each < step || (each === step && waitedMs > 0)) ?? step - 1;
+    const stop =
+      this.#stops.findLast((each) => each < step || (each === step && waitedMs > 0)) ?? step - 1;
     this.#pause();
     const text = await this.#goBack({ type: 'go', unit: 'step', count: stop - step });
     // After a wrong turn in an exercise, one key returns to where the goal can be reached.
@@ -257,10 +292,14 @@ export class DebugSession implements ClusterDebugger {
     const hasChanged = await timeline.until(() => {
       this.#summary = describeChange(before, driver.status(), timeline.run.log);
       return (
-        this.#summary !== null || timeline.run.narration !== narration || hasGoalChanged() || timeline.run.violation !== null
+        this.#summary !== null ||
+        timeline.run.narration !== narration ||
+        hasGoalChanged() ||
+        timeline.run.violation !== null
       );
     }, CHANGE_MS);
-    if (!hasChanged) this.#summary = `No role, term or commit index has changed for ${CHANGE_MS / 1_000} s.`;
+    if (!hasChanged)
+      this.#summary = `No role, term or commit index has changed for ${CHANGE_MS / 1_000} s.`;
     return '';
   }
 
@@ -268,25 +307,32 @@ export class DebugSession implements ClusterDebugger {
   #watchGoal(): () => boolean {
     const { exercise } = this.timeline;
     const before = exercise?.status;
-    return () => exercise?.status.reached !== before?.reached || exercise?.status.problem !== before?.problem;
+    return () =>
+      exercise?.status.reached !== before?.reached || exercise?.status.problem !== before?.problem;
   }
 
   async #propose(chosen: NodeId | null, write = this.#nextWrite): Promise<string> {
     const { leader, nodes } = this.timeline.run.env.driver.status();
     const node = nodes.find(({ id }) => id === chosen)?.status?.role === 'leader' ? chosen : leader;
-    if (node === null) throw new UsageError('Only a leader accepts a write, and there is none. Hold an election first.');
+    if (node === null)
+      throw new UsageError(
+        'Only a leader accepts a write, and there is none. Hold an election first.',
+      );
     await this.#act(write.includes(' ') ? `propose ${write}` : `propose ${write} to ${node}`);
     return '';
   }
 
   get #nextWrite(): string {
     const { moves, run, setup } = this.timeline;
-    const writes = [...setup, ...moves.slice(0, run.step)].filter((move) => move !== STEP && move.line.startsWith('propose '));
+    const writes = [...setup, ...moves.slice(0, run.step)].filter(
+      (move) => move !== STEP && move.line.startsWith('propose '),
+    );
     return `x=${writes.length + 1}`;
   }
 
   async #killOrRestart(node: NodeId): Promise<string> {
-    const isDown = this.timeline.run.env.driver.status().nodes.find(({ id }) => id === node)?.state === 'down';
+    const isDown =
+      this.timeline.run.env.driver.status().nodes.find(({ id }) => id === node)?.state === 'down';
     await this.#act(`${isDown ? 'restart' : 'kill'} ${node}`);
     this.#summary = isDown
       ? `${node} restarts as a follower, with the term, the vote and the log from its disk. It must learn again what is committed.`
@@ -297,7 +343,11 @@ export class DebugSession implements ClusterDebugger {
   #logOf(node: NodeId, lastIndex: number | undefined): readonly LogRow[] {
     const { preludeIndex, env } = this.timeline.run;
     const last = lastIndex ?? env.driver.storedStatus(node)?.lastIndex ?? 0;
-    return env.driver.readLog(node, asLogIndex(Math.max(preludeIndex, last - SHOWN_ENTRIES) + 1), SHOWN_ENTRIES);
+    return env.driver.readLog(
+      node,
+      asLogIndex(Math.max(preludeIndex, last - SHOWN_ENTRIES) + 1),
+      SHOWN_ENTRIES,
+    );
   }
 
   async #goForward({ unit, count }: GoRequest): Promise<string> {
@@ -306,7 +356,8 @@ export class DebugSession implements ClusterDebugger {
     const { run } = timeline;
     const goal = run.step + count;
     if (unit === 'second') await timeline.until(() => this.#closed, 1_000 * count);
-    else if (unit === 'step') await timeline.until(() => run.step >= goal || this.#closed, Number.POSITIVE_INFINITY);
+    else if (unit === 'step')
+      await timeline.until(() => run.step >= goal || this.#closed, Number.POSITIVE_INFINITY);
     else if (!(await timeline.until(() => run.step >= goal && run.isNotable, NOTABLE_MS)))
       return `Only heartbeats for ${NOTABLE_MS / 1_000} s.`;
     return '';
@@ -332,7 +383,9 @@ export class DebugSession implements ClusterDebugger {
     this.#leave();
     if (!(await this.timeline.until(() => run.holds(condition), SCENARIO_TIMEOUT_MS)))
       return `Gave up on "${text}" after ${SCENARIO_TIMEOUT_MS / 1_000} s. To return: back ${run.step - step}`;
-    return run.step === step ? `Already true: ${text}.` : `After ${formatPreciseTime(env.now - from)}: ${text}.`;
+    return run.step === step
+      ? `Already true: ${text}.`
+      : `After ${formatPreciseTime(env.now - from)}: ${text}.`;
   }
 
   async #save(file: string | null): Promise<string> {
@@ -358,28 +411,34 @@ export class DebugSession implements ClusterDebugger {
   #runAfter(delayMs: number): void {
     clearTimeout(this.#timer);
     this.#isRunning = !this.#closed && this.timeline.run.violation === null;
-    if (this.#isRunning) this.#timer = setTimeout(() => void this.#serialize(() => this.#tick()), delayMs);
+    if (this.#isRunning)
+      this.#timer = setTimeout(() => void this.#serialize(() => this.#tick()), delayMs);
   }
 
   async #tick(): Promise<void> {
     const { run } = this.timeline;
     if (!this.#isRunning || run.violation !== null) return this.#pause();
     const { narration, step } = run;
-    const dwells = (): boolean => run.step > step && run.isNotable && (this.#speed < 1 || run.narration !== narration);
+    const dwells = (): boolean =>
+      run.step > step && run.isNotable && (this.#speed < 1 || run.narration !== narration);
     const hasGoalChanged = this.#watchGoal();
     const hasStopped = await this.timeline.until(
       () => dwells() || hasGoalChanged() || run.violation !== null,
       TICK_MS * this.#speed,
     );
     if (hasGoalChanged()) return this.#pause();
-    const readingMs = run.narration === narration ? 0 : (run.narration ?? '').length * READING_MS_PER_CHARACTER;
-    this.#runAfter(hasStopped ? clamp(DWELL_MS / this.#speed, readingMs, LONGEST_DWELL_MS) : TICK_MS);
+    const readingMs =
+      run.narration === narration ? 0 : (run.narration ?? '').length * READING_MS_PER_CHARACTER;
+    this.#runAfter(
+      hasStopped ? clamp(DWELL_MS / this.#speed, readingMs, LONGEST_DWELL_MS) : TICK_MS,
+    );
   }
 
   #publish(): void {
     const { moves, run } = this.timeline;
     for (const pending of this.#pending) {
-      if (moves[pending.at] !== pending.move) this.#end(pending, noAnswer('Cancelled by another action.'));
+      if (moves[pending.at] !== pending.move)
+        this.#end(pending, noAnswer('Cancelled by another action.'));
       else if (run.step > pending.at) {
         const { emitted, outcome } = run.interpreter.begun(pending.name);
         if (emitted.length > pending.emitted) pending.emit(emitted.slice(pending.emitted));

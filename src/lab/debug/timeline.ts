@@ -1,4 +1,7 @@
-/** The moves of a session, and the position in them. Moves that were taken back stay until the user takes another way. */
+/**
+ * The moves of a session, and the position in them. Moves that were taken back stay until the user
+ * takes another way.
+ */
 import { basename } from 'node:path';
 import { setImmediate as otherWork } from 'node:timers/promises';
 import { UsageError } from '../../base/usage-error.ts';
@@ -12,7 +15,10 @@ const SLICE_STEPS = 500;
 /** Covers the rounding of a sum of times. */
 const EPSILON_MS = 1e-6;
 
-/** A replay takes the trace from the newest copy before its goal, and traces only the steps after that. */
+/**
+ * A replay takes the trace from the newest copy before its goal, and traces only the steps after
+ * that.
+ */
 const TRACE_COPY_STEPS = 500;
 /** Each copy keeps a few thousand rows in memory. */
 const TRACE_COPIES = 16;
@@ -57,7 +63,9 @@ export class Timeline {
     return this.#moves;
   }
 
-  /** Takes the next move. If that is after the time `end`, only waits until then and returns false. */
+  /**
+   * Takes the next move. If that is after the time `end`, only waits until then and returns false.
+   */
   async forward(end = Number.POSITIVE_INFINITY): Promise<boolean> {
     const run = this.#validRun();
     const move = this.#moves[run.step] ?? STEP;
@@ -87,7 +95,9 @@ export class Timeline {
   /** Goes back to the latest position that `isGoal` accepts, or to the beginning. */
   async back(isGoal: (mark: Mark, step: number) => boolean): Promise<void> {
     const found = this.#marks.findLastIndex(
-      (mark, step) => (step < this.#run.step || (step === this.#run.step && this.#run.waitedMs > 0)) && isGoal(mark, step),
+      (mark, step) =>
+        (step < this.#run.step || (step === this.#run.step && this.#run.waitedMs > 0)) &&
+        isGoal(mark, step),
     );
     const step = Math.max(0, found);
     const run = await DebugRun.open(this.#cluster, this.setup);

@@ -3,7 +3,11 @@ import { errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
-import type { KeyCondition, TransactionRequest, TransactionStep } from '../../client/transaction.ts';
+import type {
+  KeyCondition,
+  TransactionRequest,
+  TransactionStep,
+} from '../../client/transaction.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 
 const MAX_VALUE_LENGTH = 32;
@@ -37,18 +41,32 @@ function describeStep(step: TransactionStep): string {
 
 const RELATIONS: Readonly<Record<string, string>> = { not: '!=', above: '>', below: '<' };
 
-function describeCondition({ key, exists, ...fields }: KeyCondition & { readonly key: string }): string {
+function describeCondition({
+  key,
+  exists,
+  ...fields
+}: KeyCondition & { readonly key: string }): string {
   const tests = Object.entries(fields).flatMap(([field, expected]) => {
     if (expected === undefined) return [];
-    if (typeof expected !== 'object' || ArrayBuffer.isView(expected)) return `${field} = ${word(expected)}`;
-    return Object.entries(expected).map(([relation, operand]) => `${field} ${RELATIONS[relation] ?? relation} ${word(operand)}`);
+    if (typeof expected !== 'object' || ArrayBuffer.isView(expected))
+      return `${field} = ${word(expected)}`;
+    return Object.entries(expected).map(
+      ([relation, operand]) => `${field} ${RELATIONS[relation] ?? relation} ${word(operand)}`,
+    );
   });
   const existence = exists ? 'exists' : 'is missing';
-  const parts = [...(exists === undefined ? [] : [existence]), ...tests.map((test) => `has ${test}`)];
+  const parts = [
+    ...(exists === undefined ? [] : [existence]),
+    ...tests.map((test) => `has ${test}`),
+  ];
   return `${word(key)} ${parts.join(' and ')}`;
 }
 
-function describeTransaction({ compare = [], success = [], failure = [] }: TransactionRequest): string {
+function describeTransaction({
+  compare = [],
+  success = [],
+  failure = [],
+}: TransactionRequest): string {
   const condition = compare.length === 0 ? '' : `if ${list(compare.map(describeCondition))}: `;
   const otherwise = failure.length === 0 ? '' : `; else ${list(failure.map(describeStep))}`;
   return condition + list(success.map(describeStep)) + otherwise;
@@ -58,9 +76,13 @@ function describeTransaction({ compare = [], success = [], failure = [] }: Trans
 export function describeCall(method: string, args: readonly unknown[]): string {
   try {
     const [first] = args;
-    if (method === 'transaction') return `transaction ${describeTransaction(first as TransactionRequest)}`;
-    if (['range', 'watch', 'deleteRange'].includes(method)) return `${method} ${describeKeys(first)}`;
-    const plain = args.filter((arg) => arg === null || ArrayBuffer.isView(arg) || ['string', 'number'].includes(typeof arg));
+    if (method === 'transaction')
+      return `transaction ${describeTransaction(first as TransactionRequest)}`;
+    if (['range', 'watch', 'deleteRange'].includes(method))
+      return `${method} ${describeKeys(first)}`;
+    const plain = args.filter(
+      (arg) => arg === null || ArrayBuffer.isView(arg) || ['string', 'number'].includes(typeof arg),
+    );
     return [method, ...plain.map(word)].join(' ');
   } catch {
     return method;
@@ -75,11 +97,13 @@ export function describeResult(result: unknown): string {
   if (typeof result !== 'object' || ArrayBuffer.isView(result)) return word(result);
   const fields = Object(result);
   const at = fields.revision === undefined ? '' : `, revision ${fields.revision}`;
-  if ('type' in fields) return `${fields.kv ? `put ${describeKey(fields.kv)}` : `delete ${word(fields.key)}`}${at}`;
+  if ('type' in fields)
+    return `${fields.kv ? `put ${describeKey(fields.kv)}` : `delete ${word(fields.key)}`}${at}`;
   if ('fence' in fields) return `acquired, token ${fields.token}`;
   if ('kv' in fields) return fields.kv === null ? 'not found' : word(fields.kv.value);
   if ('kvs' in fields) return `${list(fields.kvs.map(describeKey)) || 'no keys'}${at}`;
-  if ('swapped' in fields) return fields.swapped ? `swapped${at}` : `not swapped, is ${word(fields.current)}`;
+  if ('swapped' in fields)
+    return fields.swapped ? `swapped${at}` : `not swapped, is ${word(fields.current)}`;
   if ('succeeded' in fields) return fields.succeeded ? `succeeded${at}` : 'the condition failed';
   if ('deleted' in fields && at !== '') return `deleted ${Number(fields.deleted)}${at}`;
   if ('value' in fields) return `${word(fields.value)}${at}`;

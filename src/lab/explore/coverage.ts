@@ -2,7 +2,10 @@ import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { Opening } from './fault-schedule.ts';
 import type { FaultKind } from './faults.ts';
 
-/** `gave-up`: the program ended with an error that the user allows. A later mark in this list replaces an earlier one. */
+/**
+ * `gave-up`: the program ended with an error that the user allows. A later mark in this list
+ * replaces an earlier one.
+ */
 const MARKS = ['untried', 'passed', 'gave-up', 'failed'] as const;
 export type Mark = (typeof MARKS)[number];
 
@@ -18,7 +21,10 @@ export interface PlaceCoverage {
 /** Names the first few places. They may contain commas. */
 export function listPlaces(places: readonly string[]): string {
   const more = places.length - MAX_PLACES_IN_SENTENCE;
-  return [...places.slice(0, MAX_PLACES_IN_SENTENCE), ...(more > 0 ? [`and ${more} more`] : [])].join('; ');
+  return [
+    ...places.slice(0, MAX_PLACES_IN_SENTENCE),
+    ...(more > 0 ? [`and ${more} more`] : []),
+  ].join('; ');
 }
 
 /** The table of places and kinds of fault, with what the search has found for each pair. */
@@ -32,7 +38,9 @@ export class Coverage {
 
   get untried(): readonly { readonly place: string; readonly kinds: readonly FaultKind[] }[] {
     return this.places.flatMap(({ place, faults }) => {
-      const kinds = (Object.keys(faults) as FaultKind[]).filter((kind) => faults[kind] === 'untried');
+      const kinds = (Object.keys(faults) as FaultKind[]).filter(
+        (kind) => faults[kind] === 'untried',
+      );
       return kinds.length === 0 ? [] : { place, kinds };
     });
   }
@@ -50,7 +58,9 @@ export class Coverage {
   }
 
   describeUntried(): readonly string[] {
-    const lines = this.untriedInProgram.map(({ place, kinds }) => `  ${place}: ${kinds.join(', ')}`);
+    const lines = this.untriedInProgram.map(
+      ({ place, kinds }) => `  ${place}: ${kinds.join(', ')}`,
+    );
     const more = lines.splice(MAX_NAMED_PLACES).length;
     if (more > 0) lines.push(`  and those at ${formatCountWithNoun(more, 'more place')}`);
     return lines.length === 0 ? [] : ['These faults were never tried:', ...lines];

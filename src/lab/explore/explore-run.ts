@@ -29,19 +29,28 @@ const TIMEOUTS = { heartbeatMs: 400, electionMs: 2_000 };
 const START_TIMEOUT_MS = 15_000;
 /** A program's `Date` begins at 2030-01-01 00:00 UTC. */
 const EPOCH_MS = Date.UTC(2030, 0, 1);
-/** After the last fault, `heal` waits this long: a client may first have to give up a connection attempt of 2 s. */
+/**
+ * After the last fault, `heal` waits this long: a client may first have to give up a connection
+ * attempt of 2 s.
+ */
 const RECONNECT_MS = 3_000;
 const SETTLE_MS = 100;
 /** Ends a loop of calls that fail at once, in which no virtual time would pass. */
 export const MAX_CALLS = 20_000;
-/** A program that still runs this long after the test, or after this many further calls, is taken to run forever. */
+/**
+ * A program that still runs this long after the test, or after this many further calls, is taken to
+ * run forever.
+ */
 const FOREVER = { ms: 30_000, calls: 200 };
 export const MAX_SAVED_VALUE_LENGTH = 200;
 export const TEST = 'test';
 const STORE = 'store';
 export const TOO_MANY_CALLS = `The test has made more than ${formatWithCommas(MAX_CALLS)} calls in one run.`;
 
-type ProgramHooks = Pick<ProgramHost, 'faults' | 'onError' | 'onCrash' | 'onExit' | 'defaultDeadlineMs' | 'isService'>;
+type ProgramHooks = Pick<
+  ProgramHost,
+  'faults' | 'onError' | 'onCrash' | 'onExit' | 'defaultDeadlineMs' | 'isService'
+>;
 
 export interface RunSetting {
   readonly test: (world: WorldOf<ClusterClient>) => unknown;
@@ -52,9 +61,18 @@ export interface RunSetting {
 }
 
 export type RunFailure =
-  | { readonly type: 'error'; readonly error: unknown; readonly program: string; readonly advice?: string }
+  | {
+      readonly type: 'error';
+      readonly error: unknown;
+      readonly program: string;
+      readonly advice?: string;
+    }
   /** `waits` has a sentence for each program that has not finished. */
-  | { readonly type: 'stuck' | 'real-io' | 'not-awaited'; readonly reason: string; readonly waits: readonly string[] };
+  | {
+      readonly type: 'stuck' | 'real-io' | 'not-awaited';
+      readonly reason: string;
+      readonly waits: readonly string[];
+    };
 
 export interface RunResult extends Journal {
   readonly schedule: FaultSchedule;
@@ -64,7 +82,10 @@ export interface RunResult extends Journal {
   readonly shortestUnrenewedLeaseMs: number;
   /** The programs whose `main` had not returned when the run ended. */
   readonly unfinished: readonly string[];
-  /** The programs that have made calls after their `main` had returned, and are not marked as services. */
+  /**
+   * The programs that have made calls after their `main` had returned, and are not marked as
+   * services.
+   */
   readonly spared: readonly string[];
   /** The programs that have sent no request. */
   readonly idle: readonly string[];
@@ -81,8 +102,9 @@ export interface RunResult extends Journal {
 }
 
 /**
- * One run of a user's test on a new simulated cluster. The test is itself a program, at which no fault is aimed. The run never
- * returns to Node's event loop before it ends. So real I/O cannot complete within it, and no other test runs meanwhile.
+ * One run of a user's test on a new simulated cluster. The test is itself a program, at which no
+ * fault is aimed. The run never returns to Node's event loop before it ends. So real I/O cannot
+ * complete within it, and no other test runs meanwhile.
  */
 export class ExploreRun {
   readonly #setting: RunSetting;
@@ -101,7 +123,10 @@ export class ExploreRun {
   readonly #callCounts = new Map<string, number>();
   /** The length of the run's fault if that is not the usual one, or 0. */
   readonly #resizedMs: number;
-  /** The longest timer of the test before `heal`. Without that call, it may count on faults to end within its own timers. */
+  /**
+   * The longest timer of the test before `heal`. Without that call, it may count on faults to end
+   * within its own timers.
+   */
   #testWaitMs: number | null = null;
   #calls = 0;
   #startedAt = 0;
@@ -129,7 +154,8 @@ export class ExploreRun {
     const record = (row: Partial<Row> & Pick<Row, 'text'>): void => this.#record(row);
     const { outageMs } = setting;
     this.#schedule = new FaultSchedule(faults, () => this.#cluster.queue.now);
-    const programs = (): readonly Program[] => [...this.#programs.values()].filter(({ name }) => name !== TEST);
+    const programs = (): readonly Program[] =>
+      [...this.#programs.values()].filter(({ name }) => name !== TEST);
     this.#injector = new FaultInjector({
       cluster: this.#cluster,
       schedule: this.#schedule,
@@ -137,15 +163,18 @@ export class ExploreRun {
       outageMs,
       leases: this.#leases,
       longestWaitMs: () =>
-        Math.max(this.#testWaitMs ?? 0, ...[...this.#replaced, ...programs()].map(({ timers }) => timers.longestFiredMs)),
+        Math.max(
+          this.#testWaitMs ?? 0,
+          ...[...this.#replaced, ...programs()].map(({ timers }) => timers.longestFiredMs),
+        ),
       journal: this.#journal,
       record,
     });
   }
 
   /**
-   * Rejects only if the store itself violates an invariant. `checksTest` also looks for mistakes in the test: real I/O and, in a
-   * run without faults, a program that it has not awaited.
+   * Rejects only if the store itself violates an invariant. `checksTest` also looks for mistakes in
+   * the test: real I/O and, in a run without faults, a program that it has not awaited.
    */
   async run(checksTest: boolean): Promise<RunResult> {
     const cluster = this.#cluster;
@@ -179,10 +208,14 @@ export class ExploreRun {
         shortestUnrenewedLeaseMs: this.#leases.shortestUnrenewedMs,
         unfinished: unfinished.map(({ name }) => name),
         spared: [...this.#injector.spared],
-        idle: [...this.#programs.keys()].filter((name) => name !== TEST && !this.#injector.targets.has(name)),
+        idle: [...this.#programs.keys()].filter(
+          (name) => name !== TEST && !this.#injector.targets.has(name),
+        ),
         exitCodes: new Map(this.#exitCodes),
         sharedExitCode: Number(process.exitCode ?? 0),
-        caughtExits: [...new Set(processes.flatMap(({ name, hasCaughtExit }) => (hasCaughtExit ? name : [])))],
+        caughtExits: [
+          ...new Set(processes.flatMap(({ name, hasCaughtExit }) => (hasCaughtExit ? name : []))),
+        ],
         realIo: [...new Set(processes.flatMap(describeRealIo))],
         overriddenGlobal: globals.findOverridden(),
       };
@@ -198,14 +231,24 @@ export class ExploreRun {
     }
   }
 
-  /** Lets the programs continue after the test, since only time tells a forgotten `await` from a program that runs forever. */
-  async #findNotAwaited(unfinished: readonly Program[], rejections: RejectionCatcher): Promise<RunFailure | null> {
+  /**
+   * Lets the programs continue after the test, since only time tells a forgotten `await` from a
+   * program that runs forever.
+   */
+  async #findNotAwaited(
+    unfinished: readonly Program[],
+    rejections: RejectionCatcher,
+  ): Promise<RunFailure | null> {
     if (unfinished.length === 0) return null;
     const { queue } = this.#cluster;
     const lastCall = this.#calls + FOREVER.calls;
     const findEnded = (): Program | undefined => unfinished.find((program) => !isRunning(program));
     this.#schedule.isDisarmed = true;
-    await queue.advance(queue.now + FOREVER.ms, () => this.#calls > lastCall || findEnded() !== undefined, rejections.settle);
+    await queue.advance(
+      queue.now + FOREVER.ms,
+      () => this.#calls > lastCall || findEnded() !== undefined,
+      rejections.settle,
+    );
     const name = this.#calls > lastCall ? undefined : findEnded()?.name;
     if (name === undefined) return null;
     const reason = `The test has returned before the program ${name} has finished. Await world.spawn('${name}', …).`;
@@ -232,10 +275,15 @@ export class ExploreRun {
   #startTest(): void {
     const onError = (error: unknown): void => this.#end({ type: 'error', error, program: TEST });
     const onExit = (code: number): void =>
-      onError(new Error(`The test has called process.exit(${code}). Only a program of world.spawn() may exit.`));
+      onError(
+        new Error(
+          `The test has called process.exit(${code}). Only a program of world.spawn() may exit.`,
+        ),
+      );
     const test = this.#createProgram(TEST, { onError, onExit, faults: null, onCrash: () => {} });
     const sleep = async (ms: number): Promise<void> => {
-      if (!Number.isFinite(ms) || ms < 0) throw new TypeError('world.sleep takes a number of milliseconds.');
+      if (!Number.isFinite(ms) || ms < 0)
+        throw new TypeError('world.sleep takes a number of milliseconds.');
       await (currentProgram.getStore() ?? test).timers.wait('timeout', ms, undefined);
     };
     const world: WorldOf<ClusterClient> = {
@@ -247,7 +295,8 @@ export class ExploreRun {
         this.#testWaitMs ??= test.timers.longestFiredMs;
         this.#schedule.isDisarmed = true;
         await sleep(SETTLE_MS);
-        if (injector.quietAt > 0) await sleep(Math.max(0, injector.quietAt + RECONNECT_MS - this.#cluster.queue.now));
+        if (injector.quietAt > 0)
+          await sleep(Math.max(0, injector.quietAt + RECONNECT_MS - this.#cluster.queue.now));
         this.#record({ program: TEST, text: 'has healed all faults' });
       },
     };
@@ -256,16 +305,25 @@ export class ExploreRun {
     });
   }
 
-  #spawn<T>(name: string, main: (client: ClusterClient) => T | Promise<T>, options: SpawnOptions = {}): Promise<T | undefined> {
+  #spawn<T>(
+    name: string,
+    main: (client: ClusterClient) => T | Promise<T>,
+    options: SpawnOptions = {},
+  ): Promise<T | undefined> {
     if (typeof name !== 'string' || !PROGRAM_NAME.test(name) || typeof main !== 'function')
-      throw new TypeError("The call is world.spawn('worker-1', async (client) => …). A name has letters, digits and ._@-");
+      throw new TypeError(
+        "The call is world.spawn('worker-1', async (client) => …). A name has letters, digits and ._@-",
+      );
     if (this.#programs.has(name) || name === STORE)
       throw new TypeError(`The name '${name}' is taken. Give each program its own.`);
     const { restart = true, service = false, defaultDeadlineMs, ...unknown } = options;
     const [other] = Object.keys(unknown);
     if (other !== undefined)
-      throw new TypeError(`world.spawn has no option '${other}'. It has service, restart and defaultDeadlineMs.`);
-    if (typeof service !== 'boolean') throw new TypeError('The option service of world.spawn must be true or false.');
+      throw new TypeError(
+        `world.spawn has no option '${other}'. It has service, restart and defaultDeadlineMs.`,
+      );
+    if (typeof service !== 'boolean')
+      throw new TypeError('The option service of world.spawn must be true or false.');
     const { promise, resolve } = Promise.withResolvers<T | undefined>();
     const afterEnd = (isRestarted: boolean): void => {
       if (isRestarted && restart) this.#restart(name, start);
@@ -293,7 +351,12 @@ export class ExploreRun {
         program.isMainRunning = false;
         if (program.isAlive) resolve(result);
       };
-      program.inContext(() => void Promise.resolve(main(program.client)).then(finish, (error: unknown) => program.fail(error)));
+      program.inContext(
+        () =>
+          void Promise.resolve(main(program.client)).then(finish, (error: unknown) =>
+            program.fail(error),
+          ),
+      );
     };
     start();
     return promise;
@@ -339,7 +402,15 @@ export class ExploreRun {
   #record(row: Partial<Row> & Pick<Row, 'text'>): void {
     const atMs = this.#cluster.queue.now - this.#startedAt;
     if (!this.#isOver)
-      this.#journal.rows.push({ atMs, program: STORE, call: null, result: null, isFault: false, site: null, ...row });
+      this.#journal.rows.push({
+        atMs,
+        program: STORE,
+        call: null,
+        result: null,
+        isFault: false,
+        site: null,
+        ...row,
+      });
   }
 
   /** Notes each revision when the first node applies it. */
@@ -350,8 +421,14 @@ export class ExploreRun {
       for (const change of replica.machine.history.changesOf(this.#revision)) {
         if (change.type === 'put') {
           const { key, value } = change.kv;
-          const text = typeof value === 'string' ? value.slice(0, MAX_SAVED_VALUE_LENGTH) : '(large or binary)';
-          commands.push({ before: rows.length, line: `put ${quoteConsoleShellWord(key)} ${quoteConsoleShellWord(text)}` });
+          const text =
+            typeof value === 'string'
+              ? value.slice(0, MAX_SAVED_VALUE_LENGTH)
+              : '(large or binary)';
+          commands.push({
+            before: rows.length,
+            line: `put ${quoteConsoleShellWord(key)} ${quoteConsoleShellWord(text)}`,
+          });
           continue;
         }
         commands.push({ before: rows.length, line: `del ${quoteConsoleShellWord(change.key)}` });
@@ -368,11 +445,15 @@ export class ExploreRun {
     if (failure?.type === 'error') this.#failure = this.#findRealIo() ?? failure;
   }
 
-  /** A right program that polls can reach the limit during a long fault, or while it waits for a long lease. */
+  /**
+   * A right program that polls can reach the limit during a long fault, or while it waits for a
+   * long lease.
+   */
   #endAtCallLimit(): void {
     if (this.#isOver) return;
     const hasLease = (this.#cluster.leader()?.replica?.machine.leases.size ?? 0) > 0;
-    const mayAwaitLease = hasLease && this.#quietMs > this.#setting.timeoutMs && this.#quietMs < this.#leaseWaitMs;
+    const mayAwaitLease =
+      hasLease && this.#quietMs > this.#setting.timeoutMs && this.#quietMs < this.#leaseWaitMs;
     const isExcused = this.#resizedMs > 0 || mayAwaitLease;
     if (isExcused) this.#schedule.shortfalls.push({ reason: TOO_MANY_CALLS });
     this.#end(isExcused ? null : { type: 'stuck', reason: TOO_MANY_CALLS, waits: [] });
@@ -380,27 +461,31 @@ export class ExploreRun {
 
   #findMirrorError(): RunFailure | null {
     for (const { name, unhandledMirrorError: ended } of this.#programs.values())
-      if (ended !== undefined) return { type: 'error', error: ended.error, program: name, advice: MIRROR_ADVICE };
+      if (ended !== undefined)
+        return { type: 'error', error: ended.error, program: name, advice: MIRROR_ADVICE };
     return null;
   }
 
   #giveUp(timeoutMs: number): void {
     const since = this.#hasMetFault() ? ' after the last fault' : '';
     const advice = 'If it needs longer, raise the option timeoutMs.';
-    this.#stuck(`The test has not finished within ${formatDuration(timeoutMs)} of virtual time${since}. ${advice}`);
+    this.#stuck(
+      `The test has not finished within ${formatDuration(timeoutMs)} of virtual time${since}. ${advice}`,
+    );
   }
 
   #stuck(reason: string): void {
     const running = this.#running();
     // An idle test most likely waits for one of the programs.
-    const isWorthNaming = ({ name, waits }: Program): boolean => name !== TEST || waits.size > 0 || running.length === 1;
+    const isWorthNaming = ({ name, waits }: Program): boolean =>
+      name !== TEST || waits.size > 0 || running.length === 1;
     const waits = running.filter(isWorthNaming).flatMap(describeWait);
     this.#end(this.#findRealIo(true) ?? { type: 'stuck', reason, waits });
   }
 
   /**
-   * A program that has started real I/O, and has neither a call nor a timer to wait for, must be waiting for that I/O.
-   * In a run that is stuck, so must one that still has timers.
+   * A program that has started real I/O, and has neither a call nor a timer to wait for, must be
+   * waiting for that I/O. In a run that is stuck, so must one that still has timers.
    */
   #findRealIo(isStuck = false): RunFailure | null {
     const isIdle = ({ name, waits: calls, timers }: Program): boolean =>
@@ -408,19 +493,29 @@ export class ExploreRun {
     const waits = this.#running().filter(isIdle).flatMap(describeRealIo);
     return waits.length === 0
       ? null
-      : { type: 'real-io', reason: 'The test waits for real I/O, which cannot finish in virtual time.', waits };
+      : {
+          type: 'real-io',
+          reason: 'The test waits for real I/O, which cannot finish in virtual time.',
+          waits,
+        };
   }
 }
 
 const isRunning = ({ isAlive, isMainRunning }: Program): boolean => isAlive && isMainRunning;
 
 function describeRealIo({ name, realIo }: Program): readonly string[] {
-  return realIo === null ? [] : [`${name} has started ${realIo.what} at ${sourceLineOf(realIo.site) || 'an unknown line'}.`];
+  return realIo === null
+    ? []
+    : [`${name} has started ${realIo.what} at ${sourceLineOf(realIo.site) || 'an unknown line'}.`];
 }
 
 function describeWait({ name, waits, timers }: Program): readonly string[] {
   if (waits.size > 0)
-    return [...waits].slice(0, 3).map(({ text, site }) => `${name} waits for ${text} at ${sourceLineOf(site)}.`);
+    return [...waits]
+      .slice(0, 3)
+      .map(({ text, site }) => `${name} waits for ${text} at ${sourceLineOf(site)}.`);
   if (timers.hasPending) return [`${name} waits for a timer.`];
-  return [`${name} has no call and no timer pending. It waits for a program, or for a promise that nothing settles.`];
+  return [
+    `${name} has no call and no timer pending. It waits for a program, or for a promise that nothing settles.`,
+  ];
 }

@@ -38,8 +38,10 @@ const COMPACTION_MS = 500;
 const STORE_METHOD = /^(?:kv\.(?!unwatch)|lease\.)/;
 
 const TOO_SHORT = 'They have not outlasted the leases, deadlines or timers of the programs.';
-const LEASE_SPARED = 'They have not outlasted a lease that nothing renews, since no other program was at work.';
-const TEST_RETURNED = 'The test has returned before their end. Await world.heal() before its assertions.';
+const LEASE_SPARED =
+  'They have not outlasted a lease that nothing renews, since no other program was at work.';
+const TEST_RETURNED =
+  'The test has returned before their end. Await world.heal() before its assertions.';
 
 type Moments = Partial<Record<Moment<'test'>, boolean>>;
 
@@ -101,20 +103,33 @@ export class FaultInjector implements ProgramFaults {
 
   get lengths(): readonly StruckLength[] {
     return this.#strikes.map(({ fault: { kind }, length: { usualMs }, ms, startedAt }) => {
-      return { kind, ms, usualMs, elapsedMs: Math.min(ms, Math.round(this.#cluster.queue.now - startedAt)) };
+      return {
+        kind,
+        ms,
+        usualMs,
+        elapsedMs: Math.min(ms, Math.round(this.#cluster.queue.now - startedAt)),
+      };
     });
   }
 
   /** Call this when the test has returned. */
   findShortfalls(isRestarting: boolean): readonly Shortfall[] {
-    const isActive = ({ isAwaited, program }: Strike): boolean => isAwaited === null && program.isBusy;
+    const isActive = ({ isAwaited, program }: Strike): boolean =>
+      isAwaited === null && program.isBusy;
     const isCutByTest = isRestarting || this.#lateRequests > 0 || this.#strikes.some(isActive);
-    return [...(isCutByTest ? [{ reason: TEST_RETURNED }] : []), ...this.#strikes.flatMap((each) => this.#checkLength(each))];
+    return [
+      ...(isCutByTest ? [{ reason: TEST_RETURNED }] : []),
+      ...this.#strikes.flatMap((each) => this.#checkLength(each)),
+    ];
   }
 
   beforeCall(program: Program, call: NumberedCall): void {
     if (!program.canCrash) this.spared.add(program.name);
-    const moments = { call: true, 'write-call': call.isWrite, 'call-if-crashable': program.canCrash };
+    const moments = {
+      call: true,
+      'write-call': call.isWrite,
+      'call-if-crashable': program.canCrash,
+    };
     for (const fault of this.#due(moments, program.name, call.number, placeOf(program, call))) {
       if (!program.isAlive) return;
       const hit = (text: string): void => this.#hit(fault, program, text, call.site);
@@ -122,7 +137,8 @@ export class FaultInjector implements ProgramFaults {
         hit(`crashes before it sends ${call.text}`);
         this.#crash(program);
       } else {
-        const ms = fault.kind === 'delay' ? (fault.ms ?? DELAY_MS) : this.#beginHold(fault, program);
+        const ms =
+          fault.kind === 'delay' ? (fault.ms ?? DELAY_MS) : this.#beginHold(fault, program);
         hit(`is paused for ${formatDuration(ms)} before it sends ${call.text}`);
         this.#after(ms, program.pause());
       }
@@ -135,12 +151,19 @@ export class FaultInjector implements ProgramFaults {
     const isWrite = isWriteMethod(method) || decides.some((call) => call.isWrite);
     const isOfStore = STORE_METHOD.test(method);
     const usesFollower = isWrite ? program.hasWatch : this.#findLaggingRevision(request) !== null;
-    const moments = { request: true, 'write-request': isWrite, 'store-request': isOfStore, 'use-of-follower': usesFollower };
+    const moments = {
+      request: true,
+      'write-request': isWrite,
+      'store-request': isOfStore,
+      'use-of-follower': usesFollower,
+    };
     const offer = (target: string, number: number, place: string, subject: Subject): void => {
-      for (const fault of this.#due(moments, target, number, place)) this.#strikeRequest(fault, program, subject, request);
+      for (const fault of this.#due(moments, target, number, place))
+        this.#strikeRequest(fault, program, subject, request);
     };
     for (const call of decides) offer(program.name, call.number, placeOf(program, call), call);
-    // The summary names the calls after `heal`, but not the requests that the client sends for them.
+    // The summary names the calls after `heal`, but not the requests that the client sends for
+    // them.
     if (decides.length > 0 || this.#options.schedule.isDisarmed) return;
     const target = `${program.name}:${method}`;
     const number = (this.#requestCounts.get(target) ?? 0) + 1;
@@ -149,15 +172,23 @@ export class FaultInjector implements ProgramFaults {
     const [place, subject] =
       origin === undefined || (!isOfStore && 'number' in origin)
         ? [`${program.name} ${method}`, { text: method, site: null }]
-        : [`${placeOf(program, origin)} (${method})`, { ...origin, text: `${method} for ${origin.text}` }];
+        : [
+            `${placeOf(program, origin)} (${method})`,
+            { ...origin, text: `${method} for ${origin.text}` },
+          ];
     // A use without a number, such as `entries`, has no places other than its requests.
-    if (origin === undefined || 'number' in origin || !isOfStore) this.#options.schedule.internalPlaces.add(place);
+    if (origin === undefined || 'number' in origin || !isOfStore)
+      this.#options.schedule.internalPlaces.add(place);
     offer(target, number, place, subject);
   }
 
   afterResult(program: Program, number: number, origin: CallOrigin): void {
     if (!program.canCrash) this.spared.add(program.name);
-    const moments = { result: true, 'result-if-crashable': program.canCrash, 'result-with-watch': program.hasWatch };
+    const moments = {
+      result: true,
+      'result-if-crashable': program.canCrash,
+      'result-with-watch': program.hasWatch,
+    };
     for (const fault of this.#due(moments, program.name, number, placeOf(program, origin))) {
       if (!program.isAlive) return;
       const hit = (text: string): void => this.#hit(fault, program, text, origin.site);
@@ -173,9 +204,14 @@ export class FaultInjector implements ProgramFaults {
         hit(`is cut off from the cluster for ${formatDuration(ms)}`);
         this.#cut(program, ms);
       } else {
-        hit(`is cut off for ${formatDuration(COMPACTION_CUT_MS)}, and the history is compacted meanwhile`);
+        hit(
+          `is cut off for ${formatDuration(COMPACTION_CUT_MS)}, and the history is compacted meanwhile`,
+        );
         this.#cut(program, COMPACTION_CUT_MS);
-        this.#after(COMPACTION_CUT_MS - COMPACTION_MS, () => void this.#compact(!program.watchesAllKeys));
+        this.#after(
+          COMPACTION_CUT_MS - COMPACTION_MS,
+          () => void this.#compact(!program.watchesAllKeys),
+        );
       }
     }
   }
@@ -192,7 +228,9 @@ export class FaultInjector implements ProgramFaults {
   #strikeRequest(fault: Fault, program: Program, call: Subject, request: SentRequest): void {
     const hit = (text: string): void => this.#hit(fault, program, text, call.site);
     if (fault.kind === 'kill-leader') {
-      this.#after(KILL_AFTER_MS, () => this.#killLeader((id) => hit(`loses the leader ${id}, which dies during ${call.text}`)));
+      this.#after(KILL_AFTER_MS, () =>
+        this.#killLeader((id) => hit(`loses the leader ${id}, which dies during ${call.text}`)),
+      );
     } else if (fault.kind === 'outage') {
       const ms = this.#begin(fault, program, outageLength(program, call, this.#options));
       hit(`sends ${call.text}, but no program reaches the cluster for ${formatDuration(ms)}`);
@@ -214,20 +252,29 @@ export class FaultInjector implements ProgramFaults {
   }
 
   /**
-   * For a stale read, returns the revision before the last change of its keys. A read at that revision gets the answer of a follower
-   * that lacks only this change. Cutting a follower off instead would have to begin before the read is known.
+   * For a stale read, returns the revision before the last change of its keys. A read at that
+   * revision gets the answer of a follower that lacks only this change. Cutting a follower off
+   * instead would have to begin before the read is known.
    */
   #findLaggingRevision({ method, node, origin, params }: SentRequest): number | null {
     const { consistency, key, revision: pinned } = Object(params);
-    if (!['kv.get', 'kv.range'].includes(method) || consistency !== 'stale' || pinned !== undefined) return null;
+    if (!['kv.get', 'kv.range'].includes(method) || consistency !== 'stale' || pinned !== undefined)
+      return null;
     const machine = this.#cluster.nodes.get(asNodeId(node))?.replica?.machine;
     if (machine === undefined || origin?.node === this.#cluster.leader()?.id) return null;
     const { start, end } = toKeyBounds(params);
     const isRead = (changed: string): boolean =>
-      key === undefined ? compareKeys(changed, start) >= 0 && (end === null || compareKeys(changed, end) < 0) : changed === key;
-    for (let revision: number = machine.revision; revision > machine.compactedBelow; revision -= 1) {
+      key === undefined
+        ? compareKeys(changed, start) >= 0 && (end === null || compareKeys(changed, end) < 0)
+        : changed === key;
+    for (
+      let revision: number = machine.revision;
+      revision > machine.compactedBelow;
+      revision -= 1
+    ) {
       const changes = [...machine.history.changesOf(revision)];
-      if (changes.some((change) => isRead(change.type === 'put' ? change.kv.key : change.key))) return revision - 1;
+      if (changes.some((change) => isRead(change.type === 'put' ? change.kv.key : change.key)))
+        return revision - 1;
     }
     return null;
   }
@@ -236,7 +283,8 @@ export class FaultInjector implements ProgramFaults {
     const hit = (text: string): void => this.#hit(fault, program, text, call.site);
     const ms = this.#begin(fault, program, lossLength(program, call));
     this.#cut(program, ms, fault.kind === 'lose-reply');
-    if (fault.kind === 'lose-reply') hit(`sends ${call.text}; it is executed, but the reply is lost`);
+    if (fault.kind === 'lose-reply')
+      hit(`sends ${call.text}; it is executed, but the reply is lost`);
     else if (fault.kind === 'lose-request') hit(`sends ${call.text}, and the request is lost`);
     else {
       hit(`sends ${call.text}, and the request is held up for ${formatDuration(ms + LATE_MS)}`);
@@ -257,11 +305,21 @@ export class FaultInjector implements ProgramFaults {
   /** Returns how long the fault lasts. */
   #begin(fault: Fault, program: Program, length: FaultLength): number {
     const ms = fault.ms ?? length.usualMs;
-    const strike: Strike = { fault, program, length, ms, isAwaited: null, isAlone: false, startedAt: this.#cluster.queue.now };
+    const strike: Strike = {
+      fault,
+      program,
+      length,
+      ms,
+      isAwaited: null,
+      isAlone: false,
+      startedAt: this.#cluster.queue.now,
+    };
     this.#strikes.push(strike);
     this.#after(ms, () => {
       strike.isAwaited = length.isAwaited?.() ?? true;
-      strike.isAlone = !this.#options.programs().some((other) => other.name !== program.name && isAtWork(other));
+      strike.isAlone = !this.#options
+        .programs()
+        .some((other) => other.name !== program.name && isAtWork(other));
     });
     return ms;
   }
@@ -273,9 +331,16 @@ export class FaultInjector implements ProgramFaults {
     const neededMs = Math.ceil(length.neededMs());
     if (isAwaited !== true || neededMs <= ms) return [];
     const wantedMs = Math.ceil((isAlone ? length.neededAloneMs?.() : undefined) ?? neededMs);
-    if (wantedMs <= ms) return [{ reason: `${LEASE_SPARED} To try its expiry, set outageMs: ${neededMs}.` }];
-    const canBeLonger = length.isFixed !== true && (neededMs <= MAX_FAULT_MS.test || fault.kind === 'outage');
-    return [{ reason: TOO_SHORT, ...(canBeLonger && { resized: { ...fault, ms: Math.min(wantedMs, MAX_FAULT_MS.test) } }) }];
+    if (wantedMs <= ms)
+      return [{ reason: `${LEASE_SPARED} To try its expiry, set outageMs: ${neededMs}.` }];
+    const canBeLonger =
+      length.isFixed !== true && (neededMs <= MAX_FAULT_MS.test || fault.kind === 'outage');
+    return [
+      {
+        reason: TOO_SHORT,
+        ...(canBeLonger && { resized: { ...fault, ms: Math.min(wantedMs, MAX_FAULT_MS.test) } }),
+      },
+    ];
   }
 
   #after(ms: number, run: () => void): void {
@@ -288,7 +353,10 @@ export class FaultInjector implements ProgramFaults {
   #cut({ machine: { name } }: Program, ms: number, isRepliesOnly = false): void {
     const { network, nodes } = this.#cluster;
     for (const node of nodes.keys()) {
-      const ends = [network.sever(node, name), ...(isRepliesOnly ? [] : [network.sever(name, node)])];
+      const ends = [
+        network.sever(node, name),
+        ...(isRepliesOnly ? [] : [network.sever(name, node)]),
+      ];
       this.#after(ms, () => {
         network.reset(name, node);
         for (const end of ends) end();
@@ -300,7 +368,8 @@ export class FaultInjector implements ProgramFaults {
   #killLeader(onKill: (id: string) => void): void {
     const { journal } = this.#options;
     const leader = this.#cluster.leader();
-    if (leader === null || [...this.#cluster.nodes.values()].some(({ state }) => state !== 'up')) return;
+    if (leader === null || [...this.#cluster.nodes.values()].some(({ state }) => state !== 'up'))
+      return;
     onKill(leader.id);
     journal.commands.push({ before: journal.rows.length, line: 'kill leader' });
     leader.crash();
@@ -310,12 +379,28 @@ export class FaultInjector implements ProgramFaults {
     });
   }
 
-  /** The request keeps its session and sequence number, so the store may refuse it, as it would a real late one. */
-  async #deliverLate({ name }: Program, { text }: Subject, { node, method, params }: SentRequest): Promise<void> {
+  /**
+   * The request keeps its session and sequence number, so the store may refuse it, as it would a
+   * real late one.
+   */
+  async #deliverLate(
+    { name }: Program,
+    { text }: Subject,
+    { node, method, params }: SentRequest,
+  ): Promise<void> {
     this.#lateRequests -= 1;
-    this.#options.record({ program: name, text: `its late request for ${text} reaches the cluster` });
+    this.#options.record({
+      program: name,
+      text: `its late request for ${text} reaches the cluster`,
+    });
     const listeners = { onNotification: () => {}, onClose: () => {} };
-    const options = { url: simUrlOf(node), token: SIM_TOKENS.client, ca: null, timeoutMs: DELIVERY_TIMEOUT_MS, ...listeners };
+    const options = {
+      url: simUrlOf(node),
+      token: SIM_TOKENS.client,
+      ca: null,
+      timeoutMs: DELIVERY_TIMEOUT_MS,
+      ...listeners,
+    };
     const connection = await this.#outsider.dial(options).catch(() => null);
     await connection?.request(method, params, DELIVERY_TIMEOUT_MS).catch(() => null);
     connection?.close();
@@ -325,11 +410,13 @@ export class FaultInjector implements ProgramFaults {
     const client = this.#outsider.connect();
     const revision = await compactHistory(client, writesFiller);
     client.close();
-    if (revision !== null) this.#options.record({ text: `compacts its history up to revision ${revision}` });
+    if (revision !== null)
+      this.#options.record({ text: `compacts its history up to revision ${revision}` });
   }
 }
 
-const isAtWork = ({ hasWatch, isAlive, isBusy }: Program): boolean => isBusy || (isAlive && hasWatch);
+const isAtWork = ({ hasWatch, isAlive, isBusy }: Program): boolean =>
+  isBusy || (isAlive && hasWatch);
 
 /** For example `shop put at shop.js:12 from shop.js:30`. */
 function placeOf({ name }: Program, { text, site }: CallOrigin): string {

@@ -1,6 +1,7 @@
 /**
- * How long the faults of a test last. Each kind has a usual length, which is what a replay line without a length means. A program
- * with long leases, deadlines or timers would sit such a fault out, so the search repeats it with the length that is needed.
+ * How long the faults of a test last. Each kind has a usual length, which is what a replay line
+ * without a length means. A program with long leases, deadlines or timers would sit such a fault
+ * out, so the search repeats it with the length that is needed.
  */
 import { clamp } from '../../base/numbers.ts';
 import type { Program } from './program.ts';
@@ -39,18 +40,27 @@ const LONGEST_USUAL_DEADLINE_MS = 30_000;
 const OUTAGE = { usualMs: 90_000, deadlines: 18 };
 const WATCH_LAG_MS = 2_000;
 
-/** A late request arrives this long after its connection has broken, when the program has already reacted to the error. */
+/**
+ * A late request arrives this long after its connection has broken, when the program has already
+ * reacted to the error.
+ */
 export const LATE_MS = 1_000 - PAST_DEADLINE_MS;
 
 /**
- * A pause or a cut-off outlasts the leases of its program. It also lets the others act, which may first wait for a timer. A lease
- * that nothing renews counts only if another program could act on its expiry.
+ * A pause or a cut-off outlasts the leases of its program. It also lets the others act, which may
+ * first wait for a timer. A lease that nothing renews counts only if another program could act on
+ * its expiry.
  */
-export function holdLength(program: Program, { leases, longestWaitMs, outageMs }: LengthContext): FaultLength {
+export function holdLength(
+  program: Program,
+  { leases, longestWaitMs, outageMs }: LengthContext,
+): FaultLength {
   const ttlsMs = [...program.leaseTtlsMs];
   const longestLeaseMs = Math.max(0, ...ttlsMs);
-  if (outageMs !== undefined) return { usualMs: outageMs, isFixed: true, neededMs: () => longestLeaseMs };
-  const past = (leaseMs: number): number => Math.max(leaseMs + HOLD.pastLeaseMs, longestWaitMs() + PAST_TIMER_MS);
+  if (outageMs !== undefined)
+    return { usualMs: outageMs, isFixed: true, neededMs: () => longestLeaseMs };
+  const past = (leaseMs: number): number =>
+    Math.max(leaseMs + HOLD.pastLeaseMs, longestWaitMs() + PAST_TIMER_MS);
   return {
     usualMs: clamp(longestLeaseMs + HOLD.pastLeaseMs, HOLD.minMs, HOLD.maxMs),
     neededMs: () => past(longestLeaseMs),
@@ -59,13 +69,15 @@ export function holdLength(program: Program, { leases, longestWaitMs, outageMs }
 }
 
 /**
- * A lost request or reply stays lost until its call gives up. The timeout of a signal is one of the program's timers. If the signal
- * aborts early, the rest of the fault can hide a bug: it lets a forgotten lease expire, for example.
+ * A lost request or reply stays lost until its call gives up. The timeout of a signal is one of the
+ * program's timers. If the signal aborts early, the rest of the fault can hide a bug: it lets a
+ * forgotten lease expire, for example.
  */
 export function lossLength(program: Program, call: Call): FaultLength {
   const deadlineMs = call.deadlineMs ?? program.deadlineMs;
   const hasOwnDeadline = Number.isFinite(call.deadlineMs);
-  const signalMs = (): number => (call.signal === undefined || hasOwnDeadline ? 0 : program.timers.longestSetMs);
+  const signalMs = (): number =>
+    call.signal === undefined || hasOwnDeadline ? 0 : program.timers.longestSetMs;
   const { clock } = program.machine.simProcess;
   const startedAt = clock.now();
   let untilAbortMs: number | null = null;
@@ -81,7 +93,11 @@ export function lossLength(program: Program, call: Call): FaultLength {
   };
 }
 
-export function outageLength(program: Program, call: Call, { outageMs }: LengthContext): FaultLength {
+export function outageLength(
+  program: Program,
+  call: Call,
+  { outageMs }: LengthContext,
+): FaultLength {
   const deadlineMs = finite(call.deadlineMs ?? program.deadlineMs);
   return {
     usualMs: OUTAGE.usualMs,

@@ -20,9 +20,14 @@ export interface Shortfall {
 }
 
 /** `ms` is the length that a replay line has to state. */
-export type HoldOf = (kind: FaultKind) => { readonly holdMs: number; readonly ms: number | undefined } | null;
+export type HoldOf = (
+  kind: FaultKind,
+) => { readonly holdMs: number; readonly ms: number | undefined } | null;
 
-/** The faults of one run. Its injector asks at each moment which are due, and the search then reads which others would have fitted. */
+/**
+ * The faults of one run. Its injector asks at each moment which are due, and the search then reads
+ * which others would have fitted.
+ */
 export class FaultSchedule {
   readonly openings: Opening[] = [];
   /** The faults that have struck. */
@@ -30,7 +35,10 @@ export class FaultSchedule {
   readonly shortfalls: Shortfall[] = [];
   /** The places that the run has reached while it was disarmed. */
   readonly latePlaces = new Set<string>();
-  /** The places of requests that the client sends by itself, such as retries. Faults strike them, but no summary lists them. */
+  /**
+   * The places of requests that the client sends by itself, such as retries. Faults strike them,
+   * but no summary lists them.
+   */
   readonly internalPlaces = new Set<string>();
   /** No fault is due once this is set. */
   isDisarmed = false;
@@ -46,7 +54,13 @@ export class FaultSchedule {
     return this.#faults.filter((fault) => !this.hits.some((hit) => hit.fault === fault));
   }
 
-  due(kinds: readonly FaultKind[], target: string, number: number, place: string, holdOf?: HoldOf): readonly Fault[] {
+  due(
+    kinds: readonly FaultKind[],
+    target: string,
+    number: number,
+    place: string,
+    holdOf?: HoldOf,
+  ): readonly Fault[] {
     if (this.isDisarmed) {
       this.latePlaces.add(place);
       return [];
@@ -55,7 +69,13 @@ export class FaultSchedule {
     const isInternal = this.internalPlaces.has(place);
     for (const fault of fitting) {
       const { holdMs = 0, ms } = holdOf?.(fault.kind) ?? {};
-      this.openings.push({ atMs: this.#now(), fault: ms === undefined ? fault : { ...fault, ms }, place, holdMs, isInternal });
+      this.openings.push({
+        atMs: this.#now(),
+        fault: ms === undefined ? fault : { ...fault, ms },
+        place,
+        holdMs,
+        isInternal,
+      });
     }
     return this.#faults.filter((fault) => fitting.some((each) => isSameFault(each, fault)));
   }

@@ -1,6 +1,7 @@
 /**
- * Replaces the timers, the clocks, the random numbers and `process.exit` for the length of one run. Each replacement asks which
- * program is calling, and passes the calls of all other code, such as the test runner's, to the original.
+ * Replaces the timers, the clocks, the random numbers and `process.exit` for the length of one run.
+ * Each replacement asks which program is calling, and passes the calls of all other code, such as
+ * the test runner's, to the original.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { syncBuiltinESMExports } from 'node:module';
@@ -33,11 +34,14 @@ type Callback = (...args: unknown[]) => void;
 type Virtual = (program: ProgramContext, args: never, original: Callback) => unknown;
 type Abortable = { readonly signal?: AbortSignal } | undefined;
 
-const clear: Virtual = ({ timers }, [handle]: [unknown], original) => void (timers.clear(handle) || original(handle));
+const clear: Virtual = ({ timers }, [handle]: [unknown], original) =>
+  void (timers.clear(handle) || original(handle));
 
 const TIMERS: Readonly<Record<string, Virtual>> = {
-  setTimeout: ({ timers }, [run, ms, ...args]: [Callback, unknown]) => timers.set('timeout', run, ms, args),
-  setInterval: ({ timers }, [run, ms, ...args]: [Callback, unknown]) => timers.set('interval', run, ms, args),
+  setTimeout: ({ timers }, [run, ms, ...args]: [Callback, unknown]) =>
+    timers.set('timeout', run, ms, args),
+  setInterval: ({ timers }, [run, ms, ...args]: [Callback, unknown]) =>
+    timers.set('interval', run, ms, args),
   setImmediate: ({ timers }, [run, ...args]: [Callback]) => timers.set('immediate', run, 0, args),
   clearTimeout: clear,
   clearInterval: clear,
@@ -47,12 +51,15 @@ const TIMERS: Readonly<Record<string, Virtual>> = {
 const PROMISE_TIMERS: Readonly<Record<string, Virtual>> = {
   setTimeout: ({ timers }, [ms, value, options]: [unknown, unknown, Abortable]) =>
     timers.wait('timeout', ms, value, options?.signal),
-  setImmediate: ({ timers }, [value, options]: [unknown, Abortable]) => timers.wait('immediate', 0, value, options?.signal),
-  setInterval: ({ timers }, [ms, value, options]: [unknown, unknown, Abortable]) => timers.repeat(ms, value, options?.signal),
+  setImmediate: ({ timers }, [value, options]: [unknown, Abortable]) =>
+    timers.wait('immediate', 0, value, options?.signal),
+  setInterval: ({ timers }, [ms, value, options]: [unknown, unknown, Abortable]) =>
+    timers.repeat(ms, value, options?.signal),
 };
 
 const SCHEDULER: Readonly<Record<string, Virtual>> = {
-  wait: ({ timers }, [ms, options]: [unknown, Abortable]) => timers.wait('timeout', ms, undefined, options?.signal),
+  wait: ({ timers }, [ms, options]: [unknown, Abortable]) =>
+    timers.wait('timeout', ms, undefined, options?.signal),
   yield: ({ timers }) => timers.wait('immediate', 0, undefined),
 };
 
@@ -60,7 +67,9 @@ const SCHEDULER: Readonly<Record<string, Virtual>> = {
 const guarded =
   (schedule: (run: () => void) => void): Virtual =>
   (program, [run, ...args]: [Callback], original) =>
-    typeof run === 'function' ? schedule(() => program.inContext(() => run(...args))) : original(run);
+    typeof run === 'function'
+      ? schedule(() => program.inContext(() => run(...args)))
+      : original(run);
 
 const MICROTASKS = { queueMicrotask: guarded((run) => void Promise.resolve().then(run)) };
 
@@ -70,8 +79,9 @@ const ENDLESS_EXIT =
 const exitCounts = new WeakMap<ProgramContext, number>();
 
 /**
- * Only an exception can leave the caller. The program has ended by then, so the exception does not count as its error. Nothing can
- * stop a loop that swallows it and never waits, so the real process then fails instead of hanging.
+ * Only an exception can leave the caller. The program has ended by then, so the exception does not
+ * count as its error. Nothing can stop a loop that swallows it and never waits, so the real process
+ * then fails instead of hanging.
  */
 function exit(program: ProgramContext, code: number): never {
   const count = (exitCounts.get(program) ?? 0) + 1;
@@ -107,7 +117,10 @@ const abortAfter: Virtual = ({ timers }, [ms]: [number]) => {
 };
 
 export interface ReplacedGlobals {
-  /** The name of a global that other code has replaced again, as the fake timers of a test runner do. */
+  /**
+   * The name of a global that other code has replaced again, as the fake timers of a test runner
+   * do.
+   */
   findOverridden(): string | null;
   restore(): void;
 }
@@ -122,7 +135,8 @@ export function replaceGlobals(): ReplacedGlobals {
   const divert = (owner: object, virtuals: Readonly<Record<string, Virtual>>): void => {
     for (const [name, virtual] of Object.entries(virtuals)) {
       const original: unknown = Reflect.get(owner, name);
-      if (typeof original === 'function') replace(owner, name, diverted(original as Callback, virtual));
+      if (typeof original === 'function')
+        replace(owner, name, diverted(original as Callback, virtual));
     }
   };
   const restore = (): void => {
@@ -140,7 +154,9 @@ export function replaceGlobals(): ReplacedGlobals {
     divert(AbortSignal, { timeout: abortAfter });
     divert(Math, { random: ({ random }) => random.next() });
     divert(globalThis.performance, { now: ({ timers }) => timers.clock.performance?.now() });
-    divert(process.hrtime, { bigint: ({ timers }) => BigInt(Math.round(timers.clock.performance?.now() ?? 0)) * 1_000_000n });
+    divert(process.hrtime, {
+      bigint: ({ timers }) => BigInt(Math.round(timers.clock.performance?.now() ?? 0)) * 1_000_000n,
+    });
     divert(process, PROCESS);
     divert(globalThis.Date, { now: ({ timers }) => timers.clock.now });
     replace(globalThis, 'Date', virtualDate(globalThis.Date));
@@ -158,19 +174,34 @@ export function replaceGlobals(): ReplacedGlobals {
 /** Returns the function that puts the original back. */
 export function replaceProperty(owner: object, name: string, value: unknown): () => void {
   const own = Object.getOwnPropertyDescriptor(owner, name);
-  Object.defineProperty(owner, name, { value, writable: true, configurable: true, enumerable: own?.enumerable ?? false });
-  return () => void (own === undefined ? Reflect.deleteProperty(owner, name) : Object.defineProperty(owner, name, own));
+  Object.defineProperty(owner, name, {
+    value,
+    writable: true,
+    configurable: true,
+    enumerable: own?.enumerable ?? false,
+  });
+  return () =>
+    void (own === undefined
+      ? Reflect.deleteProperty(owner, name)
+      : Object.defineProperty(owner, name, own));
 }
 
-/** A proxy keeps the original's other properties, such as those by which a runner recognizes its own fake timers. */
+/**
+ * A proxy keeps the original's other properties, such as those by which a runner recognizes its own
+ * fake timers.
+ */
 function diverted(original: Callback, virtual: Virtual): Callback {
   return new Proxy(original, {
     apply: (target, self, args) => {
       const program = currentProgram.getStore();
-      return program === undefined ? Reflect.apply(target, self, args) : virtual(program, args as never, target.bind(self));
+      return program === undefined
+        ? Reflect.apply(target, self, args)
+        : virtual(program, args as never, target.bind(self));
     },
     get: (target, name) => {
-      const isPromiseForm = name === promisify.custom && Object.getOwnPropertyDescriptor(target, name)?.get !== undefined;
+      const isPromiseForm =
+        name === promisify.custom &&
+        Object.getOwnPropertyDescriptor(target, name)?.get !== undefined;
       return isPromiseForm
         ? Reflect.get(process.getBuiltinModule('node:timers/promises'), target.name)
         : Reflect.get(target, name);
@@ -181,7 +212,8 @@ function diverted(original: Callback, virtual: Virtual): Callback {
 /** The dates of a program are ordinary ones, so that assertions can compare them with any other. */
 function virtualDate(original: DateConstructor): DateConstructor {
   return new Proxy(original, {
-    construct: (target, args, newTarget) => Reflect.construct(target, args.length === 0 ? [target.now()] : args, newTarget),
+    construct: (target, args, newTarget) =>
+      Reflect.construct(target, args.length === 0 ? [target.now()] : args, newTarget),
     apply: (target) => new target(target.now()).toString(),
   });
 }

@@ -18,6 +18,9 @@ export interface Row {
 export interface Journal {
   /** A call has its row at the time of its result. */
   readonly rows: Row[];
-  /** Commands of the debugger that do to a cluster what the run did. Each comes before the row with the index `before`. */
+  /**
+   * Commands of the debugger that do to a cluster what the run did. Each comes before the row with
+   * the index `before`.
+   */
   readonly commands: { readonly before: number; readonly line: string }[];
 }

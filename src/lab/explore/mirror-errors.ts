@@ -1,4 +1,7 @@
-/** A mirror ends when its callback throws, and reports that only through its signal. So a program that never uses it has a bug. */
+/**
+ * A mirror ends when its callback throws, and reports that only through its signal. So a program
+ * that never uses it has a bug.
+ */
 import { CLIENT_CLOSED, hasReason } from '../../client/call-errors.ts';
 import type { Mirror } from '../../client/recipes/mirror.ts';
 
@@ -28,6 +31,7 @@ export function onMirrorError(mirror: Mirror, onError: (error: MirrorError) => v
     close: { value: noteClose, configurable: true, writable: true },
   });
   signal.addEventListener('abort', () => {
-    if (!isClosed && !hasReason(signal.reason, CLIENT_CLOSED)) onError({ error: signal.reason, isHandled: () => isSignalUsed });
+    if (!isClosed && !hasReason(signal.reason, CLIENT_CLOSED))
+      onError({ error: signal.reason, isHandled: () => isSignalUsed });
   });
 }

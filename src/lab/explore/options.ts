@@ -1,4 +1,7 @@
-/** Checks the arguments of `explore`, since a mistyped option would silently change what is searched. */
+/**
+ * Checks the arguments of `explore`, since a mistyped option would silently change what is
+ * searched.
+ */
 import { didYouMean } from '../../base/text/suggest.ts';
 import type { ExploreOptions } from './api.ts';
 import { type Fault, FIRST_RELEASE, kindsOf, parseFaults } from './faults.ts';
@@ -20,7 +23,9 @@ const RULES: Readonly<Record<keyof ExploreOptions, Rule>> = {
     `an array with some of ${kindsOf('test').join(', ')}; or '${FIRST_RELEASE}'`,
     (value) =>
       value === FIRST_RELEASE ||
-      (Array.isArray(value) && value.length > 0 && value.every((kind) => kindsOf('test').includes(kind))),
+      (Array.isArray(value) &&
+        value.length > 0 &&
+        value.every((kind) => kindsOf('test').includes(kind))),
   ],
   combinations: integerFrom(0),
   seed: integerFrom(0),
@@ -37,13 +42,17 @@ const RULES: Readonly<Record<keyof ExploreOptions, Rule>> = {
 export function checkOptions(test: unknown, options: ExploreOptions): readonly Fault[] | null {
   if (typeof test !== 'function' || typeof options !== 'object' || options === null)
     throw new TypeError('The call is: await explore(async (world) => { … }, options)');
-  if (currentProgram.getStore() !== undefined) throw new TypeError('explore cannot be called inside a test that it runs.');
+  if (currentProgram.getStore() !== undefined)
+    throw new TypeError('explore cannot be called inside a test that it runs.');
   const names = Object.keys(RULES);
   for (const [name, value] of Object.entries(options)) {
     if (!names.includes(name))
-      throw new TypeError(`explore has no option '${name}': ${didYouMean(name, names) ?? `it has ${names.join(', ')}`}`);
+      throw new TypeError(
+        `explore has no option '${name}': ${didYouMean(name, names) ?? `it has ${names.join(', ')}`}`,
+      );
     const [wanted, holds] = RULES[name as keyof ExploreOptions];
-    if (value !== undefined && !holds(value)) throw new TypeError(`The option ${name} must be ${wanted}.`);
+    if (value !== undefined && !holds(value))
+      throw new TypeError(`The option ${name} must be ${wanted}.`);
   }
   return options.replay === undefined ? null : parseFaults(options.replay, 'test');
 }

@@ -1,4 +1,7 @@
-/** The programs of a run share `process` with the test runner. Their listeners end with them, and they cannot clear its exit code. */
+/**
+ * The programs of a run share `process` with the test runner. Their listeners end with them, and
+ * they cannot clear its exit code.
+ */
 import type { EventEmitter } from 'node:events';
 import { currentProgram, type ProgramContext } from './globals.ts';
 
@@ -32,7 +35,8 @@ export function isolateProcessState(): () => void {
   return () => {
     emitter.off('newListener', noteListener);
     removeOfEndedPrograms();
-    // The test may have set it to report a failure, and that cannot be told from a program's doing so.
+    // The test may have set it to report a failure, and that cannot be told from a program's doing
+    // so.
     process.exitCode ||= exitCode;
   };
 }

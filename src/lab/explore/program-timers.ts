@@ -15,9 +15,10 @@ type Callback = (...args: unknown[]) => void;
 const cancellers = new WeakMap<object, () => void>();
 
 /**
- * The timers and clocks of one program. A fake clock of @sinonjs/fake-timers keeps them, and follows the time of the simulated
- * process: it catches up whenever the program uses it, and whenever a timer is due. Each callback then gets a turn of its own in
- * that process, so it waits during a pause and never runs after a crash.
+ * The timers and clocks of one program. A fake clock of @sinonjs/fake-timers keeps them, and
+ * follows the time of the simulated process: it catches up whenever the program uses it, and
+ * whenever a timer is due. Each callback then gets a turn of its own in that process, so it waits
+ * during a pause and never runs after a crash.
  */
 export class ProgramTimers {
   /** The longest delays of the timers so far, which faults may have to outlast. */
@@ -48,9 +49,16 @@ export class ProgramTimers {
     return this.#fake;
   }
 
-  set(kind: 'timeout' | 'interval' | 'immediate', callback: Callback, delay: unknown, args: readonly unknown[]): NodeJS.Timeout {
+  set(
+    kind: 'timeout' | 'interval' | 'immediate',
+    callback: Callback,
+    delay: unknown,
+    args: readonly unknown[],
+  ): NodeJS.Timeout {
     if (typeof callback !== 'function')
-      throw Object.assign(new TypeError('The callback of a timer must be a function.'), { code: 'ERR_INVALID_ARG_TYPE' });
+      throw Object.assign(new TypeError('The callback of a timer must be a function.'), {
+        code: 'ERR_INVALID_ARG_TYPE',
+      });
     const isValid = Number(delay) >= 1 && Number(delay) <= LONGEST_DELAY_MS;
     const timeoutMs = isValid ? Math.trunc(Number(delay)) : 1;
     const delayMs = kind === 'immediate' ? 0 : timeoutMs;
@@ -62,8 +70,11 @@ export class ProgramTimers {
       this.longestFiredMs = Math.max(this.longestFiredMs, delayMs);
       // An interval starts again only when it fires, so it fires once after a pause.
       if (kind === 'interval') handle.refresh();
-      // The simulator's events run inside a promise. After a tick, as after a real timer, further ticks come before promises.
-      process.nextTick(() => scope.runInAsyncScope(() => this.#inContext(() => callback.apply(handle, [...args]))));
+      // The simulator's events run inside a promise. After a tick, as after a real timer, further
+      // ticks come before promises.
+      process.nextTick(() =>
+        scope.runInAsyncScope(() => this.#inContext(() => callback.apply(handle, [...args]))),
+      );
     };
     const onDue = (): void => {
       cancelTurn = this.#process.after(0, () => this.#pending.delete(Number(handle)) && fire());
@@ -93,13 +104,21 @@ export class ProgramTimers {
 
   /** Returns false if the timer is not a virtual one. */
   clear(handle: unknown): boolean {
-    const cancel = typeof handle === 'object' ? cancellers.get(Object(handle)) : this.#pending.get(Number(handle));
+    const cancel =
+      typeof handle === 'object'
+        ? cancellers.get(Object(handle))
+        : this.#pending.get(Number(handle));
     cancel?.();
     return cancel !== undefined;
   }
 
   /** Like `setTimeout` and `setImmediate` of node:timers/promises. */
-  wait<T>(kind: 'timeout' | 'immediate', delay: unknown, value: T, signal?: AbortSignal): Promise<T> {
+  wait<T>(
+    kind: 'timeout' | 'immediate',
+    delay: unknown,
+    value: T,
+    signal?: AbortSignal,
+  ): Promise<T> {
     return new Promise((resolve, reject) => {
       const abort = (): void => {
         timer.close();
@@ -115,7 +134,10 @@ export class ProgramTimers {
     });
   }
 
-  /** Like `setInterval` of node:timers/promises, which keeps the ticks that come while the loop's body runs. */
+  /**
+   * Like `setInterval` of node:timers/promises, which keeps the ticks that come while the loop's
+   * body runs.
+   */
   async *repeat<T>(delay: unknown, value: T, signal?: AbortSignal): AsyncGenerator<T> {
     let dueTicks = 0;
     let changed = Promise.withResolvers<void>();

@@ -68,10 +68,11 @@ interface Wait {
 const currentCall = new AsyncLocalStorage<CallOrigin>();
 
 /**
- * One process of a user's application, from its start to its crash: a simulated machine, the published client and virtual
- * timers. The run gives `client` to the user's code, and calls that code through `inContext`. Each call passes through `call` or
- * `receive`, which let the host inject faults before it and after its result, and hold it while the process is paused. Every
- * request of the client passes through the tap, whichever method has sent it.
+ * One process of a user's application, from its start to its crash: a simulated machine, the
+ * published client and virtual timers. The run gives `client` to the user's code, and calls that
+ * code through `inContext`. Each call passes through `call` or `receive`, which let the host inject
+ * faults before it and after its result, and hold it while the process is paused. Every request of
+ * the client passes through the tap, whichever method has sent it.
  */
 export class Program implements ProgramContext, CallTracer {
   readonly name: string;
@@ -129,7 +130,9 @@ export class Program implements ProgramContext, CallTracer {
 
   /** A program that has ended or is paused may have had no chance to notice the error. */
   get unhandledMirrorError(): MirrorError | undefined {
-    return this.isAlive && !this.#process.isPaused ? this.#mirrorErrors.find((each) => !each.isHandled()) : undefined;
+    return this.isAlive && !this.#process.isPaused
+      ? this.#mirrorErrors.find((each) => !each.isHandled())
+      : undefined;
   }
 
   inContext(run: () => void): void {
@@ -155,7 +158,9 @@ export class Program implements ProgramContext, CallTracer {
     };
   }
 
-  /** No code of the program runs after this: its timers do not fire, and its calls do not return. */
+  /**
+   * No code of the program runs after this: its timers do not fire, and its calls do not return.
+   */
   exit(): void {
     this.#process.end();
     this.#host.cluster.network.ports.abandon(this.#process, false);
@@ -194,7 +199,8 @@ export class Program implements ProgramContext, CallTracer {
   noteMirror(mirror: Mirror, { site, text }: CallOrigin): void {
     onMirrorError(mirror, (ended) => {
       this.#mirrorErrors.push(ended);
-      if (this.isAlive) this.#host.record({ text: `its ${text} ends with ${describeError(ended.error)}`, site });
+      if (this.isAlive)
+        this.#host.record({ text: `its ${text} ends with ${describeError(ended.error)}`, site });
     });
   }
 
@@ -210,19 +216,32 @@ export class Program implements ProgramContext, CallTracer {
     }
   }
 
-  receive<T>(text: string, site: Site, arrival: Promise<T>, describe: (value: T) => string): Promise<T> {
+  receive<T>(
+    text: string,
+    site: Site,
+    arrival: Promise<T>,
+    describe: (value: T) => string,
+  ): Promise<T> {
     return this.#await({ text, site }, arrival, describe, () => this.#host.nextNumber());
   }
 
-  deliver(text: string, site: Site, results: readonly string[], callback: () => unknown): Promise<unknown> {
-    for (const result of results) this.#noteResult({ text, site }, result, () => this.#host.nextNumber());
+  deliver(
+    text: string,
+    site: Site,
+    results: readonly string[],
+    callback: () => unknown,
+  ): Promise<unknown> {
+    for (const result of results)
+      this.#noteResult({ text, site }, result, () => this.#host.nextNumber());
     return this.#whenRunning(async () => callback());
   }
 
   /** Calls `run` now, or after the pause. It keeps the caller's AsyncLocalStorage either way. */
   #whenRunning<T>(run: () => Promise<T>): Promise<T> {
     const scope = new AsyncResource('ProgramCall');
-    return new Promise((resolve) => this.#process.enter(() => scope.runInAsyncScope(() => this.inContext(() => resolve(run())))));
+    return new Promise((resolve) =>
+      this.#process.enter(() => scope.runInAsyncScope(() => this.inContext(() => resolve(run())))),
+    );
   }
 
   #noteResult({ text, input, site }: Wait, result: string, numberOf: () => number): void {
@@ -232,30 +251,43 @@ export class Program implements ProgramContext, CallTracer {
     this.#host.faults?.afterResult(this, number, { text, site });
   }
 
-  async #await<T>(wait: Wait, outcome: Promise<T>, describe: (value: T) => string, numberOf: () => number): Promise<T> {
+  async #await<T>(
+    wait: Wait,
+    outcome: Promise<T>,
+    describe: (value: T) => string,
+    numberOf: () => number,
+  ): Promise<T> {
     this.waits.add(wait);
-    const result = await outcome.then(describe, (error: unknown) => `throws ${describeError(error)}`);
+    const result = await outcome.then(
+      describe,
+      (error: unknown) => `throws ${describeError(error)}`,
+    );
     this.waits.delete(wait);
     this.#noteResult(wait, result, numberOf);
     await new Promise<void>((resolve) => this.#process.enter(resolve));
     return outcome;
   }
 
-  /** The client calls the user's callbacks from its timers and sockets, so those must run in the program's context too. */
+  /**
+   * The client calls the user's callbacks from its timers and sockets, so those must run in the
+   * program's context too.
+   */
   #connect(): ClusterClient {
     const { endpoints, runtime } = this.machine;
     const bound =
       <Args extends unknown[]>(run: (...args: Args) => void) =>
       (...args: Args): void =>
         this.inContext(() => run(...args));
-    const after = (ms: number, run: () => void): (() => void) => runtime.clock.after(ms, bound(run));
+    const after = (ms: number, run: () => void): (() => void) =>
+      runtime.clock.after(ms, bound(run));
     const tapped = withTap(this.machine.dial, this.#tap);
     const dial: NodeDialer = (options) => {
       const lagging = new DelayQueue(runtime.clock);
       const notify = bound(options.onNotification);
       const onNotification = (method: string, params: unknown): void => {
         const lagMs = this.#watchesLagUntil - runtime.clock.now();
-        if (method === 'kv.event' && (lagMs > 0 || lagging.length > 0)) lagging.add(lagMs, 0, () => notify(method, params));
+        if (method === 'kv.event' && (lagMs > 0 || lagging.length > 0))
+          lagging.add(lagMs, 0, () => notify(method, params));
         else notify(method, params);
       };
       const onClose = bound(() => {

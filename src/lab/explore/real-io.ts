@@ -7,7 +7,10 @@ const REAL_TIMER = 'a real timer';
 /** By the types of Node's asynchronous resources. */
 const REAL_IO: readonly (readonly [type: RegExp, what: string])[] = [
   [/^(?:FSREQ|FILEHANDLE)/, 'a file operation'],
-  [/^(?:TCP|UDP|TLS|HTTP|GETADDRINFO|GETNAMEINFO|QUERYWRAP|PIPECONNECT|UNDICI)/, 'a network operation'],
+  [
+    /^(?:TCP|UDP|TLS|HTTP|GETADDRINFO|GETNAMEINFO|QUERYWRAP|PIPECONNECT|UNDICI)/,
+    'a network operation',
+  ],
   [/^(?:PROCESSWRAP|WORKER)/, 'another process or thread'],
   // The synchronous functions for random bytes create a resource too.
   [/^(?:ZLIB|(?!RANDOMBYTES)[A-Z0-9]+REQUEST)$/, "a job in Node's thread pool"],
@@ -23,12 +26,17 @@ const TIMER_ADVICE = [
 export function adviseOnRealIo(sentences: readonly string[]): readonly string[] {
   const isTimer = (sentence: string): boolean => sentence.includes(REAL_TIMER);
   return [
-    ...(sentences.every(isTimer) ? [] : ['Replace it with a fake in memory, or do it before explore().']),
+    ...(sentences.every(isTimer)
+      ? []
+      : ['Replace it with a fake in memory, or do it before explore().']),
     ...(sentences.some(isTimer) ? TIMER_ADVICE : []),
   ];
 }
 
-/** Records the real I/O of programs until the returned function is called. It slows a run down, so few runs use it. */
+/**
+ * Records the real I/O of programs until the returned function is called. It slows a run down, so
+ * few runs use it.
+ */
 export function watchRealIo(): () => void {
   const init = (_id: number, type: string): void => {
     const program = type === 'PROMISE' ? undefined : currentProgram.getStore();

@@ -9,13 +9,15 @@ const MARKER = new Error(
 );
 
 /**
- * An unhandled rejection ends a real process. That of a simulated one must end only its program, and must not reach the test
- * runner. Only Node knows whether a rejection is handled, so this class takes the events about programs' promises out of
- * `process.emit` for the length of a run. All other events pass. A listener would not do, since the runner's own listener would
- * still get the event.
+ * An unhandled rejection ends a real process. That of a simulated one must end only its program,
+ * and must not reach the test runner. Only Node knows whether a rejection is handled, so this class
+ * takes the events about programs' promises out of `process.emit` for the length of a run. All
+ * other events pass. A listener would not do, since the runner's own listener would still get the
+ * event.
  *
- * Node reports rejections when no tick and no promise is left to run, before it returns to the event loop. `settle` waits for
- * that moment with a rejection of its own. So a run never lets real I/O complete.
+ * Node reports rejections when no tick and no promise is left to run, before it returns to the
+ * event loop. `settle` waits for that moment with a rejection of its own. So a run never lets real
+ * I/O complete.
  */
 export class RejectionCatcher {
   readonly stop: () => void;
@@ -31,7 +33,8 @@ export class RejectionCatcher {
     // Code that wraps `process.emit` during the run may keep the proxy.
     let isActive = true;
     const emit = new Proxy(realProcess.emit, {
-      apply: (original, self, args) => (isActive && this.#takes(args)) || Reflect.apply(original, self, args),
+      apply: (original, self, args) =>
+        (isActive && this.#takes(args)) || Reflect.apply(original, self, args),
     });
     const restore = replaceProperty(realProcess, 'emit', emit);
     this.stop = () => {
@@ -41,7 +44,10 @@ export class RejectionCatcher {
     };
   }
 
-  /** Resolves when all ticks and promises have run, and each unhandled rejection has ended its program. */
+  /**
+   * Resolves when all ticks and promises have run, and each unhandled rejection has ended its
+   * program.
+   */
   readonly settle = async (): Promise<void> => {
     do {
       this.#hasCaught = false;
@@ -58,10 +64,14 @@ export class RejectionCatcher {
         return this.#takesRejection(subject, Object(detail));
       case 'rejectionHandled':
         return this.#owners.has(Object(subject));
-      // With --unhandled-rejections=strict or warn, Node also reports each rejection in one of these ways.
+      // With --unhandled-rejections=strict or warn, Node also reports each rejection in one of
+      // these ways.
       case 'uncaughtException':
       case 'uncaughtExceptionMonitor':
-        return subject === MARKER || (detail === 'unhandledRejection' && currentProgram.getStore() !== undefined);
+        return (
+          subject === MARKER ||
+          (detail === 'unhandledRejection' && currentProgram.getStore() !== undefined)
+        );
       case 'warning':
         return Object(subject).name === 'UnhandledPromiseRejectionWarning';
       default:

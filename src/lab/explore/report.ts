@@ -20,7 +20,8 @@ const CELL_LINE = /\S.{0,47}(?= |$)|\S{1,48}/gu;
 const KEPT = { first: 5, aroundFault: 8, last: 15 };
 
 export function describeFailure(failure: RunFailure): readonly string[] {
-  if (failure.type !== 'error') return [failure.reason, ...failure.waits.map((wait) => `  ${wait}`)];
+  if (failure.type !== 'error')
+    return [failure.reason, ...failure.waits.map((wait) => `  ${wait}`)];
   const { advice, error, program } = failure;
   const { name, message = String(error) } = Object(error);
   const place = sourceLineOf(Object(error));
@@ -32,8 +33,14 @@ export function describeFailure(failure: RunFailure): readonly string[] {
   ];
 }
 
-/** Names the faults of a failed run that may be longer than the test assumes, each with the option that avoids it. */
-export function describeLongFaults({ faultLengths, shortestUnrenewedLeaseMs: leaseMs }: RunResult): readonly string[] {
+/**
+ * Names the faults of a failed run that may be longer than the test assumes, each with the option
+ * that avoids it.
+ */
+export function describeLongFaults({
+  faultLengths,
+  shortestUnrenewedLeaseMs: leaseMs,
+}: RunResult): readonly string[] {
   return faultLengths.flatMap(({ elapsedMs, kind, ms, usualMs }) => {
     const isStretched = ms > usualMs;
     if (!isStretched && elapsedMs < leaseMs) return [];
@@ -41,7 +48,9 @@ export function describeLongFaults({ faultLengths, shortestUnrenewedLeaseMs: lea
       ? `was stretched from ${formatDuration(usualMs)} to ${formatDuration(ms)}, to outlast a lease, deadline or timer`
       : `lasted ${formatDuration(elapsedMs)}, which is enough for an unrenewed lease of ${formatDuration(leaseMs)} to expire`;
     const obeysOutageMs = HOLD_KINDS.includes(kind) || (kind === 'outage' && isStretched);
-    const remedy = obeysOutageMs ? 'limit it with the option outageMs' : `leave '${kind}' out of the option faults`;
+    const remedy = obeysOutageMs
+      ? 'limit it with the option outageMs'
+      : `leave '${kind}' out of the option faults`;
     return `The fault ${kind} ${length}. If the test assumes shorter faults, ${remedy}.`;
   });
 }
@@ -56,11 +65,17 @@ export function describeSpared(
       (name) =>
         `The program ${name} was never crashed after its main had returned. If it is a service, pass { service: true } to world.spawn.`,
     ),
-    ...idle.map((name) => `The program ${name} has not used its client, so no fault was aimed at it.`),
-    ...[...exitCodes].flatMap(([name, code]) =>
-      code === 0 ? [] : `The program ${name} has exited with code ${code} in the run without faults.`,
+    ...idle.map(
+      (name) => `The program ${name} has not used its client, so no fault was aimed at it.`,
     ),
-    ...(sharedExitCode === 0 ? [] : [`A program has set process.exitCode to ${sharedExitCode} in the run without faults.`]),
+    ...[...exitCodes].flatMap(([name, code]) =>
+      code === 0
+        ? []
+        : `The program ${name} has exited with code ${code} in the run without faults.`,
+    ),
+    ...(sharedExitCode === 0
+      ? []
+      : [`A program has set process.exitCode to ${sharedExitCode} in the run without faults.`]),
   ];
 }
 
@@ -71,10 +86,13 @@ export function describeCaughtExits({ caughtExits }: RunResult): readonly string
   );
 }
 
-/** What the test has done that virtual time does not cover, and that may have decided the outcome. */
+/**
+ * What the test has done that virtual time does not cover, and that may have decided the outcome.
+ */
 export function describeCaveats({ overriddenGlobal, realIo }: RunResult): readonly string[] {
   const lines = realIo.map((sentence) => `  ${sentence}`);
-  if (lines.length > 0) lines.unshift('Real I/O never finishes in virtual time, which may have decided this result.');
+  if (lines.length > 0)
+    lines.unshift('Real I/O never finishes in virtual time, which may have decided this result.');
   lines.push(...adviseOnRealIo(realIo));
   if (overriddenGlobal !== null)
     lines.push(
@@ -87,7 +105,10 @@ export function describeRow({ program, call, text, result }: Row): string {
   return `${program}${call === null ? '' : `#${call}`} ${text}${result === null ? '' : `: ${result}`}`;
 }
 
-/** Leaves out the repetitions of loops, and then the rows that are far from a fault and from the end. */
+/**
+ * Leaves out the repetitions of loops, and then the rows that are far from a fault and from the
+ * end.
+ */
 export function selectRows(rows: readonly Row[]): readonly Row[] {
   if (rows.length <= MAX_ROWS) return rows;
   const counts = new Map<string, number>();
@@ -99,8 +120,11 @@ export function selectRows(rows: readonly Row[]): readonly Row[] {
   });
   if (distinct.length <= MAX_ROWS) return distinct;
   const faults = distinct.flatMap(({ isFault }, at) => (isFault ? [at] : []));
-  const isNearFault = (at: number): boolean => faults.some((fault) => Math.abs(at - fault) <= KEPT.aroundFault);
-  return distinct.filter((_, at) => at < KEPT.first || at >= distinct.length - KEPT.last || isNearFault(at));
+  const isNearFault = (at: number): boolean =>
+    faults.some((fault) => Math.abs(at - fault) <= KEPT.aroundFault);
+  return distinct.filter(
+    (_, at) => at < KEPT.first || at >= distinct.length - KEPT.last || isNearFault(at),
+  );
 }
 
 /** The cells of each line of a row. A long call or result continues on the next lines. */
@@ -108,7 +132,8 @@ function cellsOf({ atMs, program, call, text, result, site }: Row): readonly (re
   const start = [formatPreciseTime(atMs), `${program}${call === null ? '' : `#${call}`}`];
   // Sentences do not widen the columns of the calls.
   if (result === null) return [[...start, '', '', '']];
-  const wrap = (cell: string): readonly string[] => escapeForTerminal(cell).match(CELL_LINE) ?? [''];
+  const wrap = (cell: string): readonly string[] =>
+    escapeForTerminal(cell).match(CELL_LINE) ?? [''];
   const calls = wrap(text);
   const results = wrap(result);
   return Array.from({ length: Math.max(calls.length, results.length) }, (_, at) => {
@@ -131,7 +156,10 @@ export function formatRows(rows: readonly Row[]): readonly string[] {
       omitted += 1;
       continue;
     }
-    if (omitted > 0) lines.push(`   ${' '.repeat(head.indexOf('program'))}(${formatCountWithNoun(omitted, 'more row')})`);
+    if (omitted > 0)
+      lines.push(
+        `   ${' '.repeat(head.indexOf('program'))}(${formatCountWithNoun(omitted, 'more row')})`,
+      );
     omitted = 0;
     const [cells = '', ...continued] = aligned.splice(0, shown.get(row)?.length);
     const place = sourceLineOf(row.site);
@@ -144,26 +172,40 @@ export function formatRows(rows: readonly Row[]): readonly string[] {
   return lines.map((line) => escapeForTerminal(line.trimEnd()));
 }
 
-/** Whether two runs made the same calls at the same times. Keys and values may differ, as they do with random ids. */
+/**
+ * Whether two runs made the same calls at the same times. Keys and values may differ, as they do
+ * with random ids.
+ */
 export function haveSameCalls(first: readonly Row[], second: readonly Row[]): boolean {
   const outline = (rows: readonly Row[]): string =>
-    rows.map(({ atMs, program, call, text }) => `${atMs} ${program} ${call} ${text.split(' ', 1)[0]}`).join('\n');
+    rows
+      .map(({ atMs, program, call, text }) => `${atMs} ${program} ${call} ${text.split(' ', 1)[0]}`)
+      .join('\n');
   return outline(first) === outline(second);
 }
 
 /** Returns null if two runs did the same. */
-export function describeDifference(first: readonly Row[], second: readonly Row[]): readonly string[] | null {
+export function describeDifference(
+  first: readonly Row[],
+  second: readonly Row[],
+): readonly string[] | null {
   const describe = (row: Row | undefined): string =>
     row === undefined
       ? 'nothing more'
       : `${describeRow(row)}, at ${formatPreciseTime(row.atMs)}  ${sourceLineOf(row.site)}`.trimEnd();
   const differs = (row: Row, other: Row | undefined): boolean =>
-    row.atMs !== other?.atMs || row.input !== other.input || describeRow(row) !== describeRow(other);
+    row.atMs !== other?.atMs ||
+    row.input !== other.input ||
+    describeRow(row) !== describeRow(other);
   const found = first.findIndex((row, at) => differs(row, second[at]));
   const at = found < 0 ? first.length : found;
   if (at >= Math.max(first.length, second.length)) return null;
   const one = describe(first[at]);
   const other = describe(second[at]);
-  const inputOf = (row: Row | undefined): string => (one === other ? `  with ${row?.input?.slice(0, MAX_INPUT_LENGTH)}` : '');
-  return [`  one run:   ${one}${inputOf(first[at])}`, `  the other: ${other}${inputOf(second[at])}`];
+  const inputOf = (row: Row | undefined): string =>
+    one === other ? `  with ${row?.input?.slice(0, MAX_INPUT_LENGTH)}` : '';
+  return [
+    `  one run:   ${one}${inputOf(first[at])}`,
+    `  the other: ${other}${inputOf(second[at])}`,
+  ];
 }

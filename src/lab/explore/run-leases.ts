@@ -1,8 +1,9 @@
 import { MAX_FAULT_MS } from './faults.ts';
 
 /**
- * The leases of one run, known by their TTLs. A renewed lease stands for the life of a program, so a fault should outlast it.
- * Any other lease may only let a key expire, and a test rightly expects that key to exist until then.
+ * The leases of one run, known by their TTLs. A renewed lease stands for the life of a program, so
+ * a fault should outlast it. Any other lease may only let a key expire, and a test rightly expects
+ * that key to exist until then.
  */
 export class RunLeases {
   /** After a fault, a program may have to wait this long for the lease of a crashed one. */

@@ -1,6 +1,6 @@
 /**
- * Saves a run for the debugger. The user's code cannot run there. So the file narrates the calls, and repeats
- * on a new cluster what they did to the keys and to the leader.
+ * Saves a run for the debugger. The user's code cannot run there. So the file narrates the calls,
+ * and repeats on a new cluster what they did to the keys and to the leader.
  */
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -16,16 +16,21 @@ import { sourceLineOf } from './source-line.ts';
 export const MAX_COMMANDS = 300;
 
 export function formatSavedRun({ commands, rows }: Journal, verdict: string): string {
-  const say = (text: string): string => `say ${escapeForTerminal(text.replace(/\s+/g, ' ').trim())}`;
+  const say = (text: string): string =>
+    `say ${escapeForTerminal(text.replace(/\s+/g, ' ').trim())}`;
   const shown = new Set(selectRows(rows));
   const commandsBefore = Map.groupBy(commands.slice(0, MAX_COMMANDS), ({ before }) => before);
-  const linesBefore = (at: number): readonly string[] => (commandsBefore.get(at) ?? []).map(({ line }) => line);
+  const linesBefore = (at: number): readonly string[] =>
+    (commandsBefore.get(at) ?? []).map(({ line }) => line);
   const story = rows.flatMap((row, at) => {
     const place = sourceLineOf(row.site);
     const text = `${formatPreciseTime(row.atMs)}: ${row.isFault ? 'FAULT: ' : ''}${describeRow(row)}${place && ` (${place})`}`;
     return [...linesBefore(at), ...(shown.has(row) ? [say(text)] : [])];
   });
-  const cut = commands.length > MAX_COMMANDS ? [say(`Only the first ${MAX_COMMANDS} changes were repeated.`)] : [];
+  const cut =
+    commands.length > MAX_COMMANDS
+      ? [say(`Only the first ${MAX_COMMANDS} changes were repeated.`)]
+      : [];
   const lines = [
     '# A failure that explore has found',
     '# Open it with raftkv-tui debug. It states no expected output, so it is not a test for raftkv-tui scenario.',
@@ -40,7 +45,10 @@ export function formatSavedRun({ commands, rows }: Journal, verdict: string): st
 
 /** Returns the path. Without a `file`, it is in a new temporary folder. */
 export function saveRun(text: string, file: string | undefined): string {
-  const path = file === undefined ? join(mkdtempSync(join(tmpdir(), 'raftkv-explore-')), 'failure.txt') : resolve(file);
+  const path =
+    file === undefined
+      ? join(mkdtempSync(join(tmpdir(), 'raftkv-explore-')), 'failure.txt')
+      : resolve(file);
   writeFileSync(path, text);
   return path;
 }

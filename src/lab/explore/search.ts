@@ -3,16 +3,32 @@ import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { shrinkList } from '../sim/shrink-list.ts';
 import { Coverage, listPlaces, type Mark } from './coverage.ts';
 import type { FaultSchedule, Opening } from './fault-schedule.ts';
-import { FAULT_KINDS, type Fault, type FaultKind, formatFaults, isSameFault, resizedMsOf } from './faults.ts';
+import {
+  FAULT_KINDS,
+  type Fault,
+  type FaultKind,
+  formatFaults,
+  isSameFault,
+  resizedMsOf,
+} from './faults.ts';
 
 const MAX_COMBINED_FAULTS = 3;
 const MAX_SHRINK_RUNS = 20;
 const MAX_DRAWN_DELAY_MS = 30;
-/** A small program has fewer combinations than were asked for. The search then ends after this many draws for each. */
+/**
+ * A small program has fewer combinations than were asked for. The search then ends after this many
+ * draws for each.
+ */
 const DRAWS_PER_COMBINATION = 10;
-/** A combination uses only the next few repetitions at a place, so that a loop does not crowd out the other places. */
+/**
+ * A combination uses only the next few repetitions at a place, so that a loop does not crowd out
+ * the other places.
+ */
 const COMBINED_REPETITIONS = 3;
-/** Up to this length, a hold takes about as long as other faults do, so it keeps its turn among them. */
+/**
+ * Up to this length, a hold takes about as long as other faults do, so it keeps its turn among
+ * them.
+ */
 const SHORT_HOLD_MS = 5_000;
 
 export interface SearchedRun {
@@ -27,7 +43,10 @@ export interface SearchHost<Run extends SearchedRun> {
   /** `untried` if the run has not reached its fault, although another run might. */
   judge(run: Run): Mark;
   failsAlike(failed: Run, other: Run): boolean;
-  /** Names the limit that allows no further run. Only a limit that the user has set may end the first round. */
+  /**
+   * Names the limit that allows no further run. Only a limit that the user has set may end the
+   * first round.
+   */
   findLimit(isFirstRound: boolean): string | null;
 }
 
@@ -50,11 +69,13 @@ interface Parent {
 }
 
 /**
- * Chooses the faults of each run, for both forms of `explore`. The host makes a run without faults and passes it to `find`.
+ * Chooses the faults of each run, for both forms of `explore`. The host makes a run without faults
+ * and passes it to `find`.
  *
- * The first round tries each kind once at each place of that run, and the second tries the repetitions. The third tries
- * combinations. Each adds one fault to an earlier run, after that run's faults, so it also reaches the calls with which a program
- * recovers. The first two rounds end with their longest faults, which take the most time.
+ * The first round tries each kind once at each place of that run, and the second tries the
+ * repetitions. The third tries combinations. Each adds one fault to an earlier run, after that
+ * run's faults, so it also reaches the calls with which a program recovers. The first two rounds
+ * end with their longest faults, which take the most time.
  */
 export class Search<Run extends SearchedRun> {
   readonly coverage = new Coverage();
@@ -96,25 +117,35 @@ export class Search<Run extends SearchedRun> {
     this.#latePlaces = [...plain.schedule.latePlaces].filter((place) => !early.has(place));
     this.#singles = inSearchOrder(singles);
     this.#combinationsLeft = this.#host.combinations;
-    const found = (await this.#trySingles()) ?? (this.limit === null ? await this.#combine() : null);
+    const found =
+      (await this.#trySingles()) ?? (this.limit === null ? await this.#combine() : null);
     this.#singles = [];
     this.#combinationsLeft = 0;
     return found;
   }
 
-  /** Sentences about the faults that were cut short, and about the places that `coverage` does not know. */
+  /**
+   * Sentences about the faults that were cut short, and about the places that `coverage` does not
+   * know.
+   */
   describeOmissions(lateMoment: string): readonly string[] {
-    const shortfalls = [...this.#shortfalls].flatMap(([opening, reasons]) => reasons.map((reason) => ({ ...opening, reason })));
+    const shortfalls = [...this.#shortfalls].flatMap(([opening, reasons]) =>
+      reasons.map((reason) => ({ ...opening, reason })),
+    );
     const sentences = [...Map.groupBy(shortfalls, ({ reason }) => reason)].map(([reason, all]) => {
       const kinds = FAULT_KINDS.filter((kind) => all.some(({ fault }) => fault.kind === kind));
       const places = formatCountWithNoun(new Set(all.map(({ place }) => place)).size, 'place');
       return `Faults were cut short at ${places} (${kinds.join(', ')}). ${reason}`;
     });
     if (this.#latePlaces.length > 0)
-      sentences.push(`No fault starts after ${lateMoment}, so these places were left out: ${listPlaces(this.#latePlaces)}.`);
+      sentences.push(
+        `No fault starts after ${lateMoment}, so these places were left out: ${listPlaces(this.#latePlaces)}.`,
+      );
     const recoveries = this.#recoveryCoverage.untriedInProgram.map(({ place }) => place);
     if (recoveries.length > 0)
-      sentences.push(`Some faults fit only after another one, and no combination has tried them at: ${listPlaces(recoveries)}.`);
+      sentences.push(
+        `Some faults fit only after another one, and no combination has tried them at: ${listPlaces(recoveries)}.`,
+      );
     return sentences;
   }
 
@@ -149,7 +180,11 @@ export class Search<Run extends SearchedRun> {
       if (!this.#host.allows(opening.fault)) return null;
       this.singleFaults.total += 1;
     }
-    for (let attempts = isFirstRound ? 2 : 1; attempts > 0 && this.#mayRun(isFirstRound); attempts -= 1) {
+    for (
+      let attempts = isFirstRound ? 2 : 1;
+      attempts > 0 && this.#mayRun(isFirstRound);
+      attempts -= 1
+    ) {
       const { mark, ...found } = await this.#try([opening.fault], original === undefined);
       if (mark === 'untried') continue;
       this.coverage.note(opening, mark);
@@ -160,19 +195,29 @@ export class Search<Run extends SearchedRun> {
     return null;
   }
 
-  /** A fault of the wrong length is repeated once at the end of its round. Until then, its reasons count. */
-  #noteShortfalls({ opening, repetition, original }: RankedOpening, { shortfalls }: FaultSchedule): void {
+  /**
+   * A fault of the wrong length is repeated once at the end of its round. Until then, its reasons
+   * count.
+   */
+  #noteShortfalls(
+    { opening, repetition, original }: RankedOpening,
+    { shortfalls }: FaultSchedule,
+  ): void {
     const reasons = shortfalls.flatMap(({ reason }) => reason ?? []);
     this.#shortfalls.set(original ?? opening, reasons);
     const fault = shortfalls.find(({ resized }) => resized !== undefined)?.resized;
     if (fault === undefined || original !== undefined) return;
     const comesBefore = (other: RankedOpening): boolean =>
-      (repetition > 0 || other.repetition === 0) && resizedMsOf(other.opening.fault) <= resizedMsOf(fault);
+      (repetition > 0 || other.repetition === 0) &&
+      resizedMsOf(other.opening.fault) <= resizedMsOf(fault);
     const at = this.#singles.findLastIndex(comesBefore) + 1;
     this.#singles.splice(at, 0, { opening: { ...opening, fault }, repetition, original: opening });
   }
 
-  /** Every other combination strikes a place that only a fault brings about, while there are such places. */
+  /**
+   * Every other combination strikes a place that only a fault brings about, while there are such
+   * places.
+   */
   async #combine(): Promise<Found<Run> | null> {
     const random = createSeededRandom(this.#host.seed).fork('combinations');
     const pick = <T>(items: readonly T[]): T | undefined => items[random.integer(0, items.length)];
@@ -180,7 +225,10 @@ export class Search<Run extends SearchedRun> {
       const parent = pick(this.#parents);
       const added = pick(parent?.later ?? [])?.fault;
       if (parent === undefined || added === undefined) return undefined;
-      return [...parent.faults, added.kind === 'delay' ? { ...added, ms: random.integer(1, MAX_DRAWN_DELAY_MS) } : added];
+      return [
+        ...parent.faults,
+        added.kind === 'delay' ? { ...added, ms: random.integer(1, MAX_DRAWN_DELAY_MS) } : added,
+      ];
     };
     const wanted = this.#host.combinations;
     const seen = new Set<string>();
@@ -193,14 +241,18 @@ export class Search<Run extends SearchedRun> {
       this.#combinationsLeft -= 1;
       const { hits, openings } = found.run.schedule;
       for (const opening of openings)
-        if (hits.some(({ fault }) => isSameFault(fault, opening.fault))) this.#recoveryCoverage.note(opening, 'passed');
+        if (hits.some(({ fault }) => isSameFault(fault, opening.fault)))
+          this.#recoveryCoverage.note(opening, 'passed');
       if (mark !== 'untried') this.combinations += 1;
       if (mark === 'failed') return found;
     }
     return null;
   }
 
-  async #try(faults: readonly Fault[], canBeExtended: boolean): Promise<Found<Run> & { readonly mark: Mark }> {
+  async #try(
+    faults: readonly Fault[],
+    canBeExtended: boolean,
+  ): Promise<Found<Run> & { readonly mark: Mark }> {
     const run = await this.#host.run(faults);
     if (canBeExtended) this.#noteParent(faults, run.schedule);
     return { faults, run, mark: this.#host.judge(run) };
@@ -209,7 +261,8 @@ export class Search<Run extends SearchedRun> {
   #noteParent(faults: readonly Fault[], { hits, openings }: FaultSchedule): void {
     const lastHit = hits.at(-1);
     if (lastHit === undefined) return;
-    const isLater = ({ atMs, fault }: Opening): boolean => atMs >= lastHit.atMs && !faults.some((own) => isSameFault(own, fault));
+    const isLater = ({ atMs, fault }: Opening): boolean =>
+      atMs >= lastHit.atMs && !faults.some((own) => isSameFault(own, fault));
     const later = this.#rank(openings.filter(isLater)).flatMap(({ opening, repetition }) =>
       repetition < COMBINED_REPETITIONS ? opening : [],
     );
@@ -250,19 +303,28 @@ interface RankedOpening {
 const pairOf = ({ fault, place }: Opening): string => `${fault.kind} ${place}`;
 
 /**
- * Each round begins with its lost replies, which find the most. The other kinds then take turns, since a bug usually needs a certain
- * kind, but shows at several places. Long holds come last, in the order of their lengths.
+ * Each round begins with its lost replies, which find the most. The other kinds then take turns,
+ * since a bug usually needs a certain kind, but shows at several places. Long holds come last, in
+ * the order of their lengths.
  */
 function inSearchOrder(singles: readonly RankedOpening[]): RankedOpening[] {
-  const costOf = ({ opening }: RankedOpening): number => Math.max(opening.holdMs ?? 0, SHORT_HOLD_MS);
+  const costOf = ({ opening }: RankedOpening): number =>
+    Math.max(opening.holdMs ?? 0, SHORT_HOLD_MS);
   const kindOf = ({ opening }: RankedOpening): FaultKind => opening.fault.kind;
   const takeTurns = (round: readonly RankedOpening[]): readonly RankedOpening[] =>
     FAULT_KINDS.flatMap((kind) =>
-      round.filter((each) => kindOf(each) === kind).map((single, at) => ({ single, turn: kind === 'lose-reply' ? 0 : at })),
+      round
+        .filter((each) => kindOf(each) === kind)
+        .map((single, at) => ({ single, turn: kind === 'lose-reply' ? 0 : at })),
     )
       .toSorted((one, other) => one.turn - other.turn)
       .map(({ single }) => single)
       .toSorted((one, other) => costOf(one) - costOf(other));
-  const repeated = singles.filter(({ repetition }) => repetition > 0).toSorted((one, other) => one.repetition - other.repetition);
-  return [...takeTurns(singles.filter(({ repetition }) => repetition === 0)), ...takeTurns(repeated)];
+  const repeated = singles
+    .filter(({ repetition }) => repetition > 0)
+    .toSorted((one, other) => one.repetition - other.repetition);
+  return [
+    ...takeTurns(singles.filter(({ repetition }) => repetition === 0)),
+    ...takeTurns(repeated),
+  ];
 }

@@ -7,7 +7,10 @@ export interface Site {
   readonly stack?: string | undefined;
 }
 
-/** Reaches through the helpers, packages and frames of Node between a call and the code that wants it. */
+/**
+ * Reaches through the helpers, packages and frames of Node between a call and the code that wants
+ * it.
+ */
 const STACK_FRAMES = 40;
 
 /** The stack begins at the caller of `callee`. */
@@ -30,14 +33,22 @@ interface Frame {
 
 const knownLines = new WeakMap<Site, readonly string[]>();
 
-/** For example `queue.js:19`. A frame in the user's own files is preferred to one in a package. Empty if there is none. */
+/**
+ * For example `queue.js:19`. A frame in the user's own files is preferred to one in a package.
+ * Empty if there is none.
+ */
 export function sourceLineOf(site: Site | null): string {
   return site === null ? '' : (sourceLinesOf(site)[0] ?? '');
 }
 
-/** That line, and then its callers in the same program. Each line appears once, so a recursion does not make ever new lists. */
+/**
+ * That line, and then its callers in the same program. Each line appears once, so a recursion does
+ * not make ever new lists.
+ */
 export function sourceLinesOf(site: Site): readonly string[] {
-  const lines = knownLines.get(site) ?? [...new Set(findUserFrames(site.stack ?? '').map(formatFrame))];
+  const lines = knownLines.get(site) ?? [
+    ...new Set(findUserFrames(site.stack ?? '').map(formatFrame)),
+  ];
   knownLines.set(site, lines);
   return lines;
 }

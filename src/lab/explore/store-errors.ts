@@ -8,17 +8,29 @@ const MAX_CAUSES = 5;
 
 const abortReasons = new WeakSet<object>();
 
-/** A call that rejects with the reason of its signal has timed out, like one that reaches its deadline. */
+/**
+ * A call that rejects with the reason of its signal has timed out, like one that reaches its
+ * deadline.
+ */
 export function noteIfAborted(error: unknown, signal: AbortSignal | undefined): void {
   if (signal?.aborted === true && error === signal.reason) abortReasons.add(Object(error));
 }
 
-/** Whether the store documents the error, or its cause. An invalid argument is a bug of the program instead. */
+/**
+ * Whether the store documents the error, or its cause. An invalid argument is a bug of the program
+ * instead.
+ */
 export function isErrorOfStore(error: unknown, depth = 0): boolean {
   if (error instanceof RpcError) return error.kind !== 'INVALID_PARAMS';
   if (abortReasons.has(Object(error))) return true;
-  if (error instanceof LeaseLostError || error instanceof ClaimTimeoutError || error instanceof ClusterError) return true;
-  // `await using` joins two errors in a SuppressedError, and `Promise.any` several in an AggregateError.
+  if (
+    error instanceof LeaseLostError ||
+    error instanceof ClaimTimeoutError ||
+    error instanceof ClusterError
+  )
+    return true;
+  // `await using` joins two errors in a SuppressedError, and `Promise.any` several in an
+  // AggregateError.
   const { cause, error: last, errors, name, suppressed } = Object(error);
   const joined = name === 'SuppressedError' ? [last, suppressed] : errors;
   const parts: readonly unknown[] = Array.isArray(joined) && joined.length > 0 ? joined : [cause];

@@ -1,11 +1,28 @@
-/** The function `explore`: checks that a test can be searched, gives its runs to the search, and reports the outcome. */
+/**
+ * The function `explore`: checks that a test can be searched, gives its runs to the search, and
+ * reports the outcome.
+ */
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { formatDuration } from '../../base/text/duration.ts';
 import { quoteForUserShell } from '../../base/text/quote.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../base/text/wording.ts';
 import type { ExploreOptions, ExploreResult } from './api.ts';
-import { ExploreRun, type RunFailure, type RunResult, type RunSetting, TOO_MANY_CALLS } from './explore-run.ts';
-import { type Fault, type FaultKind, FIRST_RELEASE, formatFaults, HOLD_KINDS, PROGRAM_NAME, resizedMsOf } from './faults.ts';
+import {
+  ExploreRun,
+  type RunFailure,
+  type RunResult,
+  type RunSetting,
+  TOO_MANY_CALLS,
+} from './explore-run.ts';
+import {
+  type Fault,
+  type FaultKind,
+  FIRST_RELEASE,
+  formatFaults,
+  HOLD_KINDS,
+  PROGRAM_NAME,
+  resizedMsOf,
+} from './faults.ts';
 import { checkOptions } from './options.ts';
 import { adviseOnRealIo } from './real-io.ts';
 import {
@@ -21,8 +38,17 @@ import {
 import { formatSavedRun, saveRun } from './saved-run.ts';
 import { type Found, Search } from './search.ts';
 
-const DEFAULTS = { seed: 1, combinations: 100, budgetMs: 20_000, maxRuns: 5_000, timeoutMs: 60_000 };
-/** The virtual time of all faults with unusual lengths. A limit in real time would make the verdict depend on the machine. */
+const DEFAULTS = {
+  seed: 1,
+  combinations: 100,
+  budgetMs: 20_000,
+  maxRuns: 5_000,
+  timeoutMs: 60_000,
+};
+/**
+ * The virtual time of all faults with unusual lengths. A limit in real time would make the verdict
+ * depend on the machine.
+ */
 const MAX_RESIZED_MS = 3 * 3_600_000;
 const KINDS_AFTER_FIRST_RELEASE: readonly FaultKind[] = ['crash-before', 'lag', 'outage'];
 
@@ -33,9 +59,13 @@ const NOT_DETERMINISTIC = [
 const VARYING_DATA =
   'Some keys or values differ between runs. That is harmless for random ids, but not for state that outlives a run.';
 const LONGER_HOLDS = 'If a program relies on a longer time, set the option outageMs above it.';
-const NO_FAULT_FITS = 'explore has tried NO FAULT: none of the chosen kinds fits a call. Add kinds to the option faults.';
+const NO_FAULT_FITS =
+  'explore has tried NO FAULT: none of the chosen kinds fits a call. Add kinds to the option faults.';
 
-/** The runs of all searches take turns, since they share the globals and the process's queue of unsent frames. */
+/**
+ * The runs of all searches take turns, since they share the globals and the process's queue of
+ * unsent frames.
+ */
 let lastRun: Promise<unknown> = Promise.resolve();
 
 export class TestSearch {
@@ -43,13 +73,20 @@ export class TestSearch {
   readonly #replay: readonly Fault[] | null;
   readonly #endsAt: number;
   readonly #spared = new Set<string>();
-  /** What the faults with unusual lengths have used. They take nothing from the default budget of the others. */
+  /**
+   * What the faults with unusual lengths have used. They take nothing from the default budget of
+   * the others.
+   */
   readonly #resized = { virtualMs: 0, realMs: 0 };
   #setting: RunSetting;
   #runs = 0;
   #longestHoldMs = 0;
 
-  constructor(test: RunSetting['test'], options: ExploreOptions, createClient: RunSetting['createClient']) {
+  constructor(
+    test: RunSetting['test'],
+    options: ExploreOptions,
+    createClient: RunSetting['createClient'],
+  ) {
     this.#replay = checkOptions(test, options);
     this.#options = options;
     this.#endsAt = performance.now() + this.#number('budgetMs');
@@ -73,7 +110,10 @@ export class TestSearch {
       throw new ExploreError(
         'No program has made a call that a fault could hit. Start programs with world.spawn(), and await them before world.heal().',
       );
-    this.#setting = { ...this.#setting, timeoutMs: this.#setting.timeoutMs + Math.ceil(plain.elapsedMs / 1_000) * 1_000 };
+    this.#setting = {
+      ...this.#setting,
+      timeoutMs: this.#setting.timeoutMs + Math.ceil(plain.elapsedMs / 1_000) * 1_000,
+    };
     const search = new Search<RunResult>({
       seed: this.#setting.seed,
       combinations: this.#number('combinations'),
@@ -89,13 +129,21 @@ export class TestSearch {
     const { total, tried } = singleFaults;
     const { untried } = coverage;
     const kinds = this.#options.faults === undefined ? '' : ' of the chosen kinds';
-    const share = tried === total ? `every single fault${kinds}` : `${tried} of ${formatWithCommas(total)} single faults`;
+    const share =
+      tried === total
+        ? `every single fault${kinds}`
+        : `${tried} of ${formatWithCommas(total)} single faults`;
     const covered = `${share} at ${formatCountWithNoun(calls, 'call')}, and ${formatCountWithNoun(combinations, 'random combination')}`;
-    const firstRound = untried.length === 0 ? ', after it had tried each kind of fault at each place' : '';
+    const firstRound =
+      untried.length === 0 ? ', after it had tried each kind of fault at each place' : '';
     const cut = limit === null ? '' : ` The search was CUT SHORT by ${limit}${firstRound}.`;
     const head =
-      total === 0 ? NO_FAULT_FITS : `explore found no failure in ${formatCountWithNoun(this.#runs, 'run')}: ${covered}.${cut}`;
-    const unfinished = plain.unfinished.map((name) => `The program ${name} was still running when the test returned.`);
+      total === 0
+        ? NO_FAULT_FITS
+        : `explore found no failure in ${formatCountWithNoun(this.#runs, 'run')}: ${covered}.${cut}`;
+    const unfinished = plain.unfinished.map(
+      (name) => `The program ${name} was still running when the test returned.`,
+    );
     const varying = describeDifference(plain.rows, second.rows) === null ? [] : [VARYING_DATA];
     const omissions = [
       ...describeSpared(plain, this.#triesCrashes() ? this.#spared : new Set()),
@@ -111,7 +159,15 @@ export class TestSearch {
       ...varying,
       ...describeCaveats(plain),
     ].join('\n');
-    return this.#pass({ calls, singleFaults, combinations, untried, omissions, isComplete: limit === null, summary });
+    return this.#pass({
+      calls,
+      singleFaults,
+      combinations,
+      untried,
+      omissions,
+      isComplete: limit === null,
+      summary,
+    });
   }
 
   async #repeat(faults: readonly Fault[]): Promise<ExploreResult> {
@@ -142,17 +198,24 @@ export class TestSearch {
     const again = await this.#run(faults, true);
     this.#assertSame(faults, best, again);
     const count = formatCountWithNoun(faults.length, 'fault');
-    return this.#explain(faults, again, `Found in run ${foundIn} of the search, and reduced to ${count}.`);
+    return this.#explain(
+      faults,
+      again,
+      `Found in run ${foundIn} of the search, and reduced to ${count}.`,
+    );
   }
 
   #assertSame(faults: readonly Fault[], first: RunResult, second: RunResult): void {
     const outcomeOf = ({ failure }: RunResult): string =>
       failure === null ? 'passes' : `fails with ${describeFailure(failure)[0]}`;
     const hasSameOutcome = (first.failure === null) === (second.failure === null);
-    const outcomes = hasSameOutcome ? null : [`  one run ${outcomeOf(first)}`, `  the other ${outcomeOf(second)}`];
+    const outcomes = hasSameOutcome
+      ? null
+      : [`  one run ${outcomeOf(first)}`, `  the other ${outcomeOf(second)}`];
     const difference = describeDifference(first.rows, second.rows) ?? outcomes;
     if (difference === null) return;
-    if (hasSameOutcome && first.overriddenGlobal === null && haveSameCalls(first.rows, second.rows)) return;
+    if (hasSameOutcome && first.overriddenGlobal === null && haveSameCalls(first.rows, second.rows))
+      return;
     const head = `The test is not deterministic. Two runs with ${formatFaults(faults)} first differ here:`;
     const advice = first.overriddenGlobal === null ? NOT_DETERMINISTIC : describeCaveats(first);
     throw new ExploreError([head, ...difference, ...advice].join('\n'));
@@ -161,7 +224,8 @@ export class TestSearch {
   #explain(faults: readonly Fault[], result: RunResult, origin: string): Error {
     const failure = result.failure as RunFailure;
     const verdict = describeFailure(failure);
-    if (failure.type === 'real-io') return new ExploreError([...verdict, ...adviseOnRealIo(failure.waits)].join('\n'));
+    if (failure.type === 'real-io')
+      return new ExploreError([...verdict, ...adviseOnRealIo(failure.waits)].join('\n'));
     if (failure.type === 'not-awaited') return new ExploreError(failure.reason);
     const replay = formatFaults(faults);
     const { seed, outageMs, timeoutMs } = this.#options;
@@ -180,15 +244,24 @@ export class TestSearch {
       `Repeat only this run:  explore(..., { replay: '${replay}'${kept.join('')} })`,
       ...saved.lines,
     ];
-    const error = new ExploreError(lines.join('\n'), failure.type === 'error' ? { cause: failure.error } : {});
+    const error = new ExploreError(
+      lines.join('\n'),
+      failure.type === 'error' ? { cause: failure.error } : {},
+    );
     return Object.assign(error, { replay, file: saved.file });
   }
 
-  #save(result: RunResult, verdict: string): { readonly file: string | null; readonly lines: readonly string[] } {
+  #save(
+    result: RunResult,
+    verdict: string,
+  ): { readonly file: string | null; readonly lines: readonly string[] } {
     if (this.#options.file === false) return { file: null, lines: [] };
     try {
       const file = saveRun(formatSavedRun(result, verdict), this.#options.file);
-      return { file, lines: [`Watch it:              npx raftkv-tui debug ${quoteForUserShell(file)}`] };
+      return {
+        file,
+        lines: [`Watch it:              npx raftkv-tui debug ${quoteForUserShell(file)}`],
+      };
     } catch (error) {
       return { file: null, lines: [`The run could not be saved: ${errorMessageOf(error)}`] };
     }
@@ -203,18 +276,26 @@ export class TestSearch {
     const { faults } = this.#options;
     if (this.#resized.virtualMs + resizedMsOf(fault) > MAX_RESIZED_MS) return false;
     if (faults === FIRST_RELEASE)
-      return isAtCall(fault) && resizedMsOf(fault) === 0 && !KINDS_AFTER_FIRST_RELEASE.includes(fault.kind);
+      return (
+        isAtCall(fault) &&
+        resizedMsOf(fault) === 0 &&
+        !KINDS_AFTER_FIRST_RELEASE.includes(fault.kind)
+      );
     return faults?.some((kind) => kind === fault.kind) ?? true;
   }
 
   #triesCrashes(): boolean {
     const { faults } = this.#options;
-    return !Array.isArray(faults) || faults.some((kind) => kind === 'crash' || kind === 'crash-before');
+    return (
+      !Array.isArray(faults) || faults.some((kind) => kind === 'crash' || kind === 'crash-before')
+    );
   }
 
   #findLimit(isFirstRound: boolean): string | null {
-    const applies = (name: 'maxRuns' | 'budgetMs'): boolean => !isFirstRound || this.#options[name] !== undefined;
-    if (applies('maxRuns') && this.#runs >= this.#number('maxRuns')) return `maxRuns (${this.#number('maxRuns')})`;
+    const applies = (name: 'maxRuns' | 'budgetMs'): boolean =>
+      !isFirstRound || this.#options[name] !== undefined;
+    if (applies('maxRuns') && this.#runs >= this.#number('maxRuns'))
+      return `maxRuns (${this.#number('maxRuns')})`;
     const extraMs = this.#options.budgetMs === undefined ? this.#resized.realMs : 0;
     const isLate = applies('budgetMs') && performance.now() >= this.#endsAt + extraMs;
     return isLate ? `budgetMs (${formatDuration(this.#number('budgetMs'))})` : null;
@@ -259,4 +340,8 @@ const ignore = (): void => {};
 const isAtCall = ({ target }: Fault): boolean => PROGRAM_NAME.test(target);
 
 const countCalls = ({ schedule }: RunResult): number =>
-  new Set(schedule.openings.flatMap(({ fault }) => (isAtCall(fault) ? `${fault.target}#${fault.number}` : []))).size;
+  new Set(
+    schedule.openings.flatMap(({ fault }) =>
+      isAtCall(fault) ? `${fault.target}#${fault.number}` : [],
+    ),
+  ).size;

@@ -1,6 +1,7 @@
 /**
- * Wraps the client that a program gets, and the locks, leases, elections and watches that it returns, so that each of the
- * program's own calls passes through its tracer. The calls that the client makes for itself do not.
+ * Wraps the client that a program gets, and the locks, leases, elections and watches that it
+ * returns, so that each of the program's own calls passes through its tracer. The calls that the
+ * client makes for itself do not.
  */
 import { RpcError } from '../../base/errors.ts';
 import { setRetry } from '../../client/call-errors.ts';
@@ -23,7 +24,10 @@ export interface CallOrigin {
 
 export interface CallPlan extends CallOrigin {
   readonly input: string;
-  /** The first request with one of these methods decides the call, and shares its number in a replay line. */
+  /**
+   * The first request with one of these methods decides the call, and shares its number in a replay
+   * line.
+   */
   readonly requests: readonly string[];
   readonly isWrite: boolean;
   readonly key?: string | undefined;
@@ -34,10 +38,26 @@ export interface CallTracer {
   within<T>(origin: CallOrigin, run: () => T): T;
   /** Runs a call that has a number. */
   call<T>(plan: CallPlan, run: () => Promise<T>): Promise<T>;
-  /** Waits for something that the program receives, such as the event of a watch. It gets its number when it arrives. */
-  receive<T>(text: string, site: Site, arrival: Promise<T>, describe: (value: T) => string): Promise<T>;
-  /** Counts results that a callback gets, and calls it at once unless a fault at one of them holds the program. */
-  deliver(text: string, site: Site, results: readonly string[], callback: () => unknown): Promise<unknown>;
+  /**
+   * Waits for something that the program receives, such as the event of a watch. It gets its number
+   * when it arrives.
+   */
+  receive<T>(
+    text: string,
+    site: Site,
+    arrival: Promise<T>,
+    describe: (value: T) => string,
+  ): Promise<T>;
+  /**
+   * Counts results that a callback gets, and calls it at once unless a fault at one of them holds
+   * the program.
+   */
+  deliver(
+    text: string,
+    site: Site,
+    results: readonly string[],
+    callback: () => unknown,
+  ): Promise<unknown>;
   noteWatch(coversAllKeys: boolean): void;
   noteMirror(mirror: Mirror, origin: CallOrigin): void;
   noteKeptLease(ttlMs: number): void;
@@ -45,17 +65,33 @@ export interface CallTracer {
 
 type Method = (...args: unknown[]) => never;
 
-const READS = ['kv.get', 'kv.range', 'kv.history', 'lease.keepAlive', 'lease.timeToLive', 'lease.list'];
+const READS = [
+  'kv.get',
+  'kv.range',
+  'kv.history',
+  'lease.keepAlive',
+  'lease.timeToLive',
+  'lease.list',
+];
 const WRITES = ['kv.put', 'kv.delete', 'kv.cas', 'kv.txn', 'kv.compact'];
 const REVOKE = ['lease.revoke'];
 
 const named = (requests: readonly string[], names: string): [string, readonly string[]][] =>
   names.split(' ').map((name) => [name, requests]);
 
-/** The calls that have a number. Users keep these numbers in replay lines. Faults strike the requests of other methods too. */
+/**
+ * The calls that have a number. Users keep these numbers in replay lines. Faults strike the
+ * requests of other methods too.
+ */
 const REQUESTS = new Map([
-  ...named(READS, 'get getBytes range history mirror leader keepLeasesAlive leaseTimeToLive listLeases'),
-  ...named(WRITES, 'put delete cas transaction deleteRange update compact lock tryLock campaign lead retryUnknown'),
+  ...named(
+    READS,
+    'get getBytes range history mirror leader keepLeasesAlive leaseTimeToLive listLeases',
+  ),
+  ...named(
+    WRITES,
+    'put delete cas transaction deleteRange update compact lock tryLock campaign lead retryUnknown',
+  ),
   ...named(['lease.grant'], 'lease grantLease'),
   ...named(REVOKE, 'revokeLease release revoke end'),
 ]);
@@ -63,12 +99,21 @@ const ON_ONE_KEY = ['get', 'getBytes', 'put', 'delete', 'cas', 'update'];
 const WITH_KEPT_LEASE = ['lease', 'lock', 'tryLock', 'campaign', 'lead'];
 
 /** `subject` names a lock, lease or election in the text of its calls. */
-export function trace<T extends object>(target: T, tracer: CallTracer, subject: readonly unknown[] = []): T {
+export function trace<T extends object>(
+  target: T,
+  tracer: CallTracer,
+  subject: readonly unknown[] = [],
+): T {
   const methods = new Map<string | symbol, unknown>();
   return new Proxy(target, {
     get: (_, property) => {
       const value: unknown = Reflect.get(target, property);
-      if (typeof value !== 'function' || property === 'constructor' || Object.hasOwn(target, property)) return value;
+      if (
+        typeof value !== 'function' ||
+        property === 'constructor' ||
+        Object.hasOwn(target, property)
+      )
+        return value;
       if (!methods.has(property)) {
         const disposal = ['release', 'revoke', 'end'].find((name) => name in target);
         const name = property === Symbol.asyncDispose ? disposal : property;
@@ -79,20 +124,28 @@ export function trace<T extends object>(target: T, tracer: CallTracer, subject: 
   });
 }
 
-function traceMethod(name: string, method: Method, tracer: CallTracer, subject: readonly unknown[]): unknown {
-  if (name === 'election') return (...args: unknown[]) => trace(method(...args), tracer, args.slice(0, 1));
+function traceMethod(
+  name: string,
+  method: Method,
+  tracer: CallTracer,
+  subject: readonly unknown[],
+): unknown {
+  if (name === 'election')
+    return (...args: unknown[]) => trace(method(...args), tracer, args.slice(0, 1));
   const requests = REQUESTS.get(name);
   const isStream = ['watch', 'observe', 'entries'].includes(name);
   return function traced(...args: unknown[]): unknown {
     const site = captureSite(traced);
     const text = describeCall(name, [...subject, ...args]);
     const [first] = args;
-    if (name === 'watch' || name === 'observe') tracer.noteWatch(name === 'watch' && !Object(first).key && !Object(first).prefix);
+    if (name === 'watch' || name === 'observe')
+      tracer.noteWatch(name === 'watch' && !Object(first).key && !Object(first).prefix);
     if (name === 'mirror') tracer.noteWatch(first === '');
     const { node, signal, ttlMs = DEFAULT_LOCK_TTL_MS } = Object(args.at(-1));
     if (WITH_KEPT_LEASE.includes(name)) tracer.noteKeptLease(ttlMs);
     const origin = { text, site, node, signal, deadlineMs: deadlineIn(args) };
-    if (name === 'watch') return tracer.within(origin, () => traceWatch(origin, tracer, method, args));
+    if (name === 'watch')
+      return tracer.within(origin, () => traceWatch(origin, tracer, method, args));
     if (isStream) return traceStream(origin, tracer, method(...args));
     if (requests === undefined) return tracer.within(origin, () => method(...args));
     const [, work] = args;
@@ -102,8 +155,19 @@ function traceMethod(name: string, method: Method, tracer: CallTracer, subject: 
         work(await tracer.receive(text, site, Promise.resolve(leadership), describeResult));
     }
     const key = ON_ONE_KEY.includes(name) ? String(first) : undefined;
-    const plan = { ...origin, input: stringifyArguments(args), requests, isWrite: requests !== READS, key };
-    return traceCall(plan, tracer, () => method(...args), name === 'campaign' ? subject : args.slice(0, 1));
+    const plan = {
+      ...origin,
+      input: stringifyArguments(args),
+      requests,
+      isWrite: requests !== READS,
+      key,
+    };
+    return traceCall(
+      plan,
+      tracer,
+      () => method(...args),
+      name === 'campaign' ? subject : args.slice(0, 1),
+    );
   };
 }
 
@@ -129,7 +193,13 @@ async function traceCall(
       const { retry } = error;
       setRetry(error, function retried(options): Promise<unknown> {
         const text = plan.text.replace(/^(?:retry )?/, 'retry ');
-        const again = { ...plan, text, site: captureSite(retried), deadlineMs: options?.deadlineMs, signal: options?.signal };
+        const again = {
+          ...plan,
+          text,
+          site: captureSite(retried),
+          deadlineMs: options?.deadlineMs,
+          signal: options?.signal,
+        };
         return traceCall(again, tracer, () => retry(options), subject);
       });
     }
@@ -137,11 +207,24 @@ async function traceCall(
   }
 }
 
-/** Returns the options of a mirror, in which each change counts as a result, like the event of a watch. */
-function traceChanges(text: string, site: Site, tracer: CallTracer, options: unknown = {}): unknown {
+/**
+ * Returns the options of a mirror, in which each change counts as a result, like the event of a
+ * watch.
+ */
+function traceChanges(
+  text: string,
+  site: Site,
+  tracer: CallTracer,
+  options: unknown = {},
+): unknown {
   const { onChange } = Object(options);
   // The client refuses these options.
-  if (typeof options !== 'object' || options === null || !['function', 'undefined'].includes(typeof onChange)) return options;
+  if (
+    typeof options !== 'object' ||
+    options === null ||
+    !['function', 'undefined'].includes(typeof onChange)
+  )
+    return options;
   return {
     ...options,
     onChange: (changes: readonly unknown[], mirror: unknown) =>
@@ -150,23 +233,40 @@ function traceChanges(text: string, site: Site, tracer: CallTracer, options: unk
 }
 
 /** The start of a watch counts as a result, so that faults can strike before its first event. */
-function traceWatch(origin: CallOrigin, tracer: CallTracer, watch: Method, args: readonly unknown[]): unknown {
+function traceWatch(
+  origin: CallOrigin,
+  tracer: CallTracer,
+  watch: Method,
+  args: readonly unknown[],
+): unknown {
   const [query, options = {}, ...rest] = args;
   const { onStart } = Object(options);
   // The client refuses these arguments.
-  if (typeof options !== 'object' || !['function', 'undefined'].includes(typeof onStart)) return watch(...args);
+  if (typeof options !== 'object' || !['function', 'undefined'].includes(typeof onStart))
+    return watch(...args);
   let hasStarted = false;
   const noteStart = (node: string, revision: number): void => {
-    if (!hasStarted) void tracer.receive(origin.text, origin.site, Promise.resolve(), () => `started at revision ${revision}`);
+    if (!hasStarted)
+      void tracer.receive(
+        origin.text,
+        origin.site,
+        Promise.resolve(),
+        () => `started at revision ${revision}`,
+      );
     hasStarted = true;
     onStart?.(node, revision);
   };
   return traceStream(origin, tracer, watch(query, { ...options, onStart: noteStart }, ...rest));
 }
 
-function traceStream(origin: CallOrigin, tracer: CallTracer, stream: AsyncIterable<unknown>): AsyncIterableIterator<unknown> {
+function traceStream(
+  origin: CallOrigin,
+  tracer: CallTracer,
+  stream: AsyncIterable<unknown>,
+): AsyncIterableIterator<unknown> {
   const iterator = stream[Symbol.asyncIterator]();
-  const describe = ({ done, value }: IteratorResult<unknown>): string => (done === true ? 'ended' : describeResult(value));
+  const describe = ({ done, value }: IteratorResult<unknown>): string =>
+    done === true ? 'ended' : describeResult(value);
   return {
     next: () =>
       tracer.receive(

@@ -1,6 +1,6 @@
 /**
- * Records what happened during a lesson: events of the nodes, each command with its output and times, and the node for
- * each name that the lesson uses.
+ * Records what happened during a lesson: events of the nodes, each command with its output and
+ * times, and the node for each name that the lesson uses.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { parseElectionReason } from '../../base/text/election-reason.ts';
@@ -9,7 +9,9 @@ import type { RaftEvent } from '../../store/raft/messages.ts';
 
 /** `from` and `to` are in milliseconds, on the same clock as the events. */
 export interface ExecutedLessonStatement {
-  /** The command as the lesson contains it, with names instead of node ids, such as `kill $first`. */
+  /**
+   * The command as the lesson contains it, with names instead of node ids, such as `kill $first`.
+   */
   readonly statement: string;
   readonly lines: readonly string[];
   readonly from: number;
@@ -41,7 +43,10 @@ export class LessonFacts {
   readonly #notes = new Map<string, number>();
   readonly #words = new Map<string, readonly string[]>();
 
-  /** `fill` replaces each `$name` in a lesson's text by the node to which the lesson has given this name. */
+  /**
+   * `fill` replaces each `$name` in a lesson's text by the node to which the lesson has given this
+   * name.
+   */
   constructor(status: () => ClusterStatus, fill: (text: string) => string) {
     this.#status = status;
     this.#fill = fill;
@@ -63,22 +68,33 @@ export class LessonFacts {
     return this.#fill(`$${name}`);
   }
 
-  /** The newest executed command that equals `words`, or else starts with them. Null if there is none. */
+  /**
+   * The newest executed command that equals `words`, or else starts with them. Null if there is
+   * none.
+   */
   statement(words: string): ExecutedLessonStatement | null {
     const exact = this.#done.findLast(({ statement }) => statement === words);
     return exact ?? this.#done.findLast(({ statement }) => statement.startsWith(words)) ?? null;
   }
 
-  /** What the command printed, in one line: `OK`, `refused: it did not happen`, `unknown: it may have happened`. */
+  /**
+   * What the command printed, in one line: `OK`, `refused: it did not happen`,
+   * `unknown: it may have happened`.
+   */
   answer(words: string): string | null {
     const done = this.statement(words);
     if (done === null) return null;
     // `finish NAME` prints the name before each line.
     const [verb, name] = done.statement.split(' ');
-    return done.lines.map((line) => (verb === 'finish' ? line.slice(`${name}: `.length) : line)).join(' ');
+    return done.lines
+      .map((line) => (verb === 'finish' ? line.slice(`${name}: `.length) : line))
+      .join(' ');
   }
 
-  /** Returns how many milliseconds a command of the lesson took; null if it has not run. `words`: how the command begins. */
+  /**
+   * Returns how many milliseconds a command of the lesson took; null if it has not run. `words`:
+   * how the command begins.
+   */
   tookMs(words: string): number | null {
     const done = this.statement(words);
     return done === null ? null : done.to - done.from;
@@ -111,8 +127,9 @@ export class LessonFacts {
   }
 
   /**
-   * Returns the milliseconds from the start of a lesson's command to the election of the next leader; null if none was elected.
-   * A fault takes effect before its command returns, so the end of the command may come after the election.
+   * Returns the milliseconds from the start of a lesson's command to the election of the next
+   * leader; null if none was elected. A fault takes effect before its command returns, so the end
+   * of the command may come after the election.
    */
   untilLeader(words: string): number | null {
     const led = this.leaderAfter(words);
@@ -120,7 +137,10 @@ export class LessonFacts {
     return led === null || done === null ? null : Math.round(led.at - done.from);
   }
 
-  /** Whether the first node to campaign after a command of the lesson did so because its leader's connection had closed. */
+  /**
+   * Whether the first node to campaign after a command of the lesson did so because its leader's
+   * connection had closed.
+   */
   sawConnectionClose(words: string): boolean {
     const from = this.statement(words)?.from ?? Number.POSITIVE_INFINITY;
     const [first] = this.#eventsOf('election')
@@ -129,17 +149,24 @@ export class LessonFacts {
     return first !== undefined && parseElectionReason(first.event.reason).kind === 'leader-gone';
   }
 
-  /** Returns all candidacies since a command of the lesson began, oldest first. Pre-votes are left out: they change no term. */
+  /**
+   * Returns all candidacies since a command of the lesson began, oldest first. Pre-votes are left
+   * out: they change no term.
+   */
   candidacies(words: string): readonly ElectionCandidateVotes[] {
     const from = this.statement(words)?.from;
     if (from === undefined) return [];
-    const candidacies = this.#eventsOf('election').filter(({ event, at }) => at >= from && !event.preVote);
+    const candidacies = this.#eventsOf('election').filter(
+      ({ event, at }) => at >= from && !event.preVote,
+    );
     return candidacies.map(({ event: { term }, node, at }) => {
       const replies = this.#eventsOf('vote-received').filter(
         ({ event, node: to }) => to === node && event.term === term && !event.preVote,
       );
       const of = (granted: boolean): readonly NodeId[] => [
-        ...new Set(replies.filter(({ event }) => event.granted === granted).map(({ event }) => event.from)),
+        ...new Set(
+          replies.filter(({ event }) => event.granted === granted).map(({ event }) => event.from),
+        ),
       ];
       return { node, term, at, voters: [node, ...of(true)], refusers: of(false) };
     });
@@ -157,13 +184,20 @@ export class LessonFacts {
     ];
   }
 
-  #eventsOf<Type extends RaftEvent['type']>(type: Type): readonly { event: EventOf<Type>; node: NodeId; at: number }[] {
+  #eventsOf<Type extends RaftEvent['type']>(
+    type: Type,
+  ): readonly { event: EventOf<Type>; node: NodeId; at: number }[] {
     return this.#events.flatMap(({ raft, node, time }) =>
-      raft !== undefined && node !== null && isOf(raft, type) ? [{ event: raft, node, at: time }] : [],
+      raft !== undefined && node !== null && isOf(raft, type)
+        ? [{ event: raft, node, at: time }]
+        : [],
     );
   }
 }
 
-function isOf<Type extends RaftEvent['type']>(event: RaftEvent, type: Type): event is EventOf<Type> {
+function isOf<Type extends RaftEvent['type']>(
+  event: RaftEvent,
+  type: Type,
+): event is EventOf<Type> {
   return event.type === type;
 }

@@ -1,10 +1,13 @@
 /**
- * A drawing for a lesson: rows of text spans, each with a style. Except for Chinese words it is ASCII, so that every
- * terminal draws it alike.
+ * A drawing for a lesson: rows of text spans, each with a style. Except for Chinese words it is
+ * ASCII, so that every terminal draws it alike.
  */
 import type { BilingualText } from './text.ts';
 
-/** In a search, `here` is the key just compared, `path` a key that was passed, and `found` the result. */
+/**
+ * In a search, `here` is the key just compared, `path` a key that was passed, and `found` the
+ * result.
+ */
 export type DrawingStyle = 'plain' | 'dim' | 'here' | 'path' | 'found' | 'head';
 
 export interface DrawingSpan {

@@ -1,6 +1,6 @@
 /**
- * Defines a lesson: steps that explain, ask for a prediction, run commands on the cluster, and compare the prediction
- * with the outcome.
+ * Defines a lesson: steps that explain, ask for a prediction, run commands on the cluster, and
+ * compare the prediction with the outcome.
  */
 
 import type { ScenarioEnvironment } from '../scenario/environment.ts';
@@ -22,7 +22,10 @@ export const LESSON_NAMES = [
 ] as const;
 export type LessonName = (typeof LESSON_NAMES)[number];
 
-/** The console's view that a lesson step describes. The console switches to it when the step begins. `log` is the debugger's picture of logs and messages. */
+/**
+ * The console's view that a lesson step describes. The console switches to it when the step begins.
+ * `log` is the debugger's picture of logs and messages.
+ */
 export type LessonConsoleView = 'overview' | 'log' | 'links' | 'keys' | 'events' | 'faults';
 
 export interface Lesson {
@@ -30,10 +33,14 @@ export interface Lesson {
   readonly title: BilingualText;
   readonly summary: BilingualText;
   readonly remember: BilingualText;
-  /** The argument with which `raftkv-tui debug` shows the lesson's messages. The last page names it. */
+  /**
+   * The argument with which `raftkv-tui debug` shows the lesson's messages. The last page names it.
+   */
   readonly debug?: string;
   readonly nodes: number;
-  /** Present if the lesson works on a cluster of any size; otherwise it needs exactly `nodes` nodes. */
+  /**
+   * Present if the lesson works on a cluster of any size; otherwise it needs exactly `nodes` nodes.
+   */
   readonly anySize?: true;
   /** The lesson is about values, so its views show its keys first. */
   readonly showsKeys?: true;
@@ -41,7 +48,9 @@ export interface Lesson {
   readonly parts: readonly LessonPart[];
 }
 
-/** A part of a lesson. The learner can repeat it from its beginning, on a cluster without faults. */
+/**
+ * A part of a lesson. The learner can repeat it from its beginning, on a cluster without faults.
+ */
 export interface LessonPart {
   readonly title: BilingualText;
   /** The node that must be the leader when this part of the lesson begins; null for any node. */
@@ -76,7 +85,9 @@ export interface PredictionChoice {
 
 export interface ChoicePredictionStep extends StepOf<'ask'> {
   readonly id: string;
-  readonly choices: readonly PredictionChoice[] | ((facts: LessonFacts) => readonly PredictionChoice[]);
+  readonly choices:
+    | readonly PredictionChoice[]
+    | ((facts: LessonFacts) => readonly PredictionChoice[]);
 }
 
 export interface NumberPredictionStep extends StepOf<'guess'> {
@@ -90,16 +101,25 @@ export interface LessonActionStep extends StepOf<'do'> {
   readonly statements: readonly string[];
 }
 
-/** Waits for conditions such as `all agree`, or until a function of the recorded events returns true. */
+/**
+ * Waits for conditions such as `all agree`, or until a function of the recorded events returns
+ * true.
+ */
 export interface LessonWaitStep extends StepOf<'observe'> {
   readonly until: readonly string[] | ((facts: LessonFacts) => boolean);
-  /** Statements that the lesson executes as soon as the awaited conditions hold, for example `let first = leader`. */
+  /**
+   * Statements that the lesson executes as soon as the awaited conditions hold, for example
+   * `let first = leader`.
+   */
   readonly statements?: readonly string[];
 }
 
 export interface PredictionCheckStep extends StepOf<'compare'> {
   readonly of: string;
-  /** Returns what has happened on the cluster, to judge the learner's prediction; null if it is not known yet. */
+  /**
+   * Returns what has happened on the cluster, to judge the learner's prediction; null if it is not
+   * known yet.
+   */
   readonly outcome: (facts: LessonFacts) => LessonActualOutcome | null;
 }
 
@@ -114,7 +134,10 @@ export interface LessonAnimationStep extends StepOf<'watch'> {
   readonly play: (play: LessonAnimationContext) => AsyncGenerator<LessonDrawing, void>;
 }
 
-export function resolveChoices(step: ChoicePredictionStep, facts: LessonFacts): readonly PredictionChoice[] {
+export function resolveChoices(
+  step: ChoicePredictionStep,
+  facts: LessonFacts,
+): readonly PredictionChoice[] {
   return typeof step.choices === 'function' ? step.choices(facts) : step.choices;
 }
 
@@ -123,6 +146,9 @@ export interface LessonAnimationContext {
   readonly env: ScenarioEnvironment;
   readonly facts: LessonFacts;
   readonly signal: AbortSignal;
-  /** Waits between two drawings of a lesson's animation. Resolves immediately if the learner has asked to see its end. */
+  /**
+   * Waits between two drawings of a lesson's animation. Resolves immediately if the learner has
+   * asked to see its end.
+   */
   readonly pause: (ms: number) => Promise<void>;
 }

@@ -33,7 +33,8 @@ export function findLesson(word: string, others: readonly string[] = []): Lesson
   if (found !== undefined) return found;
   const names = LESSONS.map(({ name }) => name);
   const [topic] = findLessonFaqEntries(word);
-  const hint = topic === undefined ? null : `the lesson ${topic.lesson} answers: ${topic.question.en}`;
+  const hint =
+    topic === undefined ? null : `the lesson ${topic.lesson} answers: ${topic.question.en}`;
   throw new UsageError(`there is no lesson "${word}"`, {
     next: didYouMean(word, [...names, ...others]) ?? hint ?? `one of ${names.join(', ')}`,
   });

@@ -1,4 +1,7 @@
-/** The pages that a running lesson has shown. The newest can still change; the earlier ones can be read again. */
+/**
+ * The pages that a running lesson has shown. The newest can still change; the earlier ones can be
+ * read again.
+ */
 import type { LessonPage, LessonUserInput } from './shown.ts';
 
 /** When a learner repeats parts of the lesson, the oldest pages are dropped. */
@@ -7,7 +10,10 @@ const MAX_PAGES = 200;
 export class LessonPageHistory {
   readonly #onShown: (shown: LessonPage) => void;
   readonly #pages: LessonPage[] = [];
-  /** Index of the earlier lesson page that the learner reads again; null if the newest page is shown. */
+  /**
+   * Index of the earlier lesson page that the learner reads again; null if the newest page is
+   * shown.
+   */
   #viewedIndex: number | null = null;
   #count = 0;
 
@@ -36,13 +42,17 @@ export class LessonPageHistory {
     if (this.#viewedIndex === null) this.#notify();
   }
 
-  /** Handles a learner's input that turns to a page shown before. Returns false if the input is meant for the newest page. */
+  /**
+   * Handles a learner's input that turns to a page shown before. Returns false if the input is
+   * meant for the newest page.
+   */
   turnBack({ type }: LessonUserInput): boolean {
     const last = this.#pages.length - 1;
     if (type === 'back') {
       this.#viewedIndex = Math.max(0, (this.#viewedIndex ?? last) - 1);
     } else if (this.#viewedIndex !== null) {
-      if (type === 'next') this.#viewedIndex = this.#viewedIndex + 1 >= last ? null : this.#viewedIndex + 1;
+      if (type === 'next')
+        this.#viewedIndex = this.#viewedIndex + 1 >= last ? null : this.#viewedIndex + 1;
     } else {
       return false;
     }

@@ -1,4 +1,7 @@
-/** Runs one part of a lesson: executes its statements on the cluster, and records their output and the events. */
+/**
+ * Runs one part of a lesson: executes its statements on the cluster, and records their output and
+ * the events.
+ */
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -33,16 +36,16 @@ export class LessonPartRunner {
     const present = (): readonly NodeId[] => env.driver.status().nodes.map(({ id }) => id);
     this.#env = env;
     this.#lesson = lesson;
-    // Names that the lesson gives to nodes. Command output shows the nodes' ids instead, because the learner sees these ids in
-    // the console.
+    // Names that the lesson gives to nodes. Command output shows the nodes' ids instead, because
+    // the learner sees these ids in the console.
     this.#names = new ScenarioNames(present, new Set(present()));
     this.#interpreter = new ScenarioInterpreter(env);
     this.facts = new LessonFacts(
       () => env.driver.status(),
       (text) => this.#names.fill(text),
     );
-    // True while `onEvent` delivers the remembered events, which it does synchronously at the start. They belong to earlier parts
-    // of the lesson and are ignored.
+    // True while `onEvent` delivers the remembered events, which it does synchronously at the
+    // start. They belong to earlier parts of the lesson and are ignored.
     let isPast = true;
     this.#unsubscribe = env.driver.onEvent((event) => {
       if (!isPast) this.facts.addEvent(event);
@@ -50,16 +53,26 @@ export class LessonPartRunner {
     isPast = false;
   }
 
-  /** Heals all faults, removes added nodes and waits until all nodes agree. Resolves with a problem, or null. */
+  /**
+   * Heals all faults, removes added nodes and waits until all nodes agree. Resolves with a problem,
+   * or null.
+   */
   async prepare({ leader }: LessonPart): Promise<string | null> {
     const { driver } = this.#env;
     try {
       await this.#env.poll();
-      if (driver.status().faults.length > 0) await this.#env.run(driver.act({ type: 'heal', fault: null }));
+      if (driver.status().faults.length > 0)
+        await this.#env.run(driver.act({ type: 'heal', fault: null }));
       await removeJoinedNodes(this.#env, this.#lesson);
-      await this.#interpreter.prepare(leader === null ? null : this.#nodeOf(leader), START_TIMEOUT_MS);
+      await this.#interpreter.prepare(
+        leader === null ? null : this.#nodeOf(leader),
+        START_TIMEOUT_MS,
+      );
       this.#interpreter.enter(new ScenarioContext(this.#env, this.#names));
-      this.#prepared = { leader: driver.status().leader, newest: newestVisibleLogIndex(driver.status()) };
+      this.#prepared = {
+        leader: driver.status().leader,
+        newest: newestVisibleLogIndex(driver.status()),
+      };
       this.#log = { first: this.#prepared.newest + 1, since: this.#env.wall(), entries: [] };
       return null;
     } catch (error) {
@@ -74,19 +87,29 @@ export class LessonPartRunner {
   /** Whether there is no fault, no new leader and no write since the preparation. */
   get isAsPrepared(): boolean {
     const status = this.#env.driver.status();
-    const isHealthy = status.faults.length === 0 && status.nodes.every(({ state }) => state === 'up');
-    return isHealthy && status.leader === this.#prepared?.leader && newestVisibleLogIndex(status) === this.#prepared.newest;
+    const isHealthy =
+      status.faults.length === 0 && status.nodes.every(({ state }) => state === 'up');
+    return (
+      isHealthy &&
+      status.leader === this.#prepared?.leader &&
+      newestVisibleLogIndex(status) === this.#prepared.newest
+    );
   }
 
-  /** Records the command's output and times. Errors are returned as `problem`; only an AbortError is thrown. */
+  /**
+   * Records the command's output and times. Errors are returned as `problem`; only an AbortError is
+   * thrown.
+   */
   async play(text: string): Promise<ScenarioStatementResult> {
     if (/^(?:kill|pause|power-loss) /.test(text)) await this.#saveEntries();
     const from = this.#env.wall();
     try {
       const statement = parseScenarioStatement(text);
-      if (statement.type === 'say' || statement.type === 'cluster') throw new UsageError(`"${text}" cannot be used in a lesson`);
+      if (statement.type === 'say' || statement.type === 'cluster')
+        throw new UsageError(`"${text}" cannot be used in a lesson`);
       const played = await this.#interpreter.play(statement);
-      if (played.problem === null) this.facts.addDone({ statement: text, lines: played.lines, from, to: this.#env.wall() });
+      if (played.problem === null)
+        this.facts.addDone({ statement: text, lines: played.lines, from, to: this.#env.wall() });
       return played;
     } catch (error) {
       if (error instanceof Error && error.name === 'AbortError') throw error;
@@ -107,10 +130,14 @@ export class LessonPartRunner {
     const { driver } = this.#env;
     const log = this.#log;
     if (log === null) return;
-    const read = async (id: NodeId) => (await driver.logRows?.(id, asLogIndex(log.first), MAX_ENTRIES).catch(() => [])) ?? [];
+    const read = async (id: NodeId) =>
+      (await driver.logRows?.(id, asLogIndex(log.first), MAX_ENTRIES).catch(() => [])) ?? [];
     const running = driver.status().nodes.filter(({ state }) => state === 'up');
     const rows = [...log.entries, ...(await Promise.all(running.map(({ id }) => read(id)))).flat()];
-    this.#log = { ...log, entries: [...new Map(rows.map((row) => [`${row.index} ${row.term}`, row])).values()] };
+    this.#log = {
+      ...log,
+      entries: [...new Map(rows.map((row) => [`${row.index} ${row.term}`, row])).values()],
+    };
   }
 
   #nodeOf(name: string): NodeId {
@@ -120,24 +147,40 @@ export class LessonPartRunner {
   }
 }
 
-/** Removes the nodes that a lesson has added. Node names are never reused, so the added nodes have the highest numbers. */
-async function removeJoinedNodes(env: ScenarioEnvironment, { anySize, nodes: count }: LessonClusterSize): Promise<void> {
+/**
+ * Removes the nodes that a lesson has added. Node names are never reused, so the added nodes have
+ * the highest numbers.
+ */
+async function removeJoinedNodes(
+  env: ScenarioEnvironment,
+  { anySize, nodes: count }: LessonClusterSize,
+): Promise<void> {
   if (anySize === true) return;
   const numberOf = (id: NodeId): number => Number(id.slice(1));
   const ids = env.driver.status().nodes.map(({ id }) => id);
   const joined = ids.toSorted((a, b) => numberOf(a) - numberOf(b)).slice(count);
-  for (const node of joined) await env.run(env.driver.act({ type: 'remove-member', node, force: false }));
+  for (const node of joined)
+    await env.run(env.driver.act({ type: 'remove-member', node, force: false }));
 }
 
-/** Heals all faults, and removes the lesson's nodes and keys. Ignores errors, since the cluster may have stopped. */
-export async function restoreClusterAfterLesson(env: ScenarioEnvironment, lesson: LessonClusterSize): Promise<void> {
+/**
+ * Heals all faults, and removes the lesson's nodes and keys. Ignores errors, since the cluster may
+ * have stopped.
+ */
+export async function restoreClusterAfterLesson(
+  env: ScenarioEnvironment,
+  lesson: LessonClusterSize,
+): Promise<void> {
   const { driver } = env;
   try {
     if (driver.status().faults.length > 0) await env.run(driver.act({ type: 'heal', fault: null }));
     await removeJoinedNodes(env, lesson);
-    const { kvs } = await env.run(driver.kv.range({ start: LESSON_KEY_PREFIX, prefix: LESSON_KEY_PREFIX, keysOnly: true }));
+    const { kvs } = await env.run(
+      driver.kv.range({ start: LESSON_KEY_PREFIX, prefix: LESSON_KEY_PREFIX, keysOnly: true }),
+    );
     for (const { key } of kvs) await env.run(driver.kv.delete(key));
   } catch {
-    // Errors while cleaning up after a lesson are ignored. The next lesson, or the key H, heals the remaining faults.
+    // Errors while cleaning up after a lesson are ignored. The next lesson, or the key H, heals the
+    // remaining faults.
   }
 }

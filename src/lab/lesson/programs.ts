@@ -1,4 +1,7 @@
-/** The calls of the two programs in a lesson about clients. A call is listed once its statement has run, with its real answer. */
+/**
+ * The calls of the two programs in a lesson about clients. A call is listed once its statement has
+ * run, with its real answer.
+ */
 
 import type { LessonFacts } from './facts.ts';
 import { type BilingualText, bilingual, type LessonLanguage, resultInChinese } from './text.ts';
@@ -6,7 +9,10 @@ import { type BilingualText, bilingual, type LessonLanguage, resultInChinese } f
 export interface LessonPrograms {
   readonly names: readonly [string, string];
   readonly calls: readonly PlannedCall[];
-  /** The nodes are a subject of the lesson too, so they are drawn above the programs where there is room. */
+  /**
+   * The nodes are a subject of the lesson too, so they are drawn above the programs where there is
+   * room.
+   */
   readonly keepsNodes?: true;
 }
 
@@ -15,7 +21,9 @@ export interface PlannedCall {
   /** Null for something that the store does by itself. */
   readonly program: string | null;
   readonly call?: BilingualText;
-  /** What the store has done if the statement succeeded. Absent for a read, which shows its value. */
+  /**
+   * What the store has done if the statement succeeded. Absent for a read, which shows its value.
+   */
   readonly success?: BilingualText;
   /** The program is paused from this call until its next one. */
   readonly pauses?: true;
@@ -53,7 +61,8 @@ export function showPrograms(
     if (result === null) return [];
     // A wait prints nothing.
     const hasFailed = !/^(?:$|OK|SUCCESS|")/.test(result);
-    const failure = result === 'FAILURE' ? PROGRAM_TEXTS.refused : bilingual(result, resultInChinese(result));
+    const failure =
+      result === 'FAILURE' ? PROGRAM_TEXTS.refused : bilingual(result, resultInChinese(result));
     const answer = hasFailed ? failure[language] : (success?.[language] ?? result);
     return { program, call: call?.[language] ?? '', answer, hasFailed, pauses };
   });
@@ -61,7 +70,10 @@ export function showPrograms(
 }
 
 /** For plain output and screen readers. */
-export const describeCall = ({ program, call, answer, pauses }: ShownCall, language: LessonLanguage): readonly string[] => [
+export const describeCall = (
+  { program, call, answer, pauses }: ShownCall,
+  language: LessonLanguage,
+): readonly string[] => [
   `${program === null ? '' : `${program}: ${call}; `}${PROGRAM_TEXTS.store[language]}: ${answer}`,
   ...(pauses ? [`${program} ${PROGRAM_TEXTS.paused[language]}`] : []),
 ];

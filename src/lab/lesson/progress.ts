@@ -11,17 +11,28 @@ export interface LessonProgressState {
   readonly done: boolean;
 }
 
-export const INITIAL_LESSON_PROGRESS: LessonProgressState = { part: 0, step: 0, predictions: {}, verdicts: {}, done: false };
+export const INITIAL_LESSON_PROGRESS: LessonProgressState = {
+  part: 0,
+  step: 0,
+  predictions: {},
+  verdicts: {},
+  done: false,
+};
 
-const VERDICTS: readonly string[] = ['right', 'close', 'wrong', 'other'] satisfies readonly PredictionVerdict[];
+const VERDICTS: readonly string[] = [
+  'right',
+  'close',
+  'wrong',
+  'other',
+] satisfies readonly PredictionVerdict[];
 
 export function parseLessonProgress(json: unknown, lesson: Lesson): LessonProgressState {
   if (typeof json !== 'object' || json === null) return INITIAL_LESSON_PROGRESS;
   const found = new Map<string, unknown>(Object.entries(json));
   const part = parsePosition(found.get('part'), lesson.parts.length);
   const step = parsePosition(found.get('step'), lesson.parts[part]?.steps.length ?? 0);
-  const verdicts = Object.entries(parseStrings(found.get('verdicts'))).filter((pair): pair is [string, PredictionVerdict] =>
-    isVerdict(pair[1]),
+  const verdicts = Object.entries(parseStrings(found.get('verdicts'))).filter(
+    (pair): pair is [string, PredictionVerdict] => isVerdict(pair[1]),
   );
   return {
     part,
@@ -39,11 +50,15 @@ export function isLessonStarted({ part, step }: LessonProgressState): boolean {
 const isVerdict = (word: string): word is PredictionVerdict => VERDICTS.includes(word);
 
 function parsePosition(value: unknown, count: number): number {
-  return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value < count ? value : 0;
+  return typeof value === 'number' && Number.isInteger(value) && value >= 0 && value < count
+    ? value
+    : 0;
 }
 
 function parseStrings(value: unknown): Readonly<Record<string, string>> {
   if (typeof value !== 'object' || value === null) return {};
-  const words = Object.entries(value).filter((pair): pair is [string, string] => typeof pair[1] === 'string');
+  const words = Object.entries(value).filter(
+    (pair): pair is [string, string] => typeof pair[1] === 'string',
+  );
   return Object.fromEntries(words);
 }

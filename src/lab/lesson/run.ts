@@ -1,4 +1,7 @@
-/** Runs a lesson on a cluster. It shows one page after another, each when the learner or the cluster is ready. */
+/**
+ * Runs a lesson on a cluster. It shows one page after another, each when the learner or the cluster
+ * is ready.
+ */
 import { Cast } from '../scenario/cast.ts';
 import type { ScenarioEnvironment } from '../scenario/environment.ts';
 import type { LessonActualOutcome } from './lesson.ts';
@@ -18,7 +21,12 @@ import { LessonPageHistory } from './page-history.ts';
 import { LessonPartRunner, restoreClusterAfterLesson } from './part-runner.ts';
 import { type ShownPrograms, showPrograms } from './programs.ts';
 import { isLessonStarted, type LessonProgressState, type PredictionVerdict } from './progress.ts';
-import { EMPTY_LESSON_PAGE, type LessonPage, type LessonUserInput, type PageStatement } from './shown.ts';
+import {
+  EMPTY_LESSON_PAGE,
+  type LessonPage,
+  type LessonUserInput,
+  type PageStatement,
+} from './shown.ts';
 import { type BilingualText, bilingual, type LessonLanguage } from './text.ts';
 import { LESSON_INTERFACE_TEXTS } from './wording.ts';
 
@@ -73,7 +81,10 @@ export class LessonRun {
     else if (input.type === 'next') this.#skipsPauses = true;
   }
 
-  /** Runs the lesson. Resolves when the learner has read the last page. Rejects with an AbortError if the lesson is aborted. */
+  /**
+   * Runs the lesson. Resolves when the learner has read the last page. Rejects with an AbortError
+   * if the lesson is aborted.
+   */
   async run(): Promise<void> {
     const { lesson, progress } = this.#start;
     let first = isLessonStarted(progress) ? progress.step : 0;
@@ -105,7 +116,10 @@ export class LessonRun {
     this.#step = first;
     this.#runner.close();
     this.#runner = new LessonPartRunner(this.#start.env, lesson);
-    this.#turnPage({ kind: 'busy', words: first > 0 ? LESSON_INTERFACE_TEXTS.catchingUp : LESSON_INTERFACE_TEXTS.preparing });
+    this.#turnPage({
+      kind: 'busy',
+      words: first > 0 ? LESSON_INTERFACE_TEXTS.catchingUp : LESSON_INTERFACE_TEXTS.preparing,
+    });
     this.#hasBegun = false;
     await this.#prepare();
     for (const step of part.steps.slice(0, first)) await this.#replay(step);
@@ -125,14 +139,20 @@ export class LessonRun {
     if (problem !== null) await this.#showProblem(problem);
   }
 
-  /** Prepares the cluster again if it has changed, as it may while the learner reads the first pages. */
+  /**
+   * Prepares the cluster again if it has changed, as it may while the learner reads the first
+   * pages.
+   */
   async #begin(): Promise<void> {
     if (this.#hasBegun) return;
     this.#hasBegun = true;
     if (!this.#runner.isAsPrepared) await this.#prepare();
   }
 
-  /** Repeats the commands of an earlier step without pauses, so that a resumed lesson finds the right state. */
+  /**
+   * Repeats the commands of an earlier step without pauses, so that a resumed lesson finds the
+   * right state.
+   */
   async #replay(step: LessonStep): Promise<void> {
     this.#hasBegun ||= step.type === 'do';
     if (step.type === 'do') await this.#runStatements(step.statements);
@@ -169,7 +189,8 @@ export class LessonRun {
     const shown = choices.map(({ id, text }) => ({ id, text: this.#say(text) }));
     this.#page(step, { kind: 'ask', choices: shown });
     const input = await this.#input(
-      (given) => given.type === 'next' || (given.type === 'choose' && given.choice < choices.length),
+      (given) =>
+        given.type === 'next' || (given.type === 'choose' && given.choice < choices.length),
     );
     const choice = input.type === 'choose' ? choices[input.choice] : undefined;
     if (choice === undefined) delete this.#predictions[step.id];
@@ -180,13 +201,16 @@ export class LessonRun {
   async #guess(step: NumberPredictionStep): Promise<void> {
     this.#page(step, { kind: 'guess', unit: this.#say(step.unit) });
     const input = await this.#input(({ type }) => type === 'guess' || type === 'next');
-    if (input.type === 'guess') this.#predictions[step.id] = String(Math.min(step.most, input.value));
+    if (input.type === 'guess')
+      this.#predictions[step.id] = String(Math.min(step.most, input.value));
     else delete this.#predictions[step.id];
     this.#book.write({ chosen: this.#predictions[step.id] ?? null });
   }
 
   async #runStep(step: LessonActionStep): Promise<void> {
-    const statements = step.statements.map((text): PageStatement => ({ text, state: 'to-do', lines: [] }));
+    const statements = step.statements.map(
+      (text): PageStatement => ({ text, state: 'to-do', lines: [] }),
+    );
     this.#page(step, { kind: 'ready', statements });
     await this.#enter();
     this.#book.write({ kind: 'busy' });
@@ -203,20 +227,27 @@ export class LessonRun {
     return next?.type === 'observe' || next?.type === 'compare';
   }
 
-  async #runStatements(statements: readonly string[], shown: readonly PageStatement[] | null = null): Promise<void> {
+  async #runStatements(
+    statements: readonly string[],
+    shown: readonly PageStatement[] | null = null,
+  ): Promise<void> {
     const list = [...(shown ?? [])];
     const mark = (index: number, change: Partial<PageStatement>): void => {
       const statement = list[index];
       if (statement === undefined) return;
       list[index] = { ...statement, ...change };
-      this.#book.write({ statements: [...list], log: this.#runner.log, programs: this.#showPrograms() });
+      this.#book.write({
+        statements: [...list],
+        log: this.#runner.log,
+        programs: this.#showPrograms(),
+      });
     };
     for (const [i, statement] of statements.entries()) {
       mark(i, { state: 'doing' });
       const { lines, problem } = await this.#runner.play(statement);
       this.#start.signal.throwIfAborted();
-      // Shows the command as done, with its output. The output of `show` is left out, because the console's log view already
-      // shows it.
+      // Shows the command as done, with its output. The output of `show` is left out, because the
+      // console's log view already shows it.
       mark(i, { state: 'done', lines: statement.startsWith('show ') ? [] : lines });
       if (problem !== null) await this.#showProblem(problem);
     }
@@ -242,7 +273,12 @@ export class LessonRun {
     await this.#runner.until(() => step.outcome(facts) !== null, OUTCOME_TIMEOUT_MS);
     const outcome = step.outcome(facts);
     if (outcome === null) {
-      this.#page(step, { kind: 'outcome', words: LESSON_INTERFACE_TEXTS.unseen, verdict: 'other', repeats: true });
+      this.#page(step, {
+        kind: 'outcome',
+        words: LESSON_INTERFACE_TEXTS.unseen,
+        verdict: 'other',
+        repeats: true,
+      });
       return this.#enter();
     }
     const asked = this.#questionOf(step.of);
@@ -273,7 +309,10 @@ export class LessonRun {
     );
   }
 
-  #withUnit(asked: ChoicePredictionStep | NumberPredictionStep | undefined, number: string): string {
+  #withUnit(
+    asked: ChoicePredictionStep | NumberPredictionStep | undefined,
+    number: string,
+  ): string {
     return asked?.type === 'guess' ? `${number} ${this.#say(asked.unit)}` : number;
   }
 
@@ -283,7 +322,10 @@ export class LessonRun {
     for await (const figure of step.play(this.#play())) {
       this.#start.signal.throwIfAborted();
       const rows = (this.#start.language === 'zh' ? figure.zh : undefined) ?? figure.rows;
-      this.#book.write({ figure: { rows, caption: figure.caption }, caption: this.#say(figure.caption) });
+      this.#book.write({
+        figure: { rows, caption: figure.caption },
+        caption: this.#say(figure.caption),
+      });
     }
     this.#book.write({ kind: 'done' });
     await this.#enter();
@@ -291,15 +333,24 @@ export class LessonRun {
 
   #play(): Parameters<LessonAnimationStep['play']>[0] {
     const { env, signal } = this.#start;
-    const pause = (ms: number): Promise<void> => (this.#skipsPauses ? Promise.resolve() : env.pass(ms));
+    const pause = (ms: number): Promise<void> =>
+      this.#skipsPauses ? Promise.resolve() : env.pass(ms);
     return { env, facts: this.#runner.facts, signal, pause };
   }
 
-  /** After this, the learner can only repeat the part. `problem` is null if an awaited condition timed out. */
+  /**
+   * After this, the learner can only repeat the part. `problem` is null if an awaited condition
+   * timed out.
+   */
   async #showProblem(problem: string | null): Promise<never> {
     const { failed, notYet, repeat } = LESSON_INTERFACE_TEXTS;
     const words =
-      problem === null ? notYet : bilingual(`${failed.en}: ${problem}. ${repeat.en}`, `${failed.zh}（${problem}）。${repeat.zh}`);
+      problem === null
+        ? notYet
+        : bilingual(
+            `${failed.en}: ${problem}. ${repeat.en}`,
+            `${failed.zh}（${problem}）。${repeat.zh}`,
+          );
     this.#turnPage({ kind: 'trouble', words, repeats: true });
     await this.#input(() => false);
     throw new RepeatPart();
@@ -318,13 +369,18 @@ export class LessonRun {
     await this.#enter();
   }
 
-  #page(step: LessonStep, fields: Omit<Fields, 'words'> & { readonly words?: BilingualText }): void {
+  #page(
+    step: LessonStep,
+    fields: Omit<Fields, 'words'> & { readonly words?: BilingualText },
+  ): void {
     this.#turnPage({ words: step.text, scene: step.scene ?? null, ...fields });
   }
 
   #turnPage({ words, ...fields }: Fields): void {
     const { lesson, language } = this.#start;
-    const before = lesson.parts.slice(0, this.#part).reduce((sum, { steps }) => sum + steps.length, 0);
+    const before = lesson.parts
+      .slice(0, this.#part)
+      .reduce((sum, { steps }) => sum + steps.length, 0);
     const of = lesson.parts.reduce((sum, { steps }) => sum + steps.length, 0);
     this.#book.turn({
       ...EMPTY_LESSON_PAGE,
@@ -355,7 +411,10 @@ export class LessonRun {
     return this.#input(({ type }) => type === 'next').then(() => {});
   }
 
-  /** Resolves with the next input that `isWanted` accepts. Rejects if the part is repeated or the lesson aborted. */
+  /**
+   * Resolves with the next input that `isWanted` accepts. Rejects if the part is repeated or the
+   * lesson aborted.
+   */
   #input(isWanted: (input: LessonUserInput) => boolean): Promise<LessonUserInput> {
     const { signal } = this.#start;
     return new Promise((resolve, reject) => {
@@ -368,7 +427,8 @@ export class LessonRun {
       if (signal.aborted) return abort();
       signal.addEventListener('abort', abort, { once: true });
       this.#take = (input) => {
-        if (input.type === 'repeat' && this.#book.shown?.repeats === true) settle(() => reject(new RepeatPart()));
+        if (input.type === 'repeat' && this.#book.shown?.repeats === true)
+          settle(() => reject(new RepeatPart()));
         else if (isWanted(input)) settle(() => resolve(input));
       };
     });
@@ -386,11 +446,20 @@ export class LessonRun {
   }
 }
 
-/** A learner's predicted number counts as close if it is at most this many times as large or as small as the measured one. */
+/**
+ * A learner's predicted number counts as close if it is at most this many times as large or as
+ * small as the measured one.
+ */
 const CLOSE = 1.5;
 
-/** Judges a learner's prediction. `none`: nothing was predicted. `other`: what happened was none of the offered answers. */
-function judgeLessonPrediction({ choice, value }: LessonActualOutcome, predicted: string | null): PredictionVerdict | 'none' {
+/**
+ * Judges a learner's prediction. `none`: nothing was predicted. `other`: what happened was none of
+ * the offered answers.
+ */
+function judgeLessonPrediction(
+  { choice, value }: LessonActualOutcome,
+  predicted: string | null,
+): PredictionVerdict | 'none' {
   if (predicted === null) return 'none';
   if (value !== undefined) {
     const guessed = Number(predicted);

@@ -1,12 +1,27 @@
-/** One page of a lesson in the learner's language. The console, the plain output and the JSON output show the same page. */
+/**
+ * One page of a lesson in the learner's language. The console, the plain output and the JSON output
+ * show the same page.
+ */
 import type { LogRow } from '../../store/replica/status.ts';
 import type { LessonDrawing } from './figure.ts';
 import type { LessonConsoleView, LessonName } from './lesson.ts';
 import type { ShownPrograms } from './programs.ts';
 import type { LessonLanguage } from './text.ts';
 
-/** `ready`: Enter runs the commands. `busy`: the lesson runs or waits. `trouble`: a command or a wait failed. */
-export type LessonPageKind = 'explain' | 'ask' | 'guess' | 'ready' | 'busy' | 'done' | 'outcome' | 'trouble' | 'end';
+/**
+ * `ready`: Enter runs the commands. `busy`: the lesson runs or waits. `trouble`: a command or a
+ * wait failed.
+ */
+export type LessonPageKind =
+  | 'explain'
+  | 'ask'
+  | 'guess'
+  | 'ready'
+  | 'busy'
+  | 'done'
+  | 'outcome'
+  | 'trouble'
+  | 'end';
 
 export interface PageStatement {
   readonly text: string;
@@ -36,10 +51,15 @@ export interface LessonPage {
   readonly language: LessonLanguage;
   readonly title: string;
   readonly part: string;
-  /** Number of the lesson's current step, from 1. `of` is the number of steps in the whole lesson. */
+  /**
+   * Number of the lesson's current step, from 1. `of` is the number of steps in the whole lesson.
+   */
   readonly step: number;
   readonly of: number;
-  /** Number of this lesson page. Each new page gets a new number; an update of the same page keeps it. */
+  /**
+   * Number of this lesson page. Each new page gets a new number; an update of the same page keeps
+   * it.
+   */
   readonly page: number;
   readonly kind: LessonPageKind;
   readonly text: string;
@@ -49,7 +69,10 @@ export interface LessonPage {
   readonly choices: readonly AnswerOption[];
   readonly chosen: string | null;
   readonly unit: string;
-  /** `none`: nothing was predicted. `other`: none of the offered answers came true. Null: not judged on this page. */
+  /**
+   * `none`: nothing was predicted. `other`: none of the offered answers came true. Null: not judged
+   * on this page.
+   */
   readonly verdict: 'right' | 'wrong' | 'close' | 'none' | 'other' | null;
   readonly predicted: string | null;
   readonly because: string | null;
@@ -63,7 +86,10 @@ export interface LessonPage {
   readonly showsKeys?: boolean;
   readonly programs?: ShownPrograms | undefined;
   readonly log?: LessonLog | null;
-  /** What `raftkv-tui debug` opens for this lesson. Present if the console can close the lesson's cluster and open it. */
+  /**
+   * What `raftkv-tui debug` opens for this lesson. Present if the console can close the lesson's
+   * cluster and open it.
+   */
   readonly exercise?: string;
 }
 

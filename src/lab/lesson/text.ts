@@ -9,7 +9,9 @@ export type BilingualText = Readonly<Record<LessonLanguage, string>>;
 
 export const bilingual = (en: string, zh: string): BilingualText => ({ en, zh });
 
-/** Joins bilingual texts into one. English texts are separated by a space, Chinese texts by nothing. */
+/**
+ * Joins bilingual texts into one. English texts are separated by a space, Chinese texts by nothing.
+ */
 export function joinBilingualTexts(...texts: readonly BilingualText[]): BilingualText {
   return { en: texts.map(({ en }) => en).join(' '), zh: texts.map(({ zh }) => zh).join('') };
 }
@@ -24,7 +26,10 @@ export function formatBilingualNameList(names: readonly string[]): BilingualText
   return bilingual(`${others.join(', ')} and ${last}`, `${others.join('、')} 和 ${last}`);
 }
 
-/** The requested language if it is supported. Otherwise Chinese for a zh* locale, and English for all others. */
+/**
+ * The requested language if it is supported. Otherwise Chinese for a zh* locale, and English for
+ * all others.
+ */
 export function detectUserLanguage(
   requested: string | undefined,
   env: Readonly<Record<string, string | undefined>>,
@@ -40,7 +45,10 @@ const ANSWERS: Readonly<Record<string, string>> = {
   [FAILURE_LINES.read]: '没有答复',
 };
 
-/** Translates the result of a scenario's command, such as `no answer`, to Chinese; values and `OK` stay as they are. */
+/**
+ * Translates the result of a scenario's command, such as `no answer`, to Chinese; values and `OK`
+ * stay as they are.
+ */
 export function resultInChinese(answer: string): string {
   return ANSWERS[answer] ?? answer;
 }

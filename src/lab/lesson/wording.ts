@@ -4,7 +4,10 @@ import type { LessonPage } from './shown.ts';
 import { type BilingualText, bilingual } from './text.ts';
 
 export const LESSON_INTERFACE_TEXTS = {
-  preparing: bilingual('Preparing the cluster for this part.', '正在把集群恢复到本节开始时的状态。'),
+  preparing: bilingual(
+    'Preparing the cluster for this part.',
+    '正在把集群恢复到本节开始时的状态。',
+  ),
   catchingUp: bilingual(
     'Repeating the earlier steps, so that you can continue where you stopped.',
     '正在重放你做过的操作，以便从离开的地方继续。',
@@ -60,7 +63,10 @@ export function describeVerdict({
   const lines = {
     right: bilingual(`As you predicted: ${what}.`, `预测成真：${what}。`),
     close: bilingual(`Close: you predicted ${what}.`, `很接近：你的预测是 ${what}。`),
-    wrong: bilingual(`You predicted: ${what}. That is not what happened.`, `你的预测：${what}。结果并非如此。`),
+    wrong: bilingual(
+      `You predicted: ${what}. That is not what happened.`,
+      `你的预测：${what}。结果并非如此。`,
+    ),
     other: bilingual('None of the answers fits this run.', '这一次的经过有所不同。'),
   };
   return verdict === null || verdict === 'none' ? null : lines[verdict][language];

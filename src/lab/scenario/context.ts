@@ -1,4 +1,7 @@
-/** The state of a running scenario: its environment, the names it has given to nodes, and where its entries begin in the log. */
+/**
+ * The state of a running scenario: its environment, the names it has given to nodes, and where its
+ * entries begin in the log.
+ */
 
 import type { Term } from '../../base/brand.ts';
 import { asLogIndex, type LogIndex, logIndexAfter, type NodeId } from '../../base/brand.ts';
@@ -10,12 +13,16 @@ import type { LogRow } from '../../store/replica/status.ts';
 import type { ScenarioEnvironment } from './environment.ts';
 import type { ScenarioNames } from './names.ts';
 
-/** Numbers terms in order of appearance. Real terms differ between runs, as the number of failed elections does. */
+/**
+ * Numbers terms in order of appearance. Real terms differ between runs, as the number of failed
+ * elections does.
+ */
 class ScenarioTermLabels {
   readonly #met: Term[] = [];
 
   meet(terms: Iterable<Term>): void {
-    for (const term of [...new Set(terms)].sort((a, b) => a - b)) if (!this.#met.includes(term)) this.#met.push(term);
+    for (const term of [...new Set(terms)].sort((a, b) => a - b))
+      if (!this.#met.includes(term)) this.#met.push(term);
   }
 
   /** Returns the name of a Raft term in scenario output: `t1`, `t2` and so on. */
@@ -31,7 +38,10 @@ export class ScenarioContext {
   readonly env: ScenarioEnvironment;
   readonly names: ScenarioNames;
   readonly terms = new ScenarioTermLabels();
-  /** Last log index before the scenario started. The scenario's output does not show earlier entries. */
+  /**
+   * Last log index before the scenario started. The scenario's output does not show earlier
+   * entries.
+   */
   readonly #before: LogIndex;
   /** The terms in which some node led when a statement began. */
   readonly #ledTerms = new Set<number>();
@@ -65,7 +75,10 @@ export class ScenarioContext {
     return this.status.nodes.filter(({ id }) => nodes.includes(id));
   }
 
-  /** The entries that the scenario has added, without those that open sessions. Null if the node does not respond. */
+  /**
+   * The entries that the scenario has added, without those that open sessions. Null if the node
+   * does not respond.
+   */
   async entries(node: NodeId): Promise<readonly LogRow[] | null> {
     const rows: LogRow[] = [];
     try {
@@ -84,7 +97,8 @@ export class ScenarioContext {
   }
 
   noteLeaders(): void {
-    for (const { status } of this.status.nodes) if (status?.role === 'leader') this.#ledTerms.add(status.term);
+    for (const { status } of this.status.nodes)
+      if (status?.role === 'leader') this.#ledTerms.add(status.term);
   }
 
   #setOf(text: string): string {
@@ -97,14 +111,22 @@ export class ScenarioContext {
 }
 
 /**
- * On real processes, a rival candidate sometimes deposes a new leader immediately. Leaves out the only entry of such a leader, so
- * that the log is the same in every run.
+ * On real processes, a rival candidate sometimes deposes a new leader immediately. Leaves out the
+ * only entry of such a leader, so that the log is the same in every run.
  */
-export function withoutBriefLeaders(rows: readonly LogRow[], ledTerms: ReadonlySet<number>): readonly LogRow[] {
-  return rows.filter(({ kind, term }, i) => kind !== 'noop' || rows[i + 1]?.kind !== 'noop' || ledTerms.has(term));
+export function withoutBriefLeaders(
+  rows: readonly LogRow[],
+  ledTerms: ReadonlySet<number>,
+): readonly LogRow[] {
+  return rows.filter(
+    ({ kind, term }, i) => kind !== 'noop' || rows[i + 1]?.kind !== 'noop' || ledTerms.has(term),
+  );
 }
 
-/** Formats a log entry for scenario output, such as `x=1`. `-` is the no-op entry with which a leader begins its term. */
+/**
+ * Formats a log entry for scenario output, such as `x=1`. `-` is the no-op entry with which a
+ * leader begins its term.
+ */
 export function describeEntry(row: LogRow): string {
   if (row.kind === 'noop') return '-';
   const { count, listed } = listLoggedCommands(row);

@@ -1,4 +1,7 @@
-/** The environment of a scenario: real processes in real time, or simulated machines in virtual time. */
+/**
+ * The environment of a scenario: real processes in real time, or simulated machines in virtual
+ * time.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import type { Call } from '../../client/call.ts';
@@ -13,8 +16,8 @@ export interface VirtualControls {
   control(verb: FlightVerb, id: number): Promise<void>;
   timeOut(node: NodeId): Promise<void>;
   /**
-   * Runs until nothing more happens, while all clocks are stopped and only the messages that `gate` admits arrive. The others
-   * arrive when ordinary time passes.
+   * Runs until nothing more happens, while all clocks are stopped and only the messages that `gate`
+   * admits arrive. The others arrive when ordinary time passes.
    */
   runOnly(gate: FlightGate): Promise<void>;
   /** Moves the clock of one node ahead. */
@@ -31,7 +34,10 @@ export interface ScenarioEnvironment {
   /** Lets real or virtual time pass until the promise `work` settles, and returns its result. */
   run<T>(work: Promise<T>): Promise<T>;
   pass(ms: number): Promise<void>;
-  /** Lets time pass until `condition` holds; false after `timeoutMs`. The status is refreshed before each check. */
+  /**
+   * Lets time pass until `condition` holds; false after `timeoutMs`. The status is refreshed before
+   * each check.
+   */
   until(condition: () => Promise<boolean>, timeoutMs: number): Promise<boolean>;
   /** Current time in milliseconds, on the clock that gives the cluster's events their times. */
   wall(): number;
@@ -43,8 +49,13 @@ export interface ScenarioClusterSpec {
   readonly nodes: number;
   /** Log entries between two snapshots; null for the default in base/limits.ts. */
   readonly snapshotEntries: number | null;
-  /** In virtual time: n1 leads term 1 and clients open no sessions, so each log begins with one entry, as in the paper. */
+  /**
+   * In virtual time: n1 leads term 1 and clients open no sessions, so each log begins with one
+   * entry, as in the paper.
+   */
   readonly isBare?: boolean;
 }
 
-export type ScenarioEnvironmentFactory = (shape: ScenarioClusterSpec) => Promise<ScenarioEnvironment>;
+export type ScenarioEnvironmentFactory = (
+  shape: ScenarioClusterSpec,
+) => Promise<ScenarioEnvironment>;

@@ -35,7 +35,10 @@ interface LineResult extends CommandResult {
 
 interface RunningCommand {
   readonly line: string;
-  /** Sequence numbers of the command's writes, for `retry`. Null if the client chose the node and its own numbers. */
+  /**
+   * Sequence numbers of the command's writes, for `retry`. Null if the client chose the node and
+   * its own numbers.
+   */
   readonly sequences: number[] | null;
   readonly result: Promise<LineResult>;
   readonly emitted: readonly string[];
@@ -45,9 +48,15 @@ interface RunningCommand {
 /** The commands whose failure release 0.2.0 prints as `no answer`. */
 const LEGACY_READS = /^(?:get|range|scan|keys)\b/;
 export const SCENARIO_TIMEOUT_MS = 20_000;
-/** A transfer is requested again after this time. After an election timeout it has either succeeded or failed. */
+/**
+ * A transfer is requested again after this time. After an election timeout it has either succeeded
+ * or failed.
+ */
 const TRANSFER_MS = 1_500;
-/** Deleted once before the start, so that the client opens its session then and not during the scenario. */
+/**
+ * Deleted once before the start, so that the client opens its session then and not during the
+ * scenario.
+ */
 const UNUSED_KEY = 'nobody';
 
 export class ScenarioInterpreter {
@@ -64,17 +73,23 @@ export class ScenarioInterpreter {
     this.#env = env;
   }
 
-  /** Waits until all nodes agree, the required node leads and sessions are open. None of it appears in the output. */
+  /**
+   * Waits until all nodes agree, the required node leads and sessions are open. None of it appears
+   * in the output.
+   */
   async prepare(leader: NodeId | null, timeoutMs: number): Promise<void> {
     const { driver } = this.#env;
     await this.#settle(timeoutMs);
-    if (leader !== null && !(await this.#lead(leader))) throw new Error(`${leader} did not become the leader`);
+    if (leader !== null && !(await this.#lead(leader)))
+      throw new Error(`${leader} did not become the leader`);
     if (this.#env.virtual?.hasSessions === false) return;
     await this.#env.run(driver.kv.delete(UNUSED_KEY));
     await this.#settle(timeoutMs);
     const first = driver.status().leader;
     if (first === null) throw new Error('there is no leader');
-    this.#session = (await this.#env.run(this.#env.at(first)('session.open', {}, { deadlineMs: timeoutMs }))).session;
+    this.#session = (
+      await this.#env.run(this.#env.at(first)('session.open', {}, { deadlineMs: timeoutMs }))
+    ).session;
     await this.#settle(timeoutMs);
   }
 
@@ -82,7 +97,9 @@ export class ScenarioInterpreter {
     this.#stageOrNull = context;
   }
 
-  async play(statement: Exclude<ScenarioStatement, { readonly type: 'say' | 'cluster' }>): Promise<ScenarioStatementResult> {
+  async play(
+    statement: Exclude<ScenarioStatement, { readonly type: 'say' | 'cluster' }>,
+  ): Promise<ScenarioStatementResult> {
     await this.#env.poll();
     this.#isStatusFresh = true;
     const context = this.#context;
@@ -92,9 +109,13 @@ export class ScenarioInterpreter {
         context.names.give(statement.name, context.nodes(statement.nodes));
         return done();
       case 'lead':
-        return (await this.#lead(context.node(statement.node))) ? done() : failed('it did not become the leader');
+        return (await this.#lead(context.node(statement.node)))
+          ? done()
+          : failed('it did not become the leader');
       case 'wait':
-        return (await this.#until(statement.condition)) ? done() : failed(`still false after ${SCENARIO_TIMEOUT_MS / 1_000} s`);
+        return (await this.#until(statement.condition))
+          ? done()
+          : failed(`still false after ${SCENARIO_TIMEOUT_MS / 1_000} s`);
       case 'pass':
         await this.#env.pass(statement.ms);
         return done();
@@ -129,19 +150,28 @@ export class ScenarioInterpreter {
 
   async #control(statement: VirtualStatement): Promise<ScenarioStatementResult> {
     const { virtual } = this.#env;
-    if (virtual === undefined) throw new UsageError('this works in virtual time only', { next: 'leave out --live' });
+    if (virtual === undefined)
+      throw new UsageError('this works in virtual time only', { next: 'leave out --live' });
     if (statement.type === 'hash') return done([virtual.hash()]);
     if (statement.type === 'nominate' || statement.type === 'replicate') {
       const step = statement.type === 'nominate' ? nominate : replicate;
-      return { ...done(), summary: await step(this.#context, virtual, this.#context.node(statement.node)) };
+      return {
+        ...done(),
+        summary: await step(this.#context, virtual, this.#context.node(statement.node)),
+      };
     }
     if (statement.type === 'propose') {
       const { key, value } = statement;
       const node = this.#context.node(statement.node);
       assertLeads(this.#context, node);
-      this.#running.set(`${key}=${value}`, this.#start({ type: 'command', line: `put ${key} ${value}`, at: node }));
+      this.#running.set(
+        `${key}=${value}`,
+        this.#start({ type: 'command', line: `put ${key} ${value}`, at: node }),
+      );
       await virtual.runOnly(() => false);
-      const entry = (await this.#context.entries(node))?.findLast((row) => describeEntry(row) === `${key}=${value}`);
+      const entry = (await this.#context.entries(node))?.findLast(
+        (row) => describeEntry(row) === `${key}=${value}`,
+      );
       const summary =
         entry === undefined
           ? `${node} has not appended ${key}=${value}.`
@@ -149,11 +179,14 @@ export class ScenarioInterpreter {
       return { ...done(), summary };
     }
     if (statement.type === 'step') await virtual.steps(statement.count);
-    else if (statement.type === 'timeout') await virtual.timeOut(this.#context.node(statement.node));
+    else if (statement.type === 'timeout')
+      await virtual.timeOut(this.#context.node(statement.node));
     else {
       const from = this.#context.names.fill(statement.from);
       const to = this.#context.names.fill(statement.to);
-      const flight = flightsLike(virtual.flights.list(), { kind: statement.kind, from, to })[statement.place - 1];
+      const flight = flightsLike(virtual.flights.list(), { kind: statement.kind, from, to })[
+        statement.place - 1
+      ];
       if (flight === undefined) return failed('no such message is in flight');
       await virtual.control(statement.verb, flight.id);
     }
@@ -166,10 +199,16 @@ export class ScenarioInterpreter {
   }
 
   #until(condition: ScenarioCondition): Promise<boolean> {
-    return this.#env.until(() => isScenarioConditionMet(condition, this.#context), SCENARIO_TIMEOUT_MS);
+    return this.#env.until(
+      () => isScenarioConditionMet(condition, this.#context),
+      SCENARIO_TIMEOUT_MS,
+    );
   }
 
-  /** Formats the result of a scenario's command. A failed command prints only whether it may still take effect. */
+  /**
+   * Formats the result of a scenario's command. A failed command prints only whether it may still
+   * take effect.
+   */
   #report(result: LineResult, line: string, name: string | null = null): ScenarioStatementResult {
     const problem = findCommandError(result);
     if (problem !== null) return failed(problem);
@@ -189,7 +228,9 @@ export class ScenarioInterpreter {
   }
 
   async #end(words: string): Promise<ScenarioStatementResult> {
-    const index = this.#faults.findLastIndex(({ line }) => line === words || line.startsWith(`${words} `));
+    const index = this.#faults.findLastIndex(
+      ({ line }) => line === words || line.startsWith(`${words} `),
+    );
     const [fault] = index < 0 ? [] : this.#faults.splice(index, 1);
     if (fault === undefined)
       throw new UsageError(`no fault was injected by "${words}"`, {
@@ -206,7 +247,11 @@ export class ScenarioInterpreter {
     const kv = context.kvAt(context.node(at)).wrap((call) => (method, params, options) => {
       if (routeOf(method) !== 'write' || this.#session === 0) return call(method, params, options);
       sequences[writes] ??= ++this.#sequence;
-      return call(method, Object.assign({ session: this.#session, sequence: sequences[writes++] }, params), options);
+      return call(
+        method,
+        Object.assign({ session: this.#session, sequence: sequences[writes++] }, params),
+        options,
+      );
     });
     return this.#begin(filled, sequences, { ...this.#env.driver, kv });
   }
@@ -222,13 +267,21 @@ export class ScenarioInterpreter {
   }
 
   async #runLine(line: string, driver: ClusterDriver, emitted: string[]): Promise<LineResult> {
-    const base: CommandContext = { driver, marked: [], cursor: null, signal: new AbortController().signal };
+    const base: CommandContext = {
+      driver,
+      marked: [],
+      cursor: null,
+      signal: new AbortController().signal,
+    };
     // Parts without JSON are notices, which depend on timing.
-    const emit: CommandContext['emit'] = ({ json, lines }) => void emitted.push(...(json === null ? [] : lines));
+    const emit: CommandContext['emit'] = ({ json, lines }) =>
+      void emitted.push(...(json === null ? [] : lines));
     // A simulated cluster has no folder. On a real one, commands read the clock themselves.
     const clock = driver.status().dir === null ? { wall: this.#env.wall() } : {};
     const context = { ...base, ...clock, emit };
-    const parsed = this.#isStatusFresh ? parseShellLineToCommand(line, context) : await prepareShellLine(line, context);
+    const parsed = this.#isStatusFresh
+      ? parseShellLineToCommand(line, context)
+      : await prepareShellLine(line, context);
     this.#isStatusFresh = false;
     if (!parsed.ok) return { ...parsed.problem, emitted, isRead: false };
     return { ...(await parsed.command.run()), emitted, isRead: parsed.command.effect === 'reads' };
@@ -237,7 +290,9 @@ export class ScenarioInterpreter {
   begun(name: string): RunningCommand {
     const begun = this.#running.get(name);
     if (begun !== undefined) return begun;
-    throw new UsageError(`no request named ${name} was started`, { next: `write begin ${name}: at n1 put x 1` });
+    throw new UsageError(`no request named ${name} was started`, {
+      next: `write begin ${name}: at n1 put x 1`,
+    });
   }
 
   async #finish({ line, result }: RunningCommand, name: string): Promise<ScenarioStatementResult> {
@@ -246,7 +301,10 @@ export class ScenarioInterpreter {
 
   async #retry(name: string, at: string): Promise<ScenarioStatementResult> {
     const { line, sequences } = this.begun(name);
-    if (sequences === null) throw new UsageError(`${name} was not sent to a node`, { next: `write begin ${name}: at n1 …` });
+    if (sequences === null)
+      throw new UsageError(`${name} was not sent to a node`, {
+        next: `write begin ${name}: at n1 …`,
+      });
     return this.#finish(this.#start({ type: 'command', line, at }, sequences), name);
   }
 
@@ -255,7 +313,10 @@ export class ScenarioInterpreter {
     const legacyLines: string[] = [];
     for (let i = 1; i <= times; i += 1) {
       const line = command.line.replaceAll('{i}', String(i));
-      const played = this.#report(await this.#env.run(this.#start({ ...command, line }).result), line);
+      const played = this.#report(
+        await this.#env.run(this.#start({ ...command, line }).result),
+        line,
+      );
       if (played.problem !== null) return played;
       lines.push(...played.lines.filter((each) => each !== 'OK'));
       legacyLines.push(...played.legacyLines.filter((each) => each !== 'OK'));
@@ -275,7 +336,10 @@ export class ScenarioInterpreter {
     return (await leads()) && (await this.#settle(SCENARIO_TIMEOUT_MS, false));
   }
 
-  /** Waits until one node leads and the running nodes have applied its whole log. With `allNodes`, all must run. */
+  /**
+   * Waits until one node leads and the running nodes have applied its whole log. With `allNodes`,
+   * all must run.
+   */
   #settle(timeoutMs: number, allNodes = true): Promise<boolean> {
     const { driver } = this.#env;
     return this.#env.until(() => {
@@ -283,7 +347,12 @@ export class ScenarioInterpreter {
       const status = nodes.find(({ id }) => id === leader)?.status ?? null;
       const settled = nodes.every(({ state, status: each }) => {
         if (state !== 'up') return !allNodes;
-        return status !== null && each?.appliedIndex === status.lastIndex && each.leader === leader && each.term === status.term;
+        return (
+          status !== null &&
+          each?.appliedIndex === status.lastIndex &&
+          each.leader === leader &&
+          each.term === status.term
+        );
       });
       return Promise.resolve(settled);
     }, timeoutMs);

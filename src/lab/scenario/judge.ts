@@ -13,7 +13,10 @@ import { describeEntry, type ScenarioContext } from './context.ts';
 const READ_MS = 500;
 
 /** Throws a UsageError if the condition's node selector is invalid. */
-export async function isScenarioConditionMet(condition: ScenarioCondition, context: ScenarioContext): Promise<boolean> {
+export async function isScenarioConditionMet(
+  condition: ScenarioCondition,
+  context: ScenarioContext,
+): Promise<boolean> {
   switch (condition.type) {
     case 'leader':
       return isLed(context, context.nodes(condition.among));
@@ -30,18 +33,26 @@ export async function isScenarioConditionMet(condition: ScenarioCondition, conte
         .every((node) => isNodeInScenarioState(node, 'follower') && node.status?.leader === leader);
     }
     case 'standing':
-      return context.views(condition.nodes).every((node) => isNodeInScenarioState(node, condition.standing) !== condition.not);
+      return context
+        .views(condition.nodes)
+        .every((node) => isNodeInScenarioState(node, condition.standing) !== condition.not);
     case 'snapshot':
-      return context.views(condition.nodes).every(({ status }) => (status?.snapshotIndex ?? 0) > 0 !== condition.not);
+      return context
+        .views(condition.nodes)
+        .every(({ status }) => (status?.snapshotIndex ?? 0) > 0 !== condition.not);
     case 'entries':
       return holdsOnAll(
         context.views(condition.nodes),
-        async ({ id, status }) => status !== null && (await context.entries(id))?.length === condition.count,
+        async ({ id, status }) =>
+          status !== null && (await context.entries(id))?.length === condition.count,
       );
     case 'in-log': {
       const test = async (id: NodeId): Promise<boolean> =>
-        (await context.entries(id))?.some((row) => describeEntry(row) === condition.entry) === !condition.not;
-      return condition.nodes === null ? holdsOnMajority(context, test) : holdsOnAll(context.nodes(condition.nodes), test);
+        (await context.entries(id))?.some((row) => describeEntry(row) === condition.entry) ===
+        !condition.not;
+      return condition.nodes === null
+        ? holdsOnMajority(context, test)
+        : holdsOnAll(context.nodes(condition.nodes), test);
     }
     case 'committed':
       return !(await holdsOnAll(context.status.nodes, async ({ id, status }) => {
@@ -54,7 +65,9 @@ export async function isScenarioConditionMet(condition: ScenarioCondition, conte
         holdsOnMajority(context, (voter) => wouldVote(context, voter, id)),
       );
     case 'would-vote':
-      return holdsOnAll(context.nodes(condition.nodes), (voter) => wouldVote(context, voter, context.node(condition.candidate)));
+      return holdsOnAll(context.nodes(condition.nodes), (voter) =>
+        wouldVote(context, voter, context.node(condition.candidate)),
+      );
     case 'split-vote':
       return describeSplitVote(context.status) !== null;
     case 'value':
@@ -71,8 +84,13 @@ export async function isScenarioConditionMet(condition: ScenarioCondition, conte
 function isLed({ status: cluster }: ScenarioContext, candidates: readonly NodeId[]): boolean {
   const leader = cluster.nodes.find(({ id }) => id === cluster.leader)?.status ?? null;
   if (leader === null || !candidates.includes(leader.id)) return false;
-  const newest = Math.max(...cluster.nodes.filter(({ state }) => state === 'up').map(({ status }) => status?.term ?? 0));
-  return leader.term === newest && leader.tail.terms[leader.commitIndex - leader.tail.first] === leader.term;
+  const newest = Math.max(
+    ...cluster.nodes.filter(({ state }) => state === 'up').map(({ status }) => status?.term ?? 0),
+  );
+  return (
+    leader.term === newest &&
+    leader.tail.terms[leader.commitIndex - leader.tail.first] === leader.term
+  );
 }
 
 function agree(views: readonly ObservedNode[]): boolean {
@@ -81,11 +99,16 @@ function agree(views: readonly ObservedNode[]): boolean {
   return views.every(({ state, status: each }) => {
     if (state !== 'up' || each === null || status === null) return false;
     const { lastIndex, lastTerm, appliedIndex } = each;
-    return lastIndex === status.lastIndex && lastTerm === status.lastTerm && appliedIndex === lastIndex;
+    return (
+      lastIndex === status.lastIndex && lastTerm === status.lastTerm && appliedIndex === lastIndex
+    );
   });
 }
 
-export function isNodeInScenarioState({ state, status }: ObservedNode, standing: ScenarioNodeState): boolean {
+export function isNodeInScenarioState(
+  { state, status }: ObservedNode,
+  standing: ScenarioNodeState,
+): boolean {
   const isUp = state === 'up' && status !== null;
   switch (standing) {
     case 'up':
@@ -103,31 +126,54 @@ export function isNodeInScenarioState({ state, status }: ObservedNode, standing:
   }
 }
 
-/** Reads a key from one node, possibly stale. Null if the key does not exist, undefined if the node does not respond. */
-async function valueAt(context: ScenarioContext, node: NodeId, key: string): Promise<string | null | undefined> {
+/**
+ * Reads a key from one node, possibly stale. Null if the key does not exist, undefined if the node
+ * does not respond.
+ */
+async function valueAt(
+  context: ScenarioContext,
+  node: NodeId,
+  key: string,
+): Promise<string | null | undefined> {
   try {
-    const { kv } = await context.env.run(context.kvAt(node).get(key, { consistency: 'stale', deadlineMs: READ_MS }));
+    const { kv } = await context.env.run(
+      context.kvAt(node).get(key, { consistency: 'stale', deadlineMs: READ_MS }),
+    );
     return kv?.value ?? null;
   } catch {
     return undefined;
   }
 }
 
-async function wouldVote(context: ScenarioContext, voter: NodeId, candidate: NodeId): Promise<boolean> {
+async function wouldVote(
+  context: ScenarioContext,
+  voter: NodeId,
+  candidate: NodeId,
+): Promise<boolean> {
   // The logs were equal before the scenario added its first entry.
   const start = { index: asLogIndex(0), term: asTerm(0) };
   const own = await context.entries(voter);
   const other = await context.entries(candidate);
-  return own !== null && other !== null && isLogAtLeastAsUpToDate(other.at(-1) ?? start, own.at(-1) ?? start);
+  return (
+    own !== null &&
+    other !== null &&
+    isLogAtLeastAsUpToDate(other.at(-1) ?? start, own.at(-1) ?? start)
+  );
 }
 
-async function holdsOnMajority(context: ScenarioContext, test: (node: NodeId) => Promise<boolean>): Promise<boolean> {
+async function holdsOnMajority(
+  context: ScenarioContext,
+  test: (node: NodeId) => Promise<boolean>,
+): Promise<boolean> {
   const voters = listVoters(context.status);
   const results = await Promise.all(voters.map(test));
   return results.filter(Boolean).length >= majority(voters.length);
 }
 
-async function holdsOnAll<T>(nodes: readonly T[], test: (node: T) => Promise<boolean>): Promise<boolean> {
+async function holdsOnAll<T>(
+  nodes: readonly T[],
+  test: (node: T) => Promise<boolean>,
+): Promise<boolean> {
   for (const node of nodes) if (!(await test(node))) return false;
   return true;
 }

@@ -1,4 +1,6 @@
-/** Provides clusters of real processes for scenarios: a new temporary cluster, or an existing one. */
+/**
+ * Provides clusters of real processes for scenarios: a new temporary cluster, or an existing one.
+ */
 
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,7 +19,10 @@ import { explainUnsuitableCluster } from './suitable-cluster.ts';
 const NAME = 'scenario';
 const REFRESH_MS = 1_000;
 
-/** Starts node processes with data in a temporary folder. Closing the environment stops them and deletes their data. */
+/**
+ * Starts node processes with data in a temporary folder. Closing the environment stops them and
+ * deletes their data.
+ */
 export async function startScenarioCluster(
   { nodes, snapshotEntries }: ScenarioClusterSpec,
   signal: AbortSignal,
@@ -26,7 +31,14 @@ export async function startScenarioCluster(
   const clear = (): Promise<void> => removeFolder(home);
   try {
     const snapshots = snapshotEntries === null ? {} : { snapshotEntries };
-    const { dir, hold } = await startCluster({ home, name: NAME, count: nodes, operationLog: true, detach: false, ...snapshots });
+    const { dir, hold } = await startCluster({
+      home,
+      name: NAME,
+      count: nodes,
+      operationLog: true,
+      detach: false,
+      ...snapshots,
+    });
     const driver = await openLocalCluster(NAME, { home, ...hold });
     const token = await readAccessToken(dir, 'client');
     const close = async (): Promise<void> => {
@@ -40,10 +52,16 @@ export async function startScenarioCluster(
   }
 }
 
-/** At the end the faults are healed, and the nodes keep running with their data. `nodes` null accepts any number. */
+/**
+ * At the end the faults are healed, and the nodes keep running with their data. `nodes` null
+ * accepts any number.
+ */
 export async function adoptClusterForScenario(
   driver: ClusterDriver,
-  { nodes, snapshotEntries }: Omit<ScenarioClusterSpec, 'nodes'> & { readonly nodes: number | null },
+  {
+    nodes,
+    snapshotEntries,
+  }: Omit<ScenarioClusterSpec, 'nodes'> & { readonly nodes: number | null },
   signal: AbortSignal,
 ): Promise<LiveEnvironment> {
   try {
@@ -53,9 +71,12 @@ export async function adoptClusterForScenario(
     assert(dir !== null, 'a suitable cluster is on this machine');
     await driver.refresh(REFRESH_MS);
     const voters = listVoters(driver.status()).length;
-    if (nodes !== null && voters !== nodes) throw new Error(`the scenario has ${nodes} nodes, but ${name} has ${voters}`);
+    if (nodes !== null && voters !== nodes)
+      throw new Error(`the scenario has ${nodes} nodes, but ${name} has ${voters}`);
     if (snapshotEntries !== null)
-      throw new Error('the scenario needs a cluster that takes snapshots after few entries: play it on a fresh one');
+      throw new Error(
+        'the scenario needs a cluster that takes snapshots after few entries: play it on a fresh one',
+      );
     return new LiveEnvironment({
       driver,
       token: await readAccessToken(dir, 'client'),

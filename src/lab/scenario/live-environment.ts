@@ -32,8 +32,13 @@ export class LiveEnvironment implements ScenarioEnvironment {
   at(node: NodeId): Call {
     return async (method, params, options) => {
       const url = this.driver.status().nodes.find(({ id }) => id === node)?.url;
-      if (url === undefined) throw new RpcError('NO_QUORUM', { detail: `There is no node ${node}.` });
-      return callOnce(dialNode, realClock, { url, token: this.#options.token })(method, params, options);
+      if (url === undefined)
+        throw new RpcError('NO_QUORUM', { detail: `There is no node ${node}.` });
+      return callOnce(dialNode, realClock, { url, token: this.#options.token })(
+        method,
+        params,
+        options,
+      );
     };
   }
 
@@ -73,14 +78,17 @@ export class LiveEnvironment implements ScenarioEnvironment {
     await sleep(ms, undefined, { signal: this.#options.signal });
   }
 
-  /** A node's status from before the last poll counts as missing: the node may have restarted since. */
+  /**
+   * A node's status from before the last poll counts as missing: the node may have restarted since.
+   */
   #currentStatus(): ClusterStatus {
     const cluster = this.#options.driver.status();
     const nodes = cluster.nodes.map((node) => {
       const isOld = node.state === 'up' && (node.seenAt ?? 0) < this.#lookedAt;
       return isOld ? { ...node, status: null } : node;
     });
-    const leads = ({ state, status }: ObservedNode): boolean => state === 'up' && status?.role === 'leader';
+    const leads = ({ state, status }: ObservedNode): boolean =>
+      state === 'up' && status?.role === 'leader';
     const newest = Math.max(...nodes.filter(leads).map(({ status }) => status?.term ?? 0));
     const leader = nodes.find((node) => leads(node) && node.status?.term === newest)?.id ?? null;
     return { ...cluster, nodes, leader };

@@ -1,6 +1,6 @@
 /**
- * Names nodes in scenario output. Only nodes that the scenario names are distinguished; the others form one group, since
- * their roles differ between runs.
+ * Names nodes in scenario output. Only nodes that the scenario names are distinguished; the others
+ * form one group, since their roles differ between runs.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
@@ -13,7 +13,10 @@ interface Group {
 
 export class ScenarioNames {
   readonly #present: () => readonly NodeId[];
-  /** Ids of nodes that the scenario's text contains, such as `n3`. Its output calls these nodes by their ids. */
+  /**
+   * Ids of nodes that the scenario's text contains, such as `n3`. Its output calls these nodes by
+   * their ids.
+   */
   readonly #literalNames: ReadonlySet<string>;
   readonly #given = new Map<string, readonly NodeId[]>();
 
@@ -35,12 +38,16 @@ export class ScenarioNames {
     this.#given.set(name, nodes);
   }
 
-  /** Replaces `$name` by the ids of its nodes, and `!$name` by all others. Throws a UsageError for an unknown name. */
+  /**
+   * Replaces `$name` by the ids of its nodes, and `!$name` by all others. Throws a UsageError for
+   * an unknown name.
+   */
   fill(text: string): string {
     return text.replace(/(!?)\$([a-z][a-z0-9-]*)/g, (_, not: string, name: string) => {
       const nodes = this.#given.get(name);
       if (nodes === undefined) {
-        const next = didYouMean(name, [...this.#given.keys()]) ?? `define it first: let ${name} = leader`;
+        const next =
+          didYouMean(name, [...this.#given.keys()]) ?? `define it first: let ${name} = leader`;
         throw new UsageError(`$${name} is not defined`, { next });
       }
       return (not === '' ? nodes : this.#all.filter((id) => !nodes.includes(id))).join(',');
@@ -53,7 +60,10 @@ export class ScenarioNames {
     return group.nodes.length === 1 ? group.label : `one of ${group.label}`;
   }
 
-  /** One line for each named node, and one for each group of other nodes with equal text. Skips nodes without text. */
+  /**
+   * One line for each named node, and one for each group of other nodes with equal text. Skips
+   * nodes without text.
+   */
   lines(contents: ReadonlyMap<NodeId, string>): readonly string[] {
     return this.#groups().flatMap(({ label, nodes }) => {
       const shown = nodes.filter((id) => contents.has(id));
@@ -62,7 +72,8 @@ export class ScenarioNames {
         const content = contents.get(id) ?? '';
         sorts.set(content, (sorts.get(content) ?? 0) + 1);
       }
-      if (sorts.size <= 1) return [...sorts.keys()].map((content) => `${label}: ${content}`.trimEnd());
+      if (sorts.size <= 1)
+        return [...sorts.keys()].map((content) => `${label}: ${content}`.trimEnd());
       return [...sorts]
         .sort(([a], [b]) => (a < b ? -1 : 1))
         .map(([content, count]) => `${count} of ${label}: ${content}`.trimEnd());
@@ -86,7 +97,10 @@ export class ScenarioNames {
     return label === null ? null : (this.#groups().find((group) => group.label === label) ?? null);
   }
 
-  /** Prefers the id if the scenario uses it, then the node's newest unshared name, then its newest shared name. */
+  /**
+   * Prefers the id if the scenario uses it, then the node's newest unshared name, then its newest
+   * shared name.
+   */
   #labelOf(id: NodeId): string | null {
     if (this.#literal.has(id)) return id;
     const given = [...this.#given].filter(([, nodes]) => nodes.includes(id)).reverse();

@@ -1,4 +1,7 @@
-/** Formats a command's result for scenarios. Durations and reasons are left out, since they may differ between runs. */
+/**
+ * Formats a command's result for scenarios. Durations and reasons are left out, since they may
+ * differ between runs.
+ */
 
 import { alignTextColumns } from '../../base/text/columns.ts';
 import type { CommandResult } from '../../ops/commands/command.ts';
@@ -11,14 +14,18 @@ export const FAILURE_LINES = {
   unknown: 'unknown: it may have happened',
 } as const;
 
-/** Formats a command's result as scenario output. Successful actions, such as injected faults, print nothing. */
+/**
+ * Formats a command's result as scenario output. Successful actions, such as injected faults, print
+ * nothing.
+ */
 export function formatCommandOutcome(result: CommandResult, isRead: boolean): readonly string[] {
   const failure = failureOf(result);
   if (failure !== null && isRead) return [FAILURE_LINES.read];
   if (failure !== null) return [FAILURE_LINES[failure.outcome]];
   // The columns of `history` from TIME on differ between runs.
   const { columns = [], rows = [] } = result.table ?? {};
-  if (columns.includes('TIME')) return alignTextColumns([columns, ...rows].map((row) => row.slice(0, columns.indexOf('TIME'))));
+  if (columns.includes('TIME'))
+    return alignTextColumns([columns, ...rows].map((row) => row.slice(0, columns.indexOf('TIME'))));
   return isActionResult(result) ? [] : result.lines;
 }
 
@@ -26,14 +33,20 @@ export function hasUnknownOutcome(result: CommandResult): boolean {
   return failureOf(result)?.outcome === 'unknown';
 }
 
-/** The error if the command could not be executed at all. Null if it was, even if the cluster refused it. */
+/**
+ * The error if the command could not be executed at all. Null if it was, even if the cluster
+ * refused it.
+ */
 export function findCommandError(result: CommandResult): string | null {
   const failure = failureOf(result);
   if (failure === null || (failure.kind !== 'USAGE' && failure.kind !== 'FAILED')) return null;
   return [failure.message, failure.next].filter((part) => part !== null).join('; ');
 }
 
-/** True for an action such as a kill. Its text is left out, since process and fault numbers differ between runs. */
+/**
+ * True for an action such as a kill. Its text is left out, since process and fault numbers differ
+ * between runs.
+ */
 function isActionResult({ json }: CommandResult): boolean {
   return typeof json === 'object' && json !== null && 'done' in json;
 }

@@ -1,4 +1,7 @@
-/** Runs a scenario statement by statement, and compares its output with the expected output in the file. */
+/**
+ * Runs a scenario statement by statement, and compares its output with the expected output in the
+ * file.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import { InvariantViolation } from '../../base/assert.ts';
@@ -15,7 +18,10 @@ import { describeRoles } from './show.ts';
 export interface ScenarioCallbacks {
   readonly onSentence?: (sentence: ScenarioLine) => Promise<void> | void;
   readonly onOutput?: (lines: readonly string[]) => Promise<void> | void;
-  /** Pauses are allowed only here and at `say`, since other statements may have to follow each other quickly. */
+  /**
+   * Pauses are allowed only here and at `say`, since other statements may have to follow each other
+   * quickly.
+   */
   readonly onParagraph?: (lines: readonly string[]) => Promise<void> | void;
   readonly onEnv?: (env: ScenarioEnvironment) => void;
 }
@@ -27,9 +33,14 @@ export interface ScenarioResult {
 
 export interface ScenarioRunOptions {
   readonly audience?: ScenarioCallbacks;
-  /** Collects the output without comparing it, so that it can be written into the file as the expected output. */
+  /**
+   * Collects the output without comparing it, so that it can be written into the file as the
+   * expected output.
+   */
   readonly update?: boolean;
-  /** True if the caller closes the scenario's cluster. Otherwise it is closed at the end of the run. */
+  /**
+   * True if the caller closes the scenario's cluster. Otherwise it is closed at the end of the run.
+   */
   readonly keepsEnv?: boolean;
 }
 
@@ -52,7 +63,8 @@ export async function runScenarioScript(
     }
     return { outputs, failure: null };
   } catch (error) {
-    if (error instanceof ScenarioFailure || error instanceof ScenarioScriptError) return { outputs, failure: error };
+    if (error instanceof ScenarioFailure || error instanceof ScenarioScriptError)
+      return { outputs, failure: error };
     throw error;
   } finally {
     if (options.keepsEnv !== true) await env.close();
@@ -60,7 +72,11 @@ export async function runScenarioScript(
 }
 
 /** Shows the audience the real names of the nodes. */
-function withNodeNames(audience: ScenarioCallbacks, cast: Cast, env: ScenarioEnvironment): ScenarioCallbacks {
+function withNodeNames(
+  audience: ScenarioCallbacks,
+  cast: Cast,
+  env: ScenarioEnvironment,
+): ScenarioCallbacks {
   return {
     ...audience,
     onSentence: (sentence) => audience.onSentence?.(cast.toNodes(sentence)),
@@ -118,8 +134,16 @@ class ScenarioRun {
   compare({ expected, line }: ScenarioBlock, output: readonly string[]): void {
     const wanted = expected ?? [];
     if (isDeepStrictEqual(wanted, output) || isDeepStrictEqual(wanted, this.#legacyOutput)) return;
-    const seen = [...wanted.map((each) => `expected  ${each}`), ...output.map((each) => `actual    ${each}`)];
-    throw new ScenarioFailure(this.#script.file, line, 'the output differs from the expected output', seen);
+    const seen = [
+      ...wanted.map((each) => `expected  ${each}`),
+      ...output.map((each) => `actual    ${each}`),
+    ];
+    throw new ScenarioFailure(
+      this.#script.file,
+      line,
+      'the output differs from the expected output',
+      seen,
+    );
   }
 
   async #execute({ statement, line, text }: ScenarioLine): Promise<readonly string[]> {
@@ -127,9 +151,11 @@ class ScenarioRun {
     try {
       if (statement.type === 'say') return [];
       if (statement.type === 'cluster') return await this.#begin(statement.leader);
-      if (this.#interpreter === null) throw new ScenarioScriptError(file, line, 'a scenario begins with its cluster');
+      if (this.#interpreter === null)
+        throw new ScenarioScriptError(file, line, 'a scenario begins with its cluster');
       const { lines, legacyLines, problem } = await this.#interpreter.play(statement);
-      if (problem !== null) throw new ScenarioFailure(file, line, `${text}: ${problem}`, await this.#withRoles(lines));
+      if (problem !== null)
+        throw new ScenarioFailure(file, line, `${text}: ${problem}`, await this.#withRoles(lines));
       this.#legacyOutput.push(...legacyLines);
       return lines;
     } catch (error) {
@@ -144,7 +170,11 @@ class ScenarioRun {
   }
 
   async #begin(leader: string | null): Promise<readonly string[]> {
-    const { interpreter, context } = await beginScenario(this.#env, leader, literalNames(this.#script));
+    const { interpreter, context } = await beginScenario(
+      this.#env,
+      leader,
+      literalNames(this.#script),
+    );
     this.#interpreter = interpreter;
     this.#context = context;
     this.#audience.onEnv?.(this.#env);
@@ -158,8 +188,13 @@ class ScenarioRun {
   }
 }
 
-/** The node ids, such as `n3`, in all statements except `say`. The output calls these nodes by their ids. */
+/**
+ * The node ids, such as `n3`, in all statements except `say`. The output calls these nodes by their
+ * ids.
+ */
 function literalNames({ blocks }: ScenarioScript): ReadonlySet<string> {
-  const statements = blocks.flatMap(({ sentences }) => sentences).filter(({ statement }) => statement.type !== 'say');
+  const statements = blocks
+    .flatMap(({ sentences }) => sentences)
+    .filter(({ statement }) => statement.type !== 'say');
   return new Set(statements.flatMap(({ text }) => text.match(/\bn\d\b/g) ?? []));
 }

@@ -16,12 +16,16 @@ export class ScenarioScriptError extends Error {
     this.next = next;
   }
 
-  /** Runs `work` and converts its UsageError to a ScenarioScriptError, which names the scenario's file and line. */
+  /**
+   * Runs `work` and converts its UsageError to a ScenarioScriptError, which names the scenario's
+   * file and line.
+   */
   static within<T>(file: string, line: number, work: () => T): T {
     try {
       return work();
     } catch (error) {
-      if (error instanceof UsageError) throw new ScenarioScriptError(file, line, error.message, error.next);
+      if (error instanceof UsageError)
+        throw new ScenarioScriptError(file, line, error.message, error.next);
       throw error;
     }
   }

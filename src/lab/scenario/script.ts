@@ -1,4 +1,7 @@
-/** Parses a scenario file: paragraphs of statements, each followed by a line `----` and the expected output. */
+/**
+ * Parses a scenario file: paragraphs of statements, each followed by a line `----` and the expected
+ * output.
+ */
 
 import type { ScenarioClusterSpec } from './environment.ts';
 import { ScenarioScriptError } from './script-error.ts';
@@ -10,11 +13,17 @@ export interface ScenarioLine {
   readonly statement: ScenarioStatement;
 }
 
-/** One paragraph of a scenario: its statements and the expected result below them; `expected` is null without one. */
+/**
+ * One paragraph of a scenario: its statements and the expected result below them; `expected` is
+ * null without one.
+ */
 export interface ScenarioBlock {
   readonly sentences: readonly ScenarioLine[];
   readonly expected: readonly string[] | null;
-  /** Line number of the `----` below the block's statements; the block's last line if it expects no output. */
+  /**
+   * Line number of the `----` below the block's statements; the block's last line if it expects no
+   * output.
+   */
   readonly line: number;
 }
 
@@ -45,7 +54,8 @@ export function parseScenarioScript(file: string, text: string): ScenarioScript 
       expected = lines.slice(from, at);
     }
     if (sentences.length > 0) blocks.push({ sentences, expected, line });
-    else if (expected !== null) throw new ScenarioScriptError(file, line, `${RULE} has no statement above it`);
+    else if (expected !== null)
+      throw new ScenarioScriptError(file, line, `${RULE} has no statement above it`);
     at += 1;
   }
   checkGoals(file, blocks);
@@ -62,12 +72,21 @@ function checkGoals(file: string, blocks: readonly ScenarioBlock[]): void {
     open = line;
   }
   if (open !== null)
-    throw new ScenarioScriptError(file, open, 'this goal has no expect', 'add one, such as: expect n2 is leader');
+    throw new ScenarioScriptError(
+      file,
+      open,
+      'this goal has no expect',
+      'add one, such as: expect n2 is leader',
+    );
 }
 
 function parseLine(file: string, line: number, text: string): ScenarioLine | null {
   if (text.startsWith('#')) return null;
-  return { line, text, statement: ScenarioScriptError.within(file, line, () => parseScenarioStatement(text)) };
+  return {
+    line,
+    text,
+    statement: ScenarioScriptError.within(file, line, () => parseScenarioStatement(text)),
+  };
 }
 
 function titleOf(lines: readonly string[]): string {
@@ -75,18 +94,33 @@ function titleOf(lines: readonly string[]): string {
   return first.startsWith('#') ? first.replace(/^#+\s*/, '') : '';
 }
 
-/** The cluster must be declared in the first statement, so that every scenario starts from a known state. */
+/**
+ * The cluster must be declared in the first statement, so that every scenario starts from a known
+ * state.
+ */
 function clusterSpecOf(file: string, blocks: readonly ScenarioBlock[]): ScenarioClusterSpec {
-  const statements = blocks.flatMap(({ sentences }) => sentences).filter(({ statement }) => statement.type !== 'say');
+  const statements = blocks
+    .flatMap(({ sentences }) => sentences)
+    .filter(({ statement }) => statement.type !== 'say');
   const [first, ...others] = statements;
   if (first?.statement.type !== 'cluster')
-    throw new ScenarioScriptError(file, first?.line ?? 1, 'a scenario begins with its cluster', 'write cluster 5');
+    throw new ScenarioScriptError(
+      file,
+      first?.line ?? 1,
+      'a scenario begins with its cluster',
+      'write cluster 5',
+    );
   const second = others.find(({ statement }) => statement.type === 'cluster');
-  if (second !== undefined) throw new ScenarioScriptError(file, second.line, 'a scenario has one cluster');
+  if (second !== undefined)
+    throw new ScenarioScriptError(file, second.line, 'a scenario has one cluster');
   return first.statement.shape;
 }
 
-export function replaceExpectedOutputs(script: ScenarioScript, text: string, outputs: readonly (readonly string[])[]): string {
+export function replaceExpectedOutputs(
+  script: ScenarioScript,
+  text: string,
+  outputs: readonly (readonly string[])[],
+): string {
   const lines = text.split(/\r?\n/);
   for (const [i, block] of [...script.blocks.entries()].reverse()) {
     const output = outputs[i] ?? [];

@@ -1,4 +1,7 @@
-/** Describes the cluster in text that is the same in every run: without times, process ids and log indexes. */
+/**
+ * Describes the cluster in text that is the same in every run: without times, process ids and log
+ * indexes.
+ */
 import type { NodeId } from '../../base/brand.ts';
 import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import type { ObservedNode } from '../../ops/cluster/driver.ts';
@@ -11,7 +14,9 @@ const READ_MS = 500;
 export function describeRoles(context: ScenarioContext, nodes: string): readonly string[] {
   const views = context.views(nodes);
   context.terms.meet(
-    views.flatMap((view) => (isNodeInScenarioState(view, 'leader') && view.status !== null ? [view.status.term] : [])),
+    views.flatMap((view) =>
+      isNodeInScenarioState(view, 'leader') && view.status !== null ? [view.status.term] : [],
+    ),
   );
   return context.names.lines(new Map(views.map((view) => [view.id, roleOf(context, view)])));
 }
@@ -28,8 +33,14 @@ function roleOf(context: ScenarioContext, view: ObservedNode): string {
   return 'without a leader';
 }
 
-/** Formats logs as `x=1@t1 | x=2@t2`. Entries left of the bar are committed, as far as the node knows. */
-export async function formatLogs(context: ScenarioContext, nodes: string): Promise<readonly string[]> {
+/**
+ * Formats logs as `x=1@t1 | x=2@t2`. Entries left of the bar are committed, as far as the node
+ * knows.
+ */
+export async function formatLogs(
+  context: ScenarioContext,
+  nodes: string,
+): Promise<readonly string[]> {
   const logs = new Map<ObservedNode, readonly LogRow[]>();
   const views = context.views(nodes);
   for (const view of views) {
@@ -39,7 +50,10 @@ export async function formatLogs(context: ScenarioContext, nodes: string): Promi
   context.terms.meet([...logs.values()].flat().map(({ term }) => term));
   const contents = views.map((view): readonly [NodeId, string] => {
     const rows = logs.get(view);
-    return [view.id, rows === undefined ? view.state : logOf(context, rows, view.status?.commitIndex ?? 0)];
+    return [
+      view.id,
+      rows === undefined ? view.state : logOf(context, rows, view.status?.commitIndex ?? 0),
+    ];
   });
   return context.names.lines(new Map(contents));
 }
@@ -52,16 +66,25 @@ function logOf(context: ScenarioContext, rows: readonly LogRow[], commit: number
   return [...committed, '|', ...open].join(' ');
 }
 
-export async function describeStoredKeys(context: ScenarioContext, nodes: string): Promise<readonly string[]> {
+export async function describeStoredKeys(
+  context: ScenarioContext,
+  nodes: string,
+): Promise<readonly string[]> {
   const contents = new Map<NodeId, string>();
-  for (const { id, state } of context.views(nodes)) contents.set(id, state === 'up' ? await storeOf(context, id) : state);
+  for (const { id, state } of context.views(nodes))
+    contents.set(id, state === 'up' ? await storeOf(context, id) : state);
   return context.names.lines(contents);
 }
 
 async function storeOf(context: ScenarioContext, node: NodeId): Promise<string> {
   try {
-    const { kvs } = await context.env.run(context.kvAt(node).range({}, { consistency: 'stale', deadlineMs: READ_MS }));
-    const pairs = kvs.map(({ key, value }) => `${key}=${/^[\w.:-]+$/.test(value) ? value : quoteConsoleShellWord(value)}`);
+    const { kvs } = await context.env.run(
+      context.kvAt(node).range({}, { consistency: 'stale', deadlineMs: READ_MS }),
+    );
+    const pairs = kvs.map(
+      ({ key, value }) =>
+        `${key}=${/^[\w.:-]+$/.test(value) ? value : quoteConsoleShellWord(value)}`,
+    );
     return pairs.length === 0 ? '(empty)' : pairs.join(' ');
   } catch {
     return 'no answer';

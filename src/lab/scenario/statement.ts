@@ -1,4 +1,7 @@
-/** Parses the statements of a scenario: a verb of the scenario language, or a command of the registry. */
+/**
+ * Parses the statements of a scenario: a verb of the scenario language, or a command of the
+ * registry.
+ */
 
 import { LIMITS } from '../../base/limits.ts';
 import { splitCommandLine } from '../../base/text/command-line-words.ts';
@@ -10,35 +13,63 @@ import type { CommandSpec } from '../../ops/commands/command.ts';
 import { parseIntegerInRange } from '../../ops/commands/flag.ts';
 import { assertSendableToNode } from '../../ops/commands/keys/send-to-node.ts';
 import { splitArguments } from '../../ops/commands/parse-arguments.ts';
-import { commandNamesAndAliases, findCommand, listAvailableCommands, rejectCliOnlyCommand } from '../../ops/commands/registry.ts';
+import {
+  commandNamesAndAliases,
+  findCommand,
+  listAvailableCommands,
+  rejectCliOnlyCommand,
+} from '../../ops/commands/registry.ts';
 import { translateRedisEtcdSyntax } from '../../ops/shell/spellings.ts';
 import { parseScenarioCondition, type ScenarioCondition } from './condition.ts';
 import type { ScenarioClusterSpec } from './environment.ts';
 import { VIRTUAL_VERBS, type VirtualStatement } from './virtual-statement.ts';
 
 export type ScenarioStatement =
-  | { readonly type: 'cluster'; readonly shape: ScenarioClusterSpec; readonly leader: string | null }
-  /** Shows text to the reader. `asks`: playback pauses longer, so that the reader can think. `role`: its use in an exercise. */
-  | { readonly type: 'say'; readonly text: string; readonly asks: boolean; readonly role?: 'goal' | 'hint' }
+  | {
+      readonly type: 'cluster';
+      readonly shape: ScenarioClusterSpec;
+      readonly leader: string | null;
+    }
+  /**
+   * Shows text to the reader. `asks`: playback pauses longer, so that the reader can think. `role`:
+   * its use in an exercise.
+   */
+  | {
+      readonly type: 'say';
+      readonly text: string;
+      readonly asks: boolean;
+      readonly role?: 'goal' | 'hint';
+    }
   | { readonly type: 'let'; readonly name: string; readonly nodes: string }
   | { readonly type: 'lead'; readonly node: string }
   | { readonly type: 'wait'; readonly condition: ScenarioCondition }
   | { readonly type: 'pass'; readonly ms: number }
-  /** With `otherwise` it is a `require`: in an exercise, the condition must hold until the goal is reached. */
+  /**
+   * With `otherwise` it is a `require`: in an exercise, the condition must hold until the goal is
+   * reached.
+   */
   | { readonly type: 'expect'; readonly condition: ScenarioCondition; readonly otherwise?: string }
   | { readonly type: 'show'; readonly what: 'log' | 'roles' | 'keys'; readonly nodes: string }
   | ScenarioCommand
   | VirtualStatement
-  /** Statement of a scenario: starts a command without waiting for its result; a later `finish` statement waits for it. */
+  /**
+   * Statement of a scenario: starts a command without waiting for its result; a later `finish`
+   * statement waits for it.
+   */
   | { readonly type: 'begin'; readonly name: string; readonly command: ScenarioCommand }
   | { readonly type: 'finish'; readonly name: string }
-  /** Statement of a scenario: sends the write of an earlier `begin` statement again, with the same sequence number. */
+  /**
+   * Statement of a scenario: sends the write of an earlier `begin` statement again, with the same
+   * sequence number.
+   */
   | { readonly type: 'retry'; readonly name: string; readonly at: string }
   /** Statement of a scenario: heals the newest fault whose command begins with these words. */
   | { readonly type: 'end'; readonly words: string }
   | { readonly type: 'repeat'; readonly times: number; readonly command: ScenarioCommand };
 
-/** A command in a scenario. `at`: the node that receives the request; null lets the client choose. */
+/**
+ * A command in a scenario. `at`: the node that receives the request; null lets the client choose.
+ */
 export interface ScenarioCommand {
   readonly type: 'command';
   readonly line: string;
@@ -55,22 +86,34 @@ interface Verb {
 const NAME = /^[a-z][a-z0-9-]*$/;
 export const MAX_REPEATS = 1_000;
 const MAX_ENTRIES = 100_000;
-/** Names that a scenario cannot give to nodes: keywords that select nodes, and names that look like node ids. */
+/**
+ * Names that a scenario cannot give to nodes: keywords that select nodes, and names that look like
+ * node ids.
+ */
 const TAKEN = /^(?:n\d+|all|leader|followers|random|minority|majority|marked)$/;
 
 export const SCENARIO_VERBS: readonly Verb[] = [
   {
     name: 'cluster',
-    usage: ['cluster 5', 'cluster 5 led by n1', 'cluster 5 led by n1 with snapshots every 50', 'cluster 5 without sessions'],
+    usage: [
+      'cluster 5',
+      'cluster 5 led by n1',
+      'cluster 5 led by n1 with snapshots every 50',
+      'cluster 5 without sessions',
+    ],
     summary:
       'start a new cluster; every scenario begins with this. `without sessions`: in virtual time, n1 leads and each log begins with one entry',
     parse: (rest) => {
-      const match = /^(\S+)(?: led by (\S+))?(?: with snapshots every (\S+))?( without sessions)?$/.exec(rest);
+      const match =
+        /^(\S+)(?: led by (\S+))?(?: with snapshots every (\S+))?( without sessions)?$/.exec(rest);
       if (match === null) return undefined;
       const [, nodes = '', leader = null, entries, bare] = match;
       const shape = {
         nodes: parseIntegerInRange(nodes, 'the number of nodes', 1, LIMITS.maxNodes),
-        snapshotEntries: entries === undefined ? null : parseIntegerInRange(entries, 'the number of entries', 1, MAX_ENTRIES),
+        snapshotEntries:
+          entries === undefined
+            ? null
+            : parseIntegerInRange(entries, 'the number of entries', 1, MAX_ENTRIES),
         ...(bare === undefined ? {} : { isBare: true }),
       };
       return { type: 'cluster', shape, leader };
@@ -91,7 +134,8 @@ export const SCENARIO_VERBS: readonly Verb[] = [
   {
     name: 'goal',
     usage: ['goal Make n5 the leader.'],
-    summary: 'begin a goal of an exercise; it is reached when each `expect` before the next goal holds',
+    summary:
+      'begin a goal of an exercise; it is reached when each `expect` before the next goal holds',
     parse: (text) => (text === '' ? undefined : { type: 'say', text, asks: true, role: 'goal' }),
   },
   {
@@ -106,7 +150,9 @@ export const SCENARIO_VERBS: readonly Verb[] = [
     summary: 'the goal is out of reach while the condition is false; the text says why',
     parse: (rest) => {
       const [, condition = '', otherwise] = /^(.+?) else (\S.*)$/.exec(rest) ?? [];
-      return otherwise === undefined ? undefined : { type: 'expect', condition: parseScenarioCondition(condition), otherwise };
+      return otherwise === undefined
+        ? undefined
+        : { type: 'expect', condition: parseScenarioCondition(condition), otherwise };
     },
   },
   {
@@ -119,7 +165,8 @@ export const SCENARIO_VERBS: readonly Verb[] = [
       const match = /^(\S+) = (\S.*)$/.exec(rest);
       const [, name = '', nodes = ''] = match ?? [];
       if (match === null || !NAME.test(name)) return undefined;
-      if (TAKEN.test(name)) throw new UsageError(`"${name}" already selects nodes`, { next: 'choose another name' });
+      if (TAKEN.test(name))
+        throw new UsageError(`"${name}" already selects nodes`, { next: 'choose another name' });
       return { type: 'let', name, nodes };
     },
   },
@@ -128,8 +175,10 @@ export const SCENARIO_VERBS: readonly Verb[] = [
     usage: ['wait for a leader', 'wait for a leader in !$old', 'wait until all agree', 'wait 2s'],
     summary: 'wait until a condition holds, for at most 20 seconds; or wait for a given time',
     parse: (rest) => {
-      if (rest.startsWith('until ')) return { type: 'wait', condition: parseScenarioCondition(rest.slice(6)) };
-      if (rest.startsWith('for ')) return { type: 'wait', condition: parseScenarioCondition(rest.slice(4)) };
+      if (rest.startsWith('until '))
+        return { type: 'wait', condition: parseScenarioCondition(rest.slice(6)) };
+      if (rest.startsWith('for '))
+        return { type: 'wait', condition: parseScenarioCondition(rest.slice(4)) };
       return { type: 'pass', ms: parseDuration(rest) };
     },
   },
@@ -142,11 +191,14 @@ export const SCENARIO_VERBS: readonly Verb[] = [
   {
     name: 'show',
     usage: ['show log', 'show log of n1,n2', 'show roles', 'show keys of $old'],
-    summary: 'print logs (committed entries left of the bar), roles, or what each node has in its store',
+    summary:
+      'print logs (committed entries left of the bar), roles, or what each node has in its store',
     parse: (rest) => {
       const match = /^(log|roles|keys)(?: of (\S.*))?$/.exec(rest);
       const [, what, nodes = 'all'] = match ?? [];
-      return what === 'log' || what === 'roles' || what === 'keys' ? { type: 'show', what, nodes } : undefined;
+      return what === 'log' || what === 'roles' || what === 'keys'
+        ? { type: 'show', what, nodes }
+        : undefined;
     },
   },
   {
@@ -161,7 +213,9 @@ export const SCENARIO_VERBS: readonly Verb[] = [
     summary: 'send a request and do not wait for the answer',
     parse: (rest) => {
       const match = /^([a-z][a-z0-9-]*): (\S.*)$/.exec(rest);
-      return match === null ? undefined : { type: 'begin', name: match[1] ?? '', command: parseCommand(match[2] ?? '') };
+      return match === null
+        ? undefined
+        : { type: 'begin', name: match[1] ?? '', command: parseCommand(match[2] ?? '') };
     },
   },
   {
@@ -176,7 +230,9 @@ export const SCENARIO_VERBS: readonly Verb[] = [
     summary: 'send the same request again, under the same number, to another node',
     parse: (rest) => {
       const match = /^(\S+) at (\S+)$/.exec(rest);
-      return match === null ? undefined : { type: 'retry', name: match[1] ?? '', at: match[2] ?? '' };
+      return match === null
+        ? undefined
+        : { type: 'retry', name: match[1] ?? '', at: match[2] ?? '' };
     },
   },
   {
@@ -209,7 +265,9 @@ export function parseScenarioStatement(text: string): ScenarioStatement {
   if (verb === undefined) return parseCommand(text);
   const statement = verb.parse(text.slice(name.length).trim());
   if (statement === undefined)
-    throw new UsageError(`"${text}" cannot be understood`, { next: `write ${verb.usage.join(', or ')}` });
+    throw new UsageError(`"${text}" cannot be understood`, {
+      next: `write ${verb.usage.join(', or ')}`,
+    });
   return statement;
 }
 
@@ -234,8 +292,13 @@ function parseCommand(text: string): ScenarioCommand {
     });
   }
   if (at !== null) assertSendableToNode(spec, line);
-  if (spec.group !== 'keys and values' && rest.some(({ text: word }) => word.split(',').includes('random')))
-    throw new UsageError('a scenario must be repeatable, so it cannot use random', { next: 'name a node' });
+  if (
+    spec.group !== 'keys and values' &&
+    rest.some(({ text: word }) => word.split(',').includes('random'))
+  )
+    throw new UsageError('a scenario must be repeatable, so it cannot use random', {
+      next: 'name a node',
+    });
   splitArguments(spec, rest);
   return { type: 'command', line, at };
 }

@@ -26,7 +26,11 @@ import { createBriefFault } from '../../ops/cluster/faults/ended-faults.ts';
 import { FaultController } from '../../ops/cluster/faults/fault-controller.ts';
 import { toActiveFault } from '../../ops/cluster/faults/ledger.ts';
 import { listVoters } from '../../ops/cluster/voters.ts';
-import { type FaultAction, isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
+import {
+  type FaultAction,
+  isLastingFaultAction,
+  type LastingFaultAction,
+} from '../../store/fault/cluster-faults.ts';
 import type { RaftEvent, RaftStatus } from '../../store/raft/messages.ts';
 import { formatRaftLogRow } from '../../store/replica/log-row.ts';
 import type { Replica } from '../../store/replica/replica.ts';
@@ -78,7 +82,12 @@ export class VirtualDriver implements ClusterDriver {
   #seq = 0;
 
   /** `onChange` is called at each event that a running action may be waiting for. */
-  constructor(cluster: SimCluster, kv: KvClient, onChange: () => void = () => {}, cutsInFlight = false) {
+  constructor(
+    cluster: SimCluster,
+    kv: KvClient,
+    onChange: () => void = () => {},
+    cutsInFlight = false,
+  ) {
     this.#onChange = onChange;
     this.kv = kv;
     this.#cluster = cluster;
@@ -105,7 +114,11 @@ export class VirtualDriver implements ClusterDriver {
   leader(): NodeId | null {
     let newest: { readonly id: NodeId; readonly term: number } | null = null;
     for (const { id, state, replica } of this.#cluster.nodes.values()) {
-      if ((state === 'up' || state === 'opening') && replica?.isLeader && replica.term > (newest?.term ?? -1))
+      if (
+        (state === 'up' || state === 'opening') &&
+        replica?.isLeader &&
+        replica.term > (newest?.term ?? -1)
+      )
         newest = { id, term: replica.term };
     }
     return newest?.id ?? null;
@@ -158,9 +171,14 @@ export class VirtualDriver implements ClusterDriver {
     };
   }
 
-  /** What a killed process has written reaches the disk. After a power loss only what was synced is certain. */
+  /**
+   * What a killed process has written reaches the disk. After a power loss only what was synced is
+   * certain.
+   */
   #storedIndex(id: NodeId, { durableIndex, lastIndex }: RaftStatus): LogIndex {
-    return this.#host.ledger.faults.some(({ kind, nodes }) => kind === 'power-loss' && nodes.includes(id))
+    return this.#host.ledger.faults.some(
+      ({ kind, nodes }) => kind === 'power-loss' && nodes.includes(id),
+    )
       ? durableIndex
       : lastIndex;
   }
@@ -189,36 +207,49 @@ export class VirtualDriver implements ClusterDriver {
     for (const listener of this.#listeners) listener(event);
   }
 
-  readonly logRows = async (node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> =>
-    this.readLog(node, from, limit);
+  readonly logRows = async (
+    node: NodeId,
+    from: LogIndex,
+    limit: number,
+  ): Promise<readonly LogRow[]> => this.readLog(node, from, limit);
 
   /** For a node that does not run, the entries on its disk. */
   readLog(id: NodeId, from: LogIndex, limit: number): readonly LogRow[] {
     const running = this.#cluster.nodes.get(id)?.replica ?? null;
     const replica = running ?? this.#replicas.get(id);
     if (replica === undefined) return [];
-    const last = running === null ? this.#storedIndex(id, replica.coreStatus()) : Number.POSITIVE_INFINITY;
-    return replica.entries(from, limit).flatMap((entry) => (entry.index <= last ? formatRaftLogRow(entry) : []));
+    const last =
+      running === null ? this.#storedIndex(id, replica.coreStatus()) : Number.POSITIVE_INFINITY;
+    return replica
+      .entries(from, limit)
+      .flatMap((entry) => (entry.index <= last ? formatRaftLogRow(entry) : []));
   }
 
-  readonly usage = (prefix: string): Promise<KeyStorageUsageByPrefix> => this.usageThrough(this.kv, prefix);
+  readonly usage = (prefix: string): Promise<KeyStorageUsageByPrefix> =>
+    this.usageThrough(this.kv, prefix);
 
   async usageThrough(kv: KvClient, prefix: string): Promise<KeyStorageUsageByPrefix> {
     const { since, ...usage } = await kv.call('kv.usage', { prefix });
     // Callers compare `since` with the scenario's clock.
     const now = this.#cluster.leader()?.clock.wallTime();
-    return { ...usage, since: since === null || now === undefined ? null : this.#host.now() - (now - since) };
+    return {
+      ...usage,
+      since: since === null || now === undefined ? null : this.#host.now() - (now - since),
+    };
   }
 
   readonly close = async (): Promise<void> => {};
 
   readonly act = async (action: ClusterAction): Promise<ClusterActionResult> => {
     const result = runHandler(this.#handlers, action);
-    if (result === undefined) throw new Error(REFUSALS[action.type] ?? `${action.type} does not work on simulated nodes.`);
+    if (result === undefined)
+      throw new Error(REFUSALS[action.type] ?? `${action.type} does not work on simulated nodes.`);
     return result;
   };
 
-  #runFault(action: FaultAction | RepairAction): Promise<ClusterActionResult> | ClusterActionResult {
+  #runFault(
+    action: FaultAction | RepairAction,
+  ): Promise<ClusterActionResult> | ClusterActionResult {
     if (isLastingFaultAction(action)) return this.#inject(action);
     if (action.type === 'rot') return this.#faults.rot(action, listVoters(this.status()));
     if (action.type === 'stall') return this.#stall(action.nodes, action.stallMs);
@@ -233,7 +264,11 @@ export class VirtualDriver implements ClusterDriver {
   async #changeMembers(action: MembershipChangeAction): Promise<ClusterActionResult> {
     switch (action.type) {
       case 'add-member':
-        return this.#addMember(action.node ?? this.#cluster.unusedNodeId, action.staysLearner, action.force);
+        return this.#addMember(
+          action.node ?? this.#cluster.unusedNodeId,
+          action.staysLearner,
+          action.force,
+        );
       case 'remove-member':
         await this.#change('cluster.removeMember', { id: action.node, force: action.force });
         this.#cluster.removeNode(action.node);
@@ -273,20 +308,27 @@ export class VirtualDriver implements ClusterDriver {
     await this.#change('cluster.addMember', { id, url: `ws://${id}`, learner, force });
     if (learner) return { text: `${id} is running as a learner, without a vote`, fault: null };
     for (;;) {
-      const { outgoing, voters } = (await this.kv.call('node.status', {}, this.#atLeader)).configuration;
-      if (voters.includes(id) && outgoing.length === 0) return { text: `${id} has caught up and is a voter`, fault: null };
+      const { outgoing, voters } = (await this.kv.call('node.status', {}, this.#atLeader))
+        .configuration;
+      if (voters.includes(id) && outgoing.length === 0)
+        return { text: `${id} has caught up and is a voter`, fault: null };
       await sleep(this.kv.runtime.clock, CHANGE_PAUSE_MS);
     }
   }
 
   /** Asks the leader for a member change, and again while another one is in progress. */
-  async #change<M extends MembershipRpcMethod>(method: M, params: RpcMethodParamsInput<M>): Promise<unknown> {
+  async #change<M extends MembershipRpcMethod>(
+    method: M,
+    params: RpcMethodParamsInput<M>,
+  ): Promise<unknown> {
     for (const end = this.#host.now() + CHANGE_TIMEOUT_MS; ; ) {
       try {
         return await this.kv.call(method, params, { ...this.#atLeader, retry: false });
       } catch (error) {
         if (!(error instanceof RpcError)) throw error;
-        const mayPass = error.data.reason === 'change-under-way' || (isTransient(error) && error.outcome === 'definite');
+        const mayPass =
+          error.data.reason === 'change-under-way' ||
+          (isTransient(error) && error.outcome === 'definite');
         if (!mayPass || this.#host.now() >= end) throw new ClusterError(error.message);
         await sleep(this.kv.runtime.clock, CHANGE_PAUSE_MS);
       }
@@ -302,7 +344,8 @@ export class VirtualDriver implements ClusterDriver {
     const leader = this.leader();
     if (leader === null) throw new Error('There is no leader now.');
     if (leader === to) throw new Error(`${to} is already the leader.`);
-    if (this.#cluster.nodes.get(to)?.state !== 'up') throw new Error(`${to} is not running: it cannot become leader.`);
+    if (this.#cluster.nodes.get(to)?.state !== 'up')
+      throw new Error(`${to} is not running: it cannot become leader.`);
     this.#cluster.nodes.get(leader)?.replica?.transferLeadership(to);
     return { text: `asked ${leader} to transfer leadership to ${to}`, fault: null };
   }

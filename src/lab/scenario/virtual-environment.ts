@@ -1,6 +1,6 @@
 /**
- * Runs the real node code on simulated machines in virtual time. Time advances only while a scenario waits, so a
- * simulated minute takes milliseconds.
+ * Runs the real node code on simulated machines in virtual time. Time advances only while a
+ * scenario waits, so a simulated minute takes milliseconds.
  */
 
 import { setImmediate as otherWork } from 'node:timers/promises';
@@ -36,7 +36,10 @@ import { VirtualServer } from './virtual-server.ts';
 const LATENCY_MS = [0.2, 1.5] as const;
 export const MEAN_ROUND_TRIP_MS = LATENCY_MS[0] + LATENCY_MS[1];
 const SYNC_MS = [0.5, 3] as const;
-/** Size of a simulated node's log segment in bytes. It is small, so that scenarios can fill a disk with few writes. */
+/**
+ * Size of a simulated node's log segment in bytes. It is small, so that scenarios can fill a disk
+ * with few writes.
+ */
 const SEGMENT_BYTES = 8_192;
 const SEED = 1;
 const POLL_MS = 5;
@@ -44,7 +47,10 @@ const START_TIMEOUT_MS = 15_000;
 /** Virtual time for one operation. It is longer than any request may take. */
 const STALL_MS = 600_000;
 
-/** Longer than a healthy disk and the network need for one hop, so this much silence means that nothing more will happen. */
+/**
+ * Longer than a healthy disk and the network need for one hop, so this much silence means that
+ * nothing more will happen.
+ */
 const QUIET_MS = 8;
 /** Ends the wait for a disk that hangs. */
 const MAX_QUIET_ROUNDS = 100;
@@ -62,7 +68,10 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   readonly #cluster: SimCluster;
   readonly #machine: ClientMachine;
   readonly #client: ClusterClient;
-  /** Counts the events that a command may be waiting for. After each, virtual time pauses so that it can continue. */
+  /**
+   * Counts the events that a command may be waiting for. After each, virtual time pauses so that it
+   * can continue.
+   */
   #changes = 0;
   readonly #servers = new WeakMap<Replica, VirtualServer>();
 
@@ -91,9 +100,16 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
       },
       keepAlive: monitor.probeOf(node).keepAlive,
     });
-    this.#machine = new ClientMachine(this.#cluster, 'client', createSeededRandom(seed).fork('client'));
+    this.#machine = new ClientMachine(
+      this.#cluster,
+      'client',
+      createSeededRandom(seed).fork('client'),
+    );
     this.#cluster.network.instantMachine = this.#machine.name;
-    this.#client = this.#machine.connect(this.#delayCalls, { token: SIM_TOKENS.admin, opensNoSession: isBare });
+    this.#client = this.#machine.connect(this.#delayCalls, {
+      token: SIM_TOKENS.admin,
+      opensNoSession: isBare,
+    });
     const kv = this.#client.wrap((call) => (method, params, options) => {
       // As on a local cluster, the client learns the members from the driver.
       this.#client.replaceMembers(this.#machine.endpoints);
@@ -128,7 +144,10 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     return flights;
   }
 
-  /** Passes all further trace records to `listener`. Without a listener, most records are only counted, which is faster. */
+  /**
+   * Passes all further trace records to `listener`. Without a listener, most records are only
+   * counted, which is faster.
+   */
   traceTo(listener: (record: TraceRecord) => void): void {
     this.#onRecord = listener;
     this.flights.isCountingOnly = false;
@@ -138,12 +157,16 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     return this.#cluster.referee;
   }
 
-  /** Runs until something is traced or a client gets an answer. If that is not by the time `end`, stops there and returns false. */
+  /**
+   * Runs until something is traced or a client gets an answer. If that is not by the time `end`,
+   * stops there and returns false.
+   */
   async step(end: number): Promise<boolean> {
     const { flights } = this;
     flights.admit(null);
     const before = flights.records + this.#answers;
-    if (await this.#advance(end, () => flights.records + this.#answers !== before, true)) return true;
+    if (await this.#advance(end, () => flights.records + this.#answers !== before, true))
+      return true;
     this.#cluster.queue.idleUntil(end);
     return false;
   }
@@ -157,18 +180,32 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     if (verb === 'deliver') await this.#advanceTime(TURN_MS, true);
   }
 
-  /** A leader has no election timer: for it, a whole timeout passes without an answer of its followers. */
+  /**
+   * A leader has no election timer: for it, a whole timeout passes without an answer of its
+   * followers.
+   */
   async timeOut(id: NodeId): Promise<void> {
     const node = this.#cluster.nodes.get(id);
-    if (node?.state !== 'up' || node.replica === null) throw new UsageError(`${id} is not running, so it has no timer.`);
-    // A node that has just started is still opening its connections, and its requests or the replies would be dropped.
+    if (node?.state !== 'up' || node.replica === null)
+      throw new UsageError(`${id} is not running, so it has no timer.`);
+    // A node that has just started is still opening its connections, and its requests or the
+    // replies would be dropped.
     const { network, nodes, queue } = this.#cluster;
     const isConnected = ({ parts }: SimNode): boolean =>
-      parts?.status().links.every(({ connected, peer }) => connected || nodes.get(peer)?.state !== 'up') ?? true;
-    await queue.advance(this.now + QUIET_MS, () => network.framesInTransit === 0 || [...nodes.values()].every(isConnected));
+      parts
+        ?.status()
+        .links.every(({ connected, peer }) => connected || nodes.get(peer)?.state !== 'up') ?? true;
+    await queue.advance(
+      this.now + QUIET_MS,
+      () => network.framesInTransit === 0 || [...nodes.values()].every(isConnected),
+    );
     // The timer starts again when a new term has reached the disk.
-    await queue.advance(this.now + QUIET_MS, () => node.replica?.disk.durable.term === node.replica?.term);
-    const { elapsedMs = 0, timeoutMs = LIMITS.electionMs } = node.replica?.coreStatus().election ?? {};
+    await queue.advance(
+      this.now + QUIET_MS,
+      () => node.replica?.disk.durable.term === node.replica?.term,
+    );
+    const { elapsedMs = 0, timeoutMs = LIMITS.electionMs } =
+      node.replica?.coreStatus().election ?? {};
     node.clock.skip(Math.max(0, timeoutMs - elapsedMs) + 1);
     await this.#advanceTime(TURN_MS, true);
   }
@@ -187,12 +224,17 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     const restarts = nodes.map(({ clock }) => clock.stop());
     const isBusy = ({ state, replica }: SimNode): boolean => {
       const status = state === 'up' ? replica?.coreStatus() : undefined;
-      return state === 'opening' || (status !== undefined && status.durableIndex < status.lastIndex);
+      return (
+        state === 'opening' || (status !== undefined && status.durableIndex < status.lastIndex)
+      );
     };
     const isConnecting = (): boolean => this.#cluster.network.framesInTransit > 0;
-    // A message to a stopped node is lost immediately. Otherwise it would wait for the node's next start.
+    // A message to a stopped node is lost immediately. Otherwise it would wait for the node's next
+    // start.
     const admits: FlightGate = (message) =>
-      gate(message) || isAuxiliary(message) || this.#cluster.nodes.get(message.to)?.isRunning !== true;
+      gate(message) ||
+      isAuxiliary(message) ||
+      this.#cluster.nodes.get(message.to)?.isRunning !== true;
     for (
       let round = 0, seen = -1;
       round < MAX_QUIET_ROUNDS && (seen < flights.records || isConnecting() || nodes.some(isBusy));
@@ -210,13 +252,17 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     return hashOfCluster(this.#cluster, this.#history.hash());
   }
 
-  /** Reads a node's own state at once, without a message or a random draw. Null: the leader, or for a stale read any node. */
+  /**
+   * Reads a node's own state at once, without a message or a random draw. Null: the leader, or for
+   * a stale read any node.
+   */
   peek(id: NodeId | null): Call {
     return async (method, params) => {
       const route = routeOf(method);
       if (!isReadOnly(method) || route === 'leader')
         throw new RpcError('FORBIDDEN', {
-          detail: 'This needs a request to the cluster. In virtual time, only typed commands send requests.',
+          detail:
+            'This needs a request to the cluster. In virtual time, only typed commands send requests.',
         });
       const target = id ?? this.#target(route === 'node' || isStale(params));
       const node = target === null ? undefined : this.#cluster.nodes.get(target);
@@ -275,12 +321,16 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
     await this.#advance(this.now + ms, () => false, keepsGate);
   }
 
-  /** Runs the simulation until `isDone`, or returns false at `end`. Promises settle before time advances. */
+  /**
+   * Runs the simulation until `isDone`, or returns false at `end`. Promises settle before time
+   * advances.
+   */
   async #advance(end: number, isDone: () => boolean, keepsGate = false): Promise<boolean> {
     for (await otherWork(); !isDone(); await otherWork()) {
       if (!keepsGate) this.flights.admit(null);
       const changes = this.#changes;
-      if (!(await this.#cluster.queue.advance(end, () => this.#changes !== changes || isDone()))) return false;
+      if (!(await this.#cluster.queue.advance(end, () => this.#changes !== changes || isDone())))
+        return false;
     }
     return true;
   }
@@ -303,13 +353,18 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   }
 
   /**
-   * A saved run names the messages that are in flight at each step, so the client's search for the leader must not shift them. It
-   * therefore takes no time. Any other request and its response each take one draw of the network's latency, and end a step.
+   * A saved run names the messages that are in flight at each step, so the client's search for the
+   * leader must not shift them. It therefore takes no time. Any other request and its response each
+   * take one draw of the network's latency, and end a step.
    */
   readonly #delayCalls: RequestTap = (node, send) => async (method, params, timeoutMs) => {
-    const isSearch = method === 'cluster.members' || method === 'node.role' || method === 'node.status';
-    const isRedirected = 'forward' in params && !params.forward && !isStale(params) && !this.#leads(node);
-    return isSearch || isRedirected ? send(method, params, timeoutMs) : this.#withLatency(() => send(method, params, timeoutMs));
+    const isSearch =
+      method === 'cluster.members' || method === 'node.role' || method === 'node.status';
+    const isRedirected =
+      'forward' in params && !params.forward && !isStale(params) && !this.#leads(node);
+    return isSearch || isRedirected
+      ? send(method, params, timeoutMs)
+      : this.#withLatency(() => send(method, params, timeoutMs));
   };
 
   #leads(node: string): boolean {
@@ -318,7 +373,8 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
 
   async #withLatency<T>(send: () => Promise<T>): Promise<T> {
     const { network, queue } = this.#cluster;
-    const travel = (): Promise<void> => new Promise((resolve) => queue.after(network.latency(), resolve));
+    const travel = (): Promise<void> =>
+      new Promise((resolve) => queue.after(network.latency(), resolve));
     await travel();
     try {
       return await send();
@@ -341,9 +397,17 @@ export class VirtualEnvironment implements ScenarioEnvironment, VirtualControls 
   }
 }
 
-/** Covers the time, the state of each node and the messages in flight. `history` represents all that was delivered before. */
+/**
+ * Covers the time, the state of each node and the messages in flight. `history` represents all that
+ * was delivered before.
+ */
 function hashOfCluster({ network, nodes, queue }: SimCluster, history: string): string {
-  const states = [...nodes.values()].map(({ id, state, replica }) => [id, state, replica?.coreStatus(), replica?.appliedHash]);
+  const states = [...nodes.values()].map(({ id, state, replica }) => [
+    id,
+    state,
+    replica?.coreStatus(),
+    replica?.appliedHash,
+  ]);
   const hasher = new StateHasher();
   hasher.text(JSON.stringify([history, queue.now, states, network.flights?.list()]));
   return hasher.value().toString(16).padStart(14, '0');

@@ -3,7 +3,12 @@ import type { NodeId } from '../../base/brand.ts';
 import type { EndedFault, NodeProcessState } from '../../ops/cluster/driver.ts';
 import { addEndedFaults, findEndedFaults } from '../../ops/cluster/faults/ended-faults.ts';
 import type { FaultHost } from '../../ops/cluster/faults/fault-controller.ts';
-import { combineActiveFaultRules, EMPTY_LEDGER, type FaultLedger, toActiveFault } from '../../ops/cluster/faults/ledger.ts';
+import {
+  combineActiveFaultRules,
+  EMPTY_LEDGER,
+  type FaultLedger,
+  toActiveFault,
+} from '../../ops/cluster/faults/ledger.ts';
 import type { SimCluster } from '../sim/machine/cluster.ts';
 import type { SimNode } from '../sim/machine/node.ts';
 
@@ -11,7 +16,10 @@ const LOG_FILE = /\.log$/;
 
 export class VirtualFaultHost implements FaultHost {
   readonly isLenient = true;
-  /** Whether a cut also loses the messages that are already on the link. Runs that 0.3.0 saved depend on their arrival. */
+  /**
+   * Whether a cut also loses the messages that are already on the link. Runs that 0.3.0 saved
+   * depend on their arrival.
+   */
   cutsInFlight = false;
   ledger = EMPTY_LEDGER;
   endedFaults: readonly EndedFault[] = [];
@@ -40,7 +48,9 @@ export class VirtualFaultHost implements FaultHost {
   async state(id: NodeId): Promise<NodeProcessState> {
     if (this.#cluster.nodes.get(id)?.isRunning !== true) return 'down';
     // The simulator also pauses a node to stall it.
-    return this.ledger.faults.some(({ kind, nodes }) => kind === 'pause' && nodes.includes(id)) ? 'paused' : 'up';
+    return this.ledger.faults.some(({ kind, nodes }) => kind === 'pause' && nodes.includes(id))
+      ? 'paused'
+      : 'up';
   }
 
   async control(id: NodeId, verb: Parameters<FaultHost['control']>[1]): Promise<null> {
@@ -66,10 +76,13 @@ export class VirtualFaultHost implements FaultHost {
   }
 
   async write(ledger: FaultLedger): Promise<void> {
-    void this.recordEnded(findEndedFaults(this.ledger.faults.map(toActiveFault), ledger.faults, this.now()));
+    void this.recordEnded(
+      findEndedFaults(this.ledger.faults.map(toActiveFault), ledger.faults, this.now()),
+    );
     this.ledger = ledger;
     const rules = combineActiveFaultRules(ledger);
-    // The ledger's times are not those of the nodes' wall clocks, so only the controller lets rules expire.
+    // The ledger's times are not those of the nodes' wall clocks, so only the controller lets rules
+    // expire.
     this.#cluster.setLinks(rules.links.map((link) => ({ ...link, until: null })));
     this.#cluster.network.flights?.loseAll(
       ({ isHeld, isPostponed = false, message: { from, to } }) =>

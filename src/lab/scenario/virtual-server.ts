@@ -1,4 +1,7 @@
-/** Reads the state of a simulated node through the RPC handlers of a real one, at once and without a connection. */
+/**
+ * Reads the state of a simulated node through the RPC handlers of a real one, at once and without a
+ * connection.
+ */
 import { asMillis } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { createPublicRpcHandlers } from '../../store/net/api/client-api.ts';
@@ -30,7 +33,15 @@ export class VirtualServer {
       throw new RpcError('FORBIDDEN');
     };
     const publisher = new NodePublisher(id, status, clock);
-    const parts = { id, clock, replica, status, dataDir: '/data', logStore: { isFull: false }, growth: { shortage: () => null } };
+    const parts = {
+      id,
+      clock,
+      replica,
+      status,
+      dataDir: '/data',
+      logStore: { isFull: false },
+      growth: { shortage: () => null },
+    };
     const service = new ReplicaService(parts, publisher, { set: forbid, stall: forbid });
     this.#handlers = createPublicRpcHandlers({
       self: id,

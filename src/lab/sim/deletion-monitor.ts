@@ -1,4 +1,7 @@
-/** Checks that a node still knows where keys were deleted in the revisions that it has dropped. Quiet watches rely on that. */
+/**
+ * Checks that a node still knows where keys were deleted in the revisions that it has dropped.
+ * Quiet watches rely on that.
+ */
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { ReadonlyRevisionHistory } from '../../store/kv/history.ts';
@@ -13,7 +16,9 @@ export class DeletionMonitor {
   committed(history: ReadonlyRevisionHistory): void {
     while (this.#newest < history.newest) {
       this.#newest += 1;
-      const keys = history.changesOf(this.#newest).flatMap((change) => (change.type === 'put' ? [] : change.key));
+      const keys = history
+        .changesOf(this.#newest)
+        .flatMap((change) => (change.type === 'put' ? [] : change.key));
       if (keys.length > 0) this.#keysByRevision.set(this.#newest, keys);
     }
   }
@@ -22,7 +27,11 @@ export class DeletionMonitor {
     for (let at = (this.#checkedUpTo.get(id) ?? 0) + 1; at <= compactedBelow; at += 1) {
       for (const key of this.#keysByRevision.get(at) ?? []) {
         const isKnown = deletedRanges.mayHaveDeletion(singleKeyRange(key), at);
-        assert(isKnown, 'a watch can learn of the deletions in dropped revisions', () => ({ id, key, at }));
+        assert(isKnown, 'a watch can learn of the deletions in dropped revisions', () => ({
+          id,
+          key,
+          at,
+        }));
       }
     }
     this.#checkedUpTo.set(id, compactedBelow);

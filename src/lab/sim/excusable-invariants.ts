@@ -1,6 +1,7 @@
 /**
- * The invariants that no store can keep once a wrong folder has counted in a quorum (folder-monitor.ts). They all rest on the
- * cluster having one history. What a node owes its own disk and log is not among them, and neither is progress.
+ * The invariants that no store can keep once a wrong folder has counted in a quorum
+ * (folder-monitor.ts). They all rest on the cluster having one history. What a node owes its own
+ * disk and log is not among them, and neither is progress.
  */
 const EXCUSABLE: readonly string[] = [
   // The folder has forgotten its votes and acknowledgements.
@@ -27,7 +28,8 @@ const EXCUSABLE: readonly string[] = [
   'a leader commits in its own term before it changes the members',
   'members change one step at a time',
   'only a leader that tracks the TTL of a lease expires it',
-  // Clients get responses from the other history, or from a deposed leader that the folder has confirmed.
+  // Clients get responses from the other history, or from a deposed leader that the folder has
+  // confirmed.
   'what is acknowledged is committed',
   'what was acknowledged is what is committed',
   'the answer is what the log says',

@@ -1,4 +1,7 @@
-/** Checks that a cluster uses a feature only when all members have it, and knows when a leader may refuse one. */
+/**
+ * Checks that a cluster uses a feature only when all members have it, and knows when a leader may
+ * refuse one.
+ */
 import { assert } from '../../base/assert.ts';
 import type { NodeId } from '../../base/brand.ts';
 import type { KvCommand } from '../../store/kv/commands.ts';
@@ -28,12 +31,17 @@ export class FeatureMonitor {
     this.#unread = this.#unread.filter(({ to }) => to !== id);
   }
 
-  /** Called when a node has lost its disk or the reports on it, or may have failed to store them. */
+  /**
+   * Called when a node has lost its disk or the reports on it, or may have failed to store them.
+   */
   mayForget(id: NodeId): void {
     this.#heard.delete(id);
   }
 
-  /** A process may end before it has stored a report. The last step of that is a sync of the data folder. */
+  /**
+   * A process may end before it has stored a report. The last step of that is a sync of the data
+   * folder.
+   */
   ended(id: NodeId, disk: SimDisk): void {
     if (disk.mayNotHaveStored(FEATURES_FILE)) this.mayForget(id);
   }
@@ -59,14 +67,22 @@ export class FeatureMonitor {
   /** Whether this node is a leader that cannot know that every member has every feature. */
   mayRefuse({ configuration, id, role }: RaftStatus): boolean {
     const isKnown = (member: NodeId): boolean =>
-      member === id ? isCurrent(this.#features.get(id) ?? []) : this.#heard.get(id)?.has(member) === true;
+      member === id
+        ? isCurrent(this.#features.get(id) ?? [])
+        : this.#heard.get(id)?.has(member) === true;
     return role === 'leader' && !listMemberIds(configuration).every(isKnown);
   }
 
-  /** Whether this node may send a snapshot without its history. The receiver may be a node that it has just removed. */
+  /**
+   * Whether this node may send a snapshot without its history. The receiver may be a node that it
+   * has just removed.
+   */
   mayWithholdHistory(status: RaftStatus): boolean {
     const heard = this.#heard.get(status.id);
-    return this.mayRefuse(status) || status.peers.some(({ id, state }) => state === 'snapshot' && heard?.has(id) !== true);
+    return (
+      this.mayRefuse(status) ||
+      status.peers.some(({ id, state }) => state === 'snapshot' && heard?.has(id) !== true)
+    );
   }
 
   committed(command: KvCommand, { configuration }: RaftStatus, isInBatch = false): void {
@@ -75,14 +91,22 @@ export class FeatureMonitor {
       ...(['put', 'delete', 'cas'].includes(command.type) ? [] : [TRANSACTIONS_RAFT_FEATURE]),
       ...((command.request?.sequence ?? 0) < 2 ** 48 ? [] : [WIDE_RAFT_FEATURE]),
       ...(command.type === 'etcd-transaction' || 'alias' in command ? [ETCD_RAFT_FEATURE] : []),
-      ...('isUnbounded' in command || ('key' in command && !command.key.isWellFormed()) ? [ANY_KEYS_FEATURE] : []),
+      ...('isUnbounded' in command || ('key' in command && !command.key.isWellFormed())
+        ? [ANY_KEYS_FEATURE]
+        : []),
       ...(isInBatch ? [BATCH_FEATURE] : []),
     ];
     for (const feature of needs) {
-      const older = configuration.voters.find((id) => this.#features.get(id)?.includes(feature) === false);
-      assert(older === undefined, 'every voter understands what is committed', () => ({ older, feature }));
+      const older = configuration.voters.find(
+        (id) => this.#features.get(id)?.includes(feature) === false,
+      );
+      assert(older === undefined, 'every voter understands what is committed', () => ({
+        older,
+        feature,
+      }));
     }
   }
 }
 
-const isCurrent = (features: readonly string[]): boolean => features.length === SUPPORTED_RAFT_FEATURES.length;
+const isCurrent = (features: readonly string[]): boolean =>
+  features.length === SUPPORTED_RAFT_FEATURES.length;

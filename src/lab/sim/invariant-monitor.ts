@@ -1,9 +1,23 @@
-/** Monitors a whole simulation run, and throws InvariantViolation as soon as the simulated cluster violates an invariant. */
+/**
+ * Monitors a whole simulation run, and throws InvariantViolation as soon as the simulated cluster
+ * violates an invariant.
+ */
 
 import { assert } from '../../base/assert.ts';
-import { asLogIndex, type LogIndex, logIndexAfter, type NodeId, type Term } from '../../base/brand.ts';
+import {
+  asLogIndex,
+  type LogIndex,
+  logIndexAfter,
+  type NodeId,
+  type Term,
+} from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
-import type { KvCommand, KvCommandReply, SessionRequestId, StoredKeyValue } from '../../store/kv/commands.ts';
+import type {
+  KvCommand,
+  KvCommandReply,
+  SessionRequestId,
+  StoredKeyValue,
+} from '../../store/kv/commands.ts';
 import { KvMachine } from '../../store/kv/machine.ts';
 import { createEmptyParts } from '../../store/kv/machine-parts.ts';
 import { ValueBytes } from '../../store/kv/memory/value-bytes.ts';
@@ -32,7 +46,9 @@ export interface CheckedAnswer {
   readonly executedAt?: number;
 }
 
-/** Name of the simulation's reference state machine in messages about nodes with different states. */
+/**
+ * Name of the simulation's reference state machine in messages about nodes with different states.
+ */
 const REFERENCE = 'one machine that applies the log once';
 
 interface FoundKeys {
@@ -51,23 +67,42 @@ export class SimInvariantMonitor {
   readonly #reference: KvMachine;
   /** The last vote that each simulated node gave to another node. It must survive a restart. */
   readonly #votes = new Map<NodeId, { readonly term: Term; readonly candidate: NodeId }>();
-  readonly #acknowledgements = new Map<NodeId, { readonly term: Term; readonly matched: LogIndex }>();
-  /** The applied index at which each node's history was last checked. Most turns apply nothing and need no check. */
+  readonly #acknowledgements = new Map<
+    NodeId,
+    { readonly term: Term; readonly matched: LogIndex }
+  >();
+  /**
+   * The applied index at which each node's history was last checked. Most turns apply nothing and
+   * need no check.
+   */
   readonly #lookedBack = new Map<NodeId, LogIndex>();
-  /** Which sessions in use may expire, because the session limits are small. Aged clusters have room for small replies. */
+  /**
+   * Which sessions in use may expire, because the session limits are small. Aged clusters have room
+   * for small replies.
+   */
   readonly #mayExpire: 'none' | 'with-large-replies' | 'all';
   readonly #withLargeReplies = new Set<number>();
   readonly #deletions = new DeletionMonitor();
-  /** The newest revision that a node with little memory has dropped early. Its snapshots pass that loss on. */
+  /**
+   * The newest revision that a node with little memory has dropped early. Its snapshots pass that
+   * loss on.
+   */
   #trimmedUpTo = 0;
   /** The first committed entry of the newest term. */
   #termStart: LogEntryId | null = null;
-  /** The highest store revision that a finished operation of a simulated client has seen. Later reads must not be older. */
+  /**
+   * The highest store revision that a finished operation of a simulated client has seen. Later
+   * reads must not be older.
+   */
   #newest = 0;
   /** A node may lack the history up to this revision, whatever its limits are. */
   #mayLackUpTo = 0;
 
-  constructor(now: () => number, valuesRepeat = false, limits: Pick<ReplicaOptions, 'historyLimits' | 'sessionLimits'> = {}) {
+  constructor(
+    now: () => number,
+    valuesRepeat = false,
+    limits: Pick<ReplicaOptions, 'historyLimits' | 'sessionLimits'> = {},
+  ) {
     const { historyLimits, sessionLimits = LIMITS } = limits;
     this.leases = new LeaseMonitor(now);
     this.model = new StoreModel(valuesRepeat, sessionLimits);
@@ -75,7 +110,9 @@ export class SimInvariantMonitor {
     this.#reference.limitHistory(historyLimits);
     const { sessions, sessionReplies, sessionReplyUnits } = sessionLimits;
     const isSmall =
-      sessions < LIMITS.sessions || sessionReplies < LIMITS.sessionReplies || sessionReplyUnits < LIMITS.sessionReplyUnits;
+      sessions < LIMITS.sessions ||
+      sessionReplies < LIMITS.sessionReplies ||
+      sessionReplyUnits < LIMITS.sessionReplyUnits;
     if (isSame(sessionLimits, AGED_SESSION_LIMITS)) this.#mayExpire = 'with-large-replies';
     else this.#mayExpire = isSmall ? 'all' : 'none';
   }
@@ -114,19 +151,31 @@ export class SimInvariantMonitor {
       this.#acknowledgements.set(message.from, { term: message.term, matched: message.matched });
   }
 
-  /** All votes and acknowledgements that the node had sent must be on its disk (Raft figure 2, "persistent state"). */
+  /**
+   * All votes and acknowledgements that the node had sent must be on its disk (Raft figure 2,
+   * "persistent state").
+   */
   restarted(id: NodeId, { hardState, entries, offset, snapshot }: RecoveredNodeState): void {
     const lastIndex = offset.index + entries.length;
     const last = snapshot?.snapshot.last ?? null;
-    assert(last === null || this.#checker.isCommitted(last), 'a snapshot holds only what is committed', () => ({ id, last }));
+    assert(
+      last === null || this.#checker.isCommitted(last),
+      'a snapshot holds only what is committed',
+      () => ({ id, last }),
+    );
     const vote = this.#votes.get(id) ?? null;
     const keepsVote =
-      vote === null || hardState.term > vote.term || (hardState.term === vote.term && hardState.votedFor === vote.candidate);
+      vote === null ||
+      hardState.term > vote.term ||
+      (hardState.term === vote.term && hardState.votedFor === vote.candidate);
     assert(keepsVote, 'a vote is on disk before it is sent', () => ({ id, vote, hardState }));
     const acknowledged = this.#acknowledgements.get(id) ?? null;
-    // A restarted node may lack acknowledged entries if its term is newer: that term's leader may have replaced those that were
-    // not committed.
-    const keepsEntries = acknowledged === null || hardState.term > acknowledged.term || lastIndex >= acknowledged.matched;
+    // A restarted node may lack acknowledged entries if its term is newer: that term's leader may
+    // have replaced those that were not committed.
+    const keepsEntries =
+      acknowledged === null ||
+      hardState.term > acknowledged.term ||
+      lastIndex >= acknowledged.matched;
     assert(
       keepsEntries && hardState.term >= (acknowledged?.term ?? 0),
       'entries are on the disk before they are acknowledged',
@@ -139,7 +188,10 @@ export class SimInvariantMonitor {
     );
   }
 
-  /** Handles the loss of a simulated node's disk: the node need no longer remember its votes and acknowledgements. */
+  /**
+   * Handles the loss of a simulated node's disk: the node need no longer remember its votes and
+   * acknowledgements.
+   */
   diskLost(id: NodeId): void {
     this.#votes.delete(id);
     this.#acknowledgements.delete(id);
@@ -165,7 +217,11 @@ export class SimInvariantMonitor {
     this.#checker.observe({ status, entries });
     this.features.afterTurn(id);
     this.membership.observe(status, replica);
-    for (let next = asLogIndex(this.model.index + 1); next <= status.commitIndex; next = logIndexAfter(next)) {
+    for (
+      let next = asLogIndex(this.model.index + 1);
+      next <= status.commitIndex;
+      next = logIndexAfter(next)
+    ) {
       const [entry] = replica.entries(next, 1);
       assert(entry !== undefined, 'a committed entry is in the log', () => ({ id, index: next }));
       const commands = this.model.apply(entry);
@@ -173,7 +229,8 @@ export class SimInvariantMonitor {
       this.#checkAppendedOnce(entry, commands);
       const [command] = commands;
       // A client's revocation has a request id. A leader's revocation of an expired lease has none.
-      if (command?.type === 'revoke-lease' && command.request === null) this.#onLeaseEnd(command.lease, entry);
+      if (command?.type === 'revoke-lease' && command.request === null)
+        this.#onLeaseEnd(command.lease, entry);
       if (entry.kind === 'command') this.#reference.applyEntry(entry.index, entry.data, entry.time);
       this.#noteWrites(entry, commands);
       this.#deletions.committed(this.#reference.history);
@@ -182,10 +239,16 @@ export class SimInvariantMonitor {
     if (this.features.mayWithholdHistory(status)) this.mayLoseHistory();
     const { appliedIndex, machine } = replica;
     const { compactedBelow } = machine.history;
-    if (node.hasLittleMemory && compactedBelow > Math.max(this.#reference.history.compactedBelow, this.#mayLackUpTo))
+    if (
+      node.hasLittleMemory &&
+      compactedBelow > Math.max(this.#reference.history.compactedBelow, this.#mayLackUpTo)
+    )
       this.#trimmedUpTo = Math.max(this.#trimmedUpTo, compactedBelow);
     this.#deletions.check(id, machine.history);
-    assert(appliedIndex <= status.commitIndex, 'only what is committed is applied', () => ({ id, appliedIndex }));
+    assert(appliedIndex <= status.commitIndex, 'only what is committed is applied', () => ({
+      id,
+      appliedIndex,
+    }));
     if (appliedIndex > 0) this.#checker.applied(id, appliedIndex, replica.appliedHash);
     if (appliedIndex === this.#lookedBack.get(id)) return;
     this.#lookedBack.set(id, appliedIndex);
@@ -198,7 +261,8 @@ export class SimInvariantMonitor {
       if (reply === undefined) continue;
       this.refusals.committed(command, reply, hasChanged(reply));
       const request = command.type === 'open-session' ? null : command.request;
-      if (request !== null && this.#mayExpire === 'with-large-replies') this.#noteReplySize(request, reply);
+      if (request !== null && this.#mayExpire === 'with-large-replies')
+        this.#noteReplySize(request, reply);
     }
   }
 
@@ -206,7 +270,11 @@ export class SimInvariantMonitor {
   #noteReplySize({ session, sequence }: SessionRequestId, reply: KvCommandReply): void {
     if (estimateReplyUtf16Units(reply) === 0) return;
     const isKept = this.#reference.keptReply(session, sequence)?.reply.type === reply.type;
-    const keptUnits = this.#reference.keptReplies.unitsBetween(session, 0, Number.POSITIVE_INFINITY);
+    const keptUnits = this.#reference.keptReplies.unitsBetween(
+      session,
+      0,
+      Number.POSITIVE_INFINITY,
+    );
     if (!isKept || keptUnits > NEGLIGIBLE_UNITS) this.#withLargeReplies.add(session);
   }
 
@@ -216,15 +284,24 @@ export class SimInvariantMonitor {
   }
 
   /**
-   * Checks that a node's history is as long as that of a machine which never restarted, and checks one of its changes. Watches
-   * and reads of old revisions use this history.
+   * Checks that a node's history is as long as that of a machine which never restarted, and checks
+   * one of its changes. Watches and reads of old revisions use this history.
    */
   #checkPast(id: NodeId, { appliedIndex, machine: { history } }: Replica): void {
     const { compactedBelow, newest } = history;
-    const expected = Math.max(this.#reference.history.compactedBelow, this.#mayLackUpTo, this.#trimmedUpTo);
-    assert(compactedBelow <= expected, 'the history survives restarts and refills', () => ({ id, compactedBelow, expected }));
+    const expected = Math.max(
+      this.#reference.history.compactedBelow,
+      this.#mayLackUpTo,
+      this.#trimmedUpTo,
+    );
+    assert(compactedBelow <= expected, 'the history survives restarts and refills', () => ({
+      id,
+      compactedBelow,
+      expected,
+    }));
     const { knownAfter } = history.deletedRanges;
-    const knowsDeletions = knownAfter <= Math.max(this.#reference.history.deletedRanges.knownAfter, this.#mayLackUpTo);
+    const knowsDeletions =
+      knownAfter <= Math.max(this.#reference.history.deletedRanges.knownAfter, this.#mayLackUpTo);
     assert(knowsDeletions, 'the history survives restarts and refills', () => ({ id, knownAfter }));
     if (newest === compactedBelow) return;
     const at = newest - ((appliedIndex * 7) % (newest - compactedBelow));
@@ -238,18 +315,31 @@ export class SimInvariantMonitor {
       changes.length === this.model.changesAt(at) &&
       isSameKv(this.model.at(key, at), change.type === 'put' ? change.kv : null) &&
       isSameKv(this.model.at(key, at - 1), change.previous);
-    assert(isTrue, "a node's key history matches the writes", () => ({ id, at, change, expected: this.model.at(key, at) }));
+    assert(isTrue, "a node's key history matches the writes", () => ({
+      id,
+      at,
+      change,
+      expected: this.model.at(key, at),
+    }));
   }
 
   checkLast({ id, replica }: SimNode): void {
     if (replica === null) return;
     const { appliedIndex } = replica;
     const { index } = this.model;
-    assert(appliedIndex === index, 'what was ever committed is on every node', () => ({ id, appliedIndex, committed: index }));
+    assert(appliedIndex === index, 'what was ever committed is on every node', () => ({
+      id,
+      appliedIndex,
+      committed: index,
+    }));
     const hash = replica.machine.hash();
     if (appliedIndex > 0) this.#checker.applied(id, appliedIndex, hash);
     const recomputed = replica.machine.recomputedHash();
-    assert(hash === recomputed, 'the incremental hash matches the state', () => ({ id, hash, recomputed }));
+    assert(hash === recomputed, 'the incremental hash matches the state', () => ({
+      id,
+      hash,
+      recomputed,
+    }));
   }
 
   /** A node answers a write only when it is committed, and with the right reply. */
@@ -266,25 +356,41 @@ export class SimInvariantMonitor {
     const { session } = request;
     // The programs that age a cluster push the sessions of idle clients out of the table.
     const hasGivenWay = this.#withLargeReplies.has(session) || !this.model.hasSession(session);
-    const mayExpire = this.#mayExpire === 'with-large-replies' ? hasGivenWay : this.#mayExpire === 'all';
+    const mayExpire =
+      this.#mayExpire === 'with-large-replies' ? hasGivenWay : this.#mayExpire === 'all';
     assert(mayExpire, 'a session in use does not expire', () => request);
   }
 
-  /** The write must be committed, with the right reply and a revision not below `floor`, the newest at its start. */
+  /**
+   * The write must be committed, with the right reply and a revision not below `floor`, the newest
+   * at its start.
+   */
   acknowledged(answer: CheckedAnswer, floor: number): void {
     const { at, reply } = answer;
     this.answered(answer);
     if (!('revision' in reply)) return;
     const isLater = hasChanged(reply) ? reply.revision > floor : reply.revision >= floor;
-    assert(isLater, 'a write comes after all that ended before it began', () => ({ at, reply, floor }));
+    assert(isLater, 'a write comes after all that ended before it began', () => ({
+      at,
+      reply,
+      floor,
+    }));
     this.#seen(reply.revision);
   }
 
-  /** The read must return the state at its revision, which is not below `floor`, the newest seen at its start. */
+  /**
+   * The read must return the state at its revision, which is not below `floor`, the newest seen at
+   * its start.
+   */
   read(key: string, seenAt: number, found: StoredKeyValue | null, floor: number): void {
     this.#checkFresh(seenAt, floor, key);
     const expected = this.model.at(key, seenAt);
-    assert(isSameKv(expected, found), 'a read returns what was there', () => ({ key, seenAt, found, expected }));
+    assert(isSameKv(expected, found), 'a read returns what was there', () => ({
+      key,
+      seenAt,
+      found,
+      expected,
+    }));
   }
 
   range(found: FoundKeys, floor: number): void {
@@ -292,47 +398,79 @@ export class SimInvariantMonitor {
     this.#checkKeys(found, (key) => key >= SIM_ALL_KEYS_QUERY.start);
   }
 
-  /** A stale read or a backup must return exactly the keys that had this prefix at some committed revision. */
+  /**
+   * A stale read or a backup must return exactly the keys that had this prefix at some committed
+   * revision.
+   */
   checkState(found: FoundKeys, prefix: string): void {
-    assert(found.revision <= this.model.revision, 'a read sees only what is committed', () => found.revision);
+    assert(
+      found.revision <= this.model.revision,
+      'a read sees only what is committed',
+      () => found.revision,
+    );
     this.#checkKeys(found, (key) => key.startsWith(prefix));
   }
 
   #checkKeys({ kvs, revision }: FoundKeys, isInRange: (key: string) => boolean): void {
     const expected = this.model.allAt(revision).filter(({ key }) => isInRange(key));
-    const same = expected.length === kvs.length && expected.every((kv, i) => isSameKv(kv, kvs[i] ?? null));
+    const same =
+      expected.length === kvs.length && expected.every((kv, i) => isSameKv(kv, kvs[i] ?? null));
     assert(same, 'a range returns what was there', () => ({ revision, kvs, expected }));
   }
 
-  /** A later leader may append a retry, since it does not decode the entries that it has inherited. */
+  /**
+   * A later leader may append a retry, since it does not decode the entries that it has inherited.
+   */
   #checkAppendedOnce({ index, term }: LogEntryId, commands: readonly KvCommand[]): void {
     if (term !== this.#termStart?.term) this.#termStart = { index, term };
     for (const [position, command] of commands.entries()) {
       const request = command.type === 'open-session' ? null : command.request;
-      if (request === null || this.model.repliesAt(index)[position]?.type === 'session-expired') continue;
+      if (request === null || this.model.repliesAt(index)[position]?.type === 'session-expired')
+        continue;
       const first = this.model.indexOf(request) ?? index;
-      assert(first === index || first < this.#termStart.index, 'a leader appends a write once', () => ({
-        request,
-        first,
-        index,
-      }));
+      assert(
+        first === index || first < this.#termStart.index,
+        'a leader appends a write once',
+        () => ({
+          request,
+          first,
+          index,
+        }),
+      );
     }
   }
 
   checkHappened(value: string, at: number): void {
     const effect = this.model.effectOf(value);
-    assert(effect === at, 'an acknowledged write took effect where it says', () => ({ value: value.slice(0, 20), at, effect }));
+    assert(effect === at, 'an acknowledged write took effect where it says', () => ({
+      value: value.slice(0, 20),
+      at,
+      effect,
+    }));
   }
 
-  /** Checks that a write which was reported to a simulated client as definitely failed never took effect. */
+  /**
+   * Checks that a write which was reported to a simulated client as definitely failed never took
+   * effect.
+   */
   checkNeverHappened(value: string): void {
     const effect = this.model.effectOf(value);
-    assert(effect === null, 'what was definitely refused never happens', () => ({ value: value.slice(0, 20), effect }));
+    assert(effect === null, 'what was definitely refused never happens', () => ({
+      value: value.slice(0, 20),
+      effect,
+    }));
   }
 
   #checkFresh(seenAt: number, floor: number, what: string): void {
-    assert(seenAt >= floor, 'a read sees all that ended before it began', () => ({ what, seenAt, floor }));
-    assert(seenAt <= this.model.revision, 'a read sees only what is committed', () => ({ what, seenAt }));
+    assert(seenAt >= floor, 'a read sees all that ended before it began', () => ({
+      what,
+      seenAt,
+      floor,
+    }));
+    assert(seenAt <= this.model.revision, 'a read sees only what is committed', () => ({
+      what,
+      seenAt,
+    }));
     this.#seen(seenAt);
   }
 
@@ -352,7 +490,9 @@ function hasChanged(reply: KvCommandReply): boolean {
     case 'revoked':
       return reply.deleted > 0;
     case 'transaction':
-      return reply.results.some((result) => result.type === 'put' || (result.type === 'delete' && result.deleted > 0));
+      return reply.results.some(
+        (result) => result.type === 'put' || (result.type === 'delete' && result.deleted > 0),
+      );
     default:
       return false;
   }
@@ -364,11 +504,18 @@ function isSame(a: unknown, b: unknown): boolean {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
   const left = Object.entries(a);
   const right = new Map<string, unknown>(Object.entries(b));
-  return left.length === right.size && left.every(([name, value]) => isSame(value, right.get(name)));
+  return (
+    left.length === right.size && left.every(([name, value]) => isSame(value, right.get(name)))
+  );
 }
 
 function isSameKv(a: StoredKeyValue | null, b: StoredKeyValue | null): boolean {
   if (a === null || b === null) return a === b;
-  const isSameVersion = a.createRevision === b.createRevision && a.modRevision === b.modRevision && a.version === b.version;
-  return isSameVersion && a.key === b.key && String(a.value) === String(b.value) && a.lease === b.lease;
+  const isSameVersion =
+    a.createRevision === b.createRevision &&
+    a.modRevision === b.modRevision &&
+    a.version === b.version;
+  return (
+    isSameVersion && a.key === b.key && String(a.value) === String(b.value) && a.lease === b.lease
+  );
 }

@@ -1,12 +1,17 @@
 /**
- * Checks quorums and the rules of joint consensus (docs/decisions/0012-membership.md) from the logs and messages of simulated
- * nodes. A broken rule loses data only after several more faults, so the rule itself is checked. Majorities are counted without
- * raft/quorum.ts. message-monitor.ts has found each vote and acknowledgement on its disk, so these are majorities of disks.
+ * Checks quorums and the rules of joint consensus (docs/decisions/0012-membership.md) from the logs
+ * and messages of simulated nodes. A broken rule loses data only after several more faults, so the
+ * rule itself is checked. Majorities are counted without raft/quorum.ts. message-monitor.ts has
+ * found each vote and acknowledgement on its disk, so these are majorities of disks.
  */
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import type { RaftMessage, RaftStatus } from '../../store/raft/messages.ts';
-import type { LogEntry, LogEntryId, MembershipConfiguration } from '../../store/raft/stored-state.ts';
+import type {
+  LogEntry,
+  LogEntryId,
+  MembershipConfiguration,
+} from '../../store/raft/stored-state.ts';
 import type { Replica } from '../../store/replica/replica.ts';
 import { MemberRefusalMonitor } from './member-refusal-monitor.ts';
 
@@ -52,7 +57,8 @@ export class MembershipMonitor {
 
   sent(message: RaftMessage): void {
     const { from, term, to } = message;
-    if (message.type === 'vote-reply' && message.granted && !message.preVote) this.#recordOf(term).votes.add(`${from}>${to}`);
+    if (message.type === 'vote-reply' && message.granted && !message.preVote)
+      this.#recordOf(term).votes.add(`${from}>${to}`);
     if (message.type !== 'append-reply' || message.matched === null) return;
     const { acknowledged } = this.#recordOf(term);
     acknowledged.set(from, Math.max(acknowledged.get(from) ?? 0, message.matched));
@@ -63,24 +69,41 @@ export class MembershipMonitor {
       this.#checkRemoved(status);
       this.#checkQuorums(status);
     }
-    for (const entry of this.#newEntries(status, log)) if (entry.kind === 'config') this.#onAppend(entry, status, log);
+    for (const entry of this.#newEntries(status, log))
+      if (entry.kind === 'config') this.#onAppend(entry, status, log);
     if (this.#entries.length === 0) return;
     const { id, configuration } = status;
     const held = this.#find(status, log);
     this.#held.set(id, held);
     const newest = held.at(-1);
-    const isNewest = newest === undefined || ROLES.every((role) => isSameList(newest.configuration[role], configuration[role]));
-    assert(isNewest, 'a node uses the newest configuration in its log', () => ({ id, configuration, newest }));
+    const isNewest =
+      newest === undefined ||
+      ROLES.every((role) => isSameList(newest.configuration[role], configuration[role]));
+    assert(isNewest, 'a node uses the newest configuration in its log', () => ({
+      id,
+      configuration,
+      newest,
+    }));
   }
 
   #checkRemoved({ id, lastIndex, term }: RaftStatus): void {
     const before = this.#recordOf(term).leader;
     const newest = this.heldBy(id).at(-1);
-    if (before === null || newest?.term !== term || newest.index > before.commitIndex || lastIndex === before.lastIndex) return;
-    assert(membersOf(newest.configuration).includes(id), 'a leader steps down when its removal is committed', () => ({
-      id,
-      newest,
-    }));
+    if (
+      before === null ||
+      newest?.term !== term ||
+      newest.index > before.commitIndex ||
+      lastIndex === before.lastIndex
+    )
+      return;
+    assert(
+      membersOf(newest.configuration).includes(id),
+      'a leader steps down when its removal is committed',
+      () => ({
+        id,
+        newest,
+      }),
+    );
   }
 
   #checkQuorums(status: RaftStatus): void {
@@ -93,13 +116,18 @@ export class MembershipMonitor {
     const detail = (): unknown => ({ id, term, commitIndex, configuration });
     const majority = `a majority of the ${configuration.outgoing.length === 0 ? '' : 'old and of the new '}voters`;
     if (before === null) {
-      const hasVoted = (voter: NodeId): boolean => voter === id || record.votes.has(`${voter}>${id}`);
+      const hasVoted = (voter: NodeId): boolean =>
+        voter === id || record.votes.has(`${voter}>${id}`);
       assert(hasQuorum(configuration, hasVoted), `${majority} elects a leader`, detail);
     } else if (commitIndex > before.commitIndex) {
       const hasStored = (voter: NodeId): boolean =>
         (voter === id ? durableIndex : (record.acknowledged.get(voter) ?? 0)) >= commitIndex;
       assert(hasQuorum(configuration, hasStored), `${majority} commits an entry`, detail);
-      assert(this.#isCommitted({ index: commitIndex, term }), 'a leader commits only with an entry of its own term', detail);
+      assert(
+        this.#isCommitted({ index: commitIndex, term }),
+        'a leader commits only with an entry of its own term',
+        detail,
+      );
     }
   }
 
@@ -107,7 +135,11 @@ export class MembershipMonitor {
   #newEntries({ compactedIndex, lastIndex, lastTerm }: RaftStatus, log: Log): readonly LogEntry[] {
     const record = this.#recordOf(lastTerm);
     const entries: LogEntry[] = [];
-    for (let index: number = lastIndex; index > Math.max(record.readIndex, compactedIndex); index -= 1) {
+    for (
+      let index: number = lastIndex;
+      index > Math.max(record.readIndex, compactedIndex);
+      index -= 1
+    ) {
       const [entry] = log.entries(asLogIndex(index), 1);
       if (entry?.term !== lastTerm) break;
       entries.unshift(entry);
@@ -131,11 +163,23 @@ export class MembershipMonitor {
     );
     if (previous === undefined) return;
     const { outgoing, voters } = previous.configuration;
-    // Voters change only on entering a joint configuration, which keeps the former ones as its other half.
-    const oldVoters = outgoing.length === 0 && configuration.outgoing.length > 0 ? configuration.outgoing : configuration.voters;
-    assert(previous.index <= commitIndex && isSameList(oldVoters, voters), 'members change one step at a time', detail);
-    const added = membersOf(configuration).filter((member) => !membersOf(previous.configuration).includes(member));
-    const isReused = held.some((entry) => membersOf(entry.configuration).some((member) => added.includes(member)));
+    // Voters change only on entering a joint configuration, which keeps the former ones as its
+    // other half.
+    const oldVoters =
+      outgoing.length === 0 && configuration.outgoing.length > 0
+        ? configuration.outgoing
+        : configuration.voters;
+    assert(
+      previous.index <= commitIndex && isSameList(oldVoters, voters),
+      'members change one step at a time',
+      detail,
+    );
+    const added = membersOf(configuration).filter(
+      (member) => !membersOf(previous.configuration).includes(member),
+    );
+    const isReused = held.some((entry) =>
+      membersOf(entry.configuration).some((member) => added.includes(member)),
+    );
     assert(!isReused, 'the name of a former member is not used again', detail);
   }
 
@@ -152,8 +196,13 @@ export class MembershipMonitor {
   }
 }
 
-function hasQuorum({ outgoing, voters }: MembershipConfiguration, agrees: (voter: NodeId) => boolean): boolean {
-  return [voters, outgoing].every((half) => half.length === 0 || 2 * half.filter(agrees).length > half.length);
+function hasQuorum(
+  { outgoing, voters }: MembershipConfiguration,
+  agrees: (voter: NodeId) => boolean,
+): boolean {
+  return [voters, outgoing].every(
+    (half) => half.length === 0 || 2 * half.filter(agrees).length > half.length,
+  );
 }
 
 const membersOf = ({ learners, outgoing, voters }: MembershipConfiguration): readonly NodeId[] => [

@@ -19,16 +19,32 @@ import { randomizeSimSessionSharing } from './clients/shared-sessions.ts';
 import { randomTransactionLoad, type TransactionLoad } from './clients/store-use.ts';
 import { USUAL_ETCD_BYTES } from './etcd/etcd-keys.ts';
 import { fitSnapshotPieces, fitsLeases, fitToDistances } from './exemptions.ts';
-import { type ConfigDifferences, describeDifferences, randomDifferences } from './faults/differences.ts';
+import {
+  type ConfigDifferences,
+  describeDifferences,
+  randomDifferences,
+} from './faults/differences.ts';
 import { RANDOM_SIM_FAULT_KINDS, type SimFaultKind } from './faults/faults.ts';
-import { randomFirstStart, SIM_IMMEDIATE_FIRST_START, type SimClusterFirstStartPlan } from './faults/first-start.ts';
+import {
+  randomFirstStart,
+  SIM_IMMEDIATE_FIRST_START,
+  type SimClusterFirstStartPlan,
+} from './faults/first-start.ts';
 import { chooseHardship, type Hardship } from './faults/hardships.ts';
 import { SIM_EXTREME_CLOCK_RATES } from './faults/kinds/clock.ts';
 import { randomMemberChangeCount } from './faults/member-changes.ts';
 import { chooseSimDiskLossExtent, type SimDiskLossExtent } from './faults/new-disks.ts';
 import { hasShortPauses } from './faults/short-pauses.ts';
-import { DEFAULT_SIM_REPLICA_LIMITS, randomizeSimSmallLimits, type SimReplicaResourceLimits } from './faults/small-limits.ts';
-import { describeUnhealedSimFault, SIM_UNHEALED_FAULT_KINDS, type UnhealedSimNodeFault } from './faults/unhealed-fault.ts';
+import {
+  DEFAULT_SIM_REPLICA_LIMITS,
+  randomizeSimSmallLimits,
+  type SimReplicaResourceLimits,
+} from './faults/small-limits.ts';
+import {
+  describeUnhealedSimFault,
+  SIM_UNHEALED_FAULT_KINDS,
+  type UnhealedSimNodeFault,
+} from './faults/unhealed-fault.ts';
 import { chooseWrongFolders, type WrongFolders } from './faults/wrong-folders.ts';
 import type { MillisecondRange } from './machine/disk.ts';
 import { type Distances, describeDistances, drawDistances } from './machine/distances.ts';
@@ -43,34 +59,61 @@ export interface SimOptions {
   readonly clients: number;
   /** Number of simulated clients that share one session. Each may have one write in flight. */
   readonly clientsPerSession: number;
-  /** The callers of one client that get ready within this time begin together, so their writes form batches. Default: none do. */
+  /**
+   * The callers of one client that get ready within this time begin together, so their writes form
+   * batches. Default: none do.
+   */
   readonly burstMs?: number;
   readonly keys: number;
   readonly thinkMs: MillisecondRange;
   readonly mix: Readonly<Record<'put' | 'get' | 'delete' | 'cas' | 'range', number>>;
-  /** How simulated clients use transactions and leases; null: they only write single keys, with values that are text. */
+  /**
+   * How simulated clients use transactions and leases; null: they only write single keys, with
+   * values that are text.
+   */
   readonly transactions: TransactionLoad | null;
-  /** Share of reads sent to any node, which asks its leader for an index and answers once it has applied that. */
+  /**
+   * Share of reads sent to any node, which asks its leader for an index and answers once it has
+   * applied that.
+   */
   readonly readsAnywhere: number;
-  /** Options for reads under a leader lease in the simulation; null: a leader asks a majority for each read. */
+  /**
+   * Options for reads under a leader lease in the simulation; null: a leader asks a majority for
+   * each read.
+   */
   readonly leases: SimLeaderLeaseOptions | null;
   readonly differences: ConfigDifferences;
   readonly valueUnits: number;
-  /** The fault under which the programs (clients/programs) run their last tasks; null: the run has no programs. */
+  /**
+   * The fault under which the programs (clients/programs) run their last tasks; null: the run has
+   * no programs.
+   */
   readonly programs: LastClientFault | null;
-  /** Whether one more client overlaps its writes (clients/bursts). Such a seed also has orderly stops and a full quota. */
+  /**
+   * Whether one more client overlaps its writes (clients/bursts). Such a seed also has orderly
+   * stops and a full quota.
+   */
   readonly bursts?: boolean;
-  /** Whether ended clients fill the sessions, the kept replies and the history before the faults begin (clients/aged-load.ts). */
+  /**
+   * Whether ended clients fill the sessions, the kept replies and the history before the faults
+   * begin (clients/aged-load.ts).
+   */
   readonly aged?: boolean;
   /** The nodes that shorten their log and their history for lack of memory (machine/memory.ts). */
   readonly littleMemory?: readonly string[];
   /** If present, the nodes also take a snapshot when writes pause for this long. */
   readonly quietMs?: number;
-  /** Whether about half of the clients have a limited token, and about half end their calls by a signal (client-settings.ts). */
+  /**
+   * Whether about half of the clients have a limited token, and about half end their calls by a
+   * signal (client-settings.ts).
+   */
   readonly variesClients: boolean;
   /** The deadline of each call of a caller. */
   readonly attemptMs: number;
-  /** Milliseconds after which a simulated client gives up an operation, whose outcome is then unknown to it. */
+  /**
+   * Milliseconds after which a simulated client gives up an operation, whose outcome is then
+   * unknown to it.
+   */
   readonly patienceMs: number;
   /** Probability that a request of a caller meets a fault of its link. */
   readonly strayShare: number;
@@ -78,9 +121,15 @@ export interface SimOptions {
   readonly meekness: number;
   /** Latency of the simulated network in one direction without faults, in milliseconds. */
   readonly latencyMs: MillisecondRange;
-  /** Delays between regions, which are added to `latencyMs` and never heal; null: all nodes are near each other. */
+  /**
+   * Delays between regions, which are added to `latencyMs` and never heal; null: all nodes are near
+   * each other.
+   */
   readonly distances: Distances | null;
-  /** Whether a cut link stops all packets, as a firewall does. Otherwise it drops only messages, as `fault` does. */
+  /**
+   * Whether a cut link stops all packets, as a firewall does. Otherwise it drops only messages, as
+   * `fault` does.
+   */
   readonly cutsAreFirewalls: boolean;
   readonly syncMs: MillisecondRange;
   readonly segmentBytes: number;
@@ -91,11 +140,17 @@ export interface SimOptions {
   readonly logTailUnits: number;
   readonly faults: number;
   readonly faultKinds: readonly SimFaultKind[];
-  /** Whether the nodes pause briefly and constantly, besides their other faults (faults/short-pauses.ts). */
+  /**
+   * Whether the nodes pause briefly and constantly, besides their other faults
+   * (faults/short-pauses.ts).
+   */
   readonly shortPauses: boolean;
   /** Whether further faults wait for windows (faults/aimed-faults.ts). */
   readonly aimsFaults: boolean;
-  /** Whether clients also write keys, values, transactions and sequence numbers at the limits (clients/edges.ts). */
+  /**
+   * Whether clients also write keys, values, transactions and sequence numbers at the limits
+   * (clients/edges.ts).
+   */
   readonly drawsEdges: boolean;
   /** Quota of each node until the faults are healed. */
   readonly quotaBytes: number | null;
@@ -107,21 +162,31 @@ export interface SimOptions {
   readonly hardship: Hardship | null;
   /** A kind of fault that replaces every fourth fault in the simulation's schedule; null: none. */
   readonly storm: 'echo' | 'short-reigns' | null;
-  /** A fault that stays for a while after the simulation has healed all others; null: none. The cluster must work despite it. */
+  /**
+   * A fault that stays for a while after the simulation has healed all others; null: none. The
+   * cluster must work despite it.
+   */
   readonly ailment: UnhealedSimNodeFault | null;
   /** Whether the simulation kills the leader once more after the clients have stopped. */
   readonly lastCrash: boolean;
-  /** Small limits make rare cases common: one entry per append, one append in flight, a backlog sent in parts. */
+  /**
+   * Small limits make rare cases common: one entry per append, one append in flight, a backlog sent
+   * in parts.
+   */
   readonly limits: Partial<RaftCoreLimits>;
   readonly applySlice: number;
   readonly memberLimits: SimReplicaResourceLimits;
 }
 
-/** Leader lease duration and clock rates of a simulated run with lease reads. Clocks do not leap ahead in such a run. */
+/**
+ * Leader lease duration and clock rates of a simulated run with lease reads. Clocks do not leap
+ * ahead in such a run.
+ */
 export interface SimLeaderLeaseOptions {
   /**
-   * Duration of a leader lease in milliseconds. If all clocks run at the same rate, it is as long as voters withhold their votes;
-   * otherwise it is shorter by the largest difference between the drawn rates.
+   * Duration of a leader lease in milliseconds. If all clocks run at the same rate, it is as long
+   * as voters withhold their votes; otherwise it is shorter by the largest difference between the
+   * drawn rates.
    */
   readonly leaseMs: number;
   readonly clocksRunAlike: boolean;
@@ -132,21 +197,39 @@ export interface SimLeaderLeaseOptions {
 export interface SimOptionOverrides {
   readonly nodes?: number;
   readonly seconds?: number;
-  /** True: cluster members change in every simulated seed. Otherwise they change in about a third of the seeds. */
+  /**
+   * True: cluster members change in every simulated seed. Otherwise they change in about a third of
+   * the seeds.
+   */
   readonly changeMembers?: boolean;
   /** In every seed (true), in none (false), or in about a third of them (absent). */
   readonly transactions?: boolean;
-  /** True: they do in every seed, mostly with the commands of etcd's API, and programs for etcd use that API itself. */
+  /**
+   * True: they do in every seed, mostly with the commands of etcd's API, and programs for etcd use
+   * that API itself.
+   */
   readonly etcdApi?: boolean;
-  /** Whether the nodes are in distant regions: in every seed (true), in none (false), or in some (absent). */
+  /**
+   * Whether the nodes are in distant regions: in every seed (true), in none (false), or in some
+   * (absent).
+   */
   readonly distant?: boolean;
-  /** Whether data folders are mixed up: in every seed that allows it (true), in none (false), or in some (absent). */
+  /**
+   * Whether data folders are mixed up: in every seed that allows it (true), in none (false), or in
+   * some (absent).
+   */
   readonly folders?: boolean | WrongFolders;
   /** Default: some seeds draw one. */
   readonly hardship?: Hardship | null;
-  /** Whether the cluster is aged: in every seed that allows it (true), in none (false), or in some (absent). */
+  /**
+   * Whether the cluster is aged: in every seed that allows it (true), in none (false), or in some
+   * (absent).
+   */
   readonly aged?: boolean;
-  /** Whether most nodes have little memory: in every seed (true), in none (false), or in some (absent). */
+  /**
+   * Whether most nodes have little memory: in every seed (true), in none (false), or in some
+   * (absent).
+   */
   readonly littleMemory?: boolean;
   readonly quietSnapshots?: boolean;
   /** Default: most seeds have bursts. */
@@ -188,7 +271,8 @@ const REPLICATION_LIMITS: readonly [SimOptions['limits'], ...SimOptions['limits'
 
 export function generateSimOptions(seed: number, overrides: SimOptionOverrides = {}): SimOptions {
   const random = createSeededRandom(seed).fork('options');
-  const pick = <T>(choices: readonly [T, ...T[]]): T => choices[random.integer(0, choices.length)] ?? choices[0];
+  const pick = <T>(choices: readonly [T, ...T[]]): T =>
+    choices[random.integer(0, choices.length)] ?? choices[0];
   const seconds = overrides.seconds ?? SECONDS;
   const leases = drawLeases(seed);
   const nodes = overrides.nodes ?? drawFewNodes(seed) ?? pick([3, 3, 4, 5, 5, 6, 7]);
@@ -230,7 +314,12 @@ export function generateSimOptions(seed: number, overrides: SimOptionOverrides =
     storm: pick<SimOptions['storm']>([null, null, null, 'echo', 'short-reigns', 'short-reigns']),
     ailment: drawUnhealedFault(random, seed),
     lastCrash: random.next() < 0.4,
-    limits: { ...pick(REPLICATION_LIMITS), looseEntries: drawLooseEntries(seed), ...drawCatchUp(seed), ...drawPacing(seed) },
+    limits: {
+      ...pick(REPLICATION_LIMITS),
+      looseEntries: drawLooseEntries(seed),
+      ...drawCatchUp(seed),
+      ...drawPacing(seed),
+    },
     applySlice: pick([512, 512, 1, 5]),
     snapshotEntries: pick([20, 40, 90, 200, 400, NEVER]),
     logTail: pick([0, 3, 20, 60]),
@@ -254,17 +343,31 @@ function addLittleMemory(options: SimOptions, overrides: SimOptionOverrides): Si
   const random = createSeededRandom(options.seed).fork('little memory');
   const isDrawn = random.next() < 0.1;
   if (!(overrides.littleMemory ?? isDrawn)) return options;
-  return { ...options, littleMemory: createSimNodeIds(options.nodes).filter((_, at) => at === 0 || random.next() < 0.6) };
+  return {
+    ...options,
+    littleMemory: createSimNodeIds(options.nodes).filter(
+      (_, at) => at === 0 || random.next() < 0.6,
+    ),
+  };
 }
 
-/** Only a cluster that serves before its faults can age. A seed that has drawn its own limits keeps them. */
+/**
+ * Only a cluster that serves before its faults can age. A seed that has drawn its own limits keeps
+ * them.
+ */
 function addAge(options: SimOptions, overrides: SimOptionOverrides): SimOptions {
   const { differences, limits, memberLimits, quotaBytes, seed } = options;
   const { aged = createSeededRandom(seed).fork('aged').next() < 0.15 } = overrides;
   const hasUsualLimits =
-    memberLimits === DEFAULT_SIM_REPLICA_LIMITS && limits.inflightPieces === undefined && quotaBytes === null;
+    memberLimits === DEFAULT_SIM_REPLICA_LIMITS &&
+    limits.inflightPieces === undefined &&
+    quotaBytes === null;
   if (!aged || !hasUsualLimits || differences.wrongList !== null) return options;
-  return { ...options, aged, memberLimits: { ...memberLimits, sessionLimits: AGED_SESSION_LIMITS } };
+  return {
+    ...options,
+    aged,
+    memberLimits: { ...memberLimits, sessionLimits: AGED_SESSION_LIMITS },
+  };
 }
 
 function addEtcdRoom(options: SimOptions): SimOptions {
@@ -274,7 +377,10 @@ function addEtcdRoom(options: SimOptions): SimOptions {
     : options;
 }
 
-/** The other seeds keep a store that has never seen a transaction, or one that applies many entries in a turn. */
+/**
+ * The other seeds keep a store that has never seen a transaction, or one that applies many entries
+ * in a turn.
+ */
 function addBursts(options: SimOptions, overrides: SimOptionOverrides): SimOptions {
   const random = createSeededRandom(options.seed).fork('has bursts');
   const isDrawn = random.next() < 0.8;
@@ -287,19 +393,35 @@ function addBursts(options: SimOptions, overrides: SimOptionOverrides): SimOptio
 
 function complete(usual: UsualOptions, overrides: SimOptionOverrides): SimOptions {
   const { variesClients = true } = overrides;
-  const drawn = { ...usual, variesClients, ...drawAims(usual), ...drawDiskTrouble(usual, overrides) };
+  const drawn = {
+    ...usual,
+    variesClients,
+    ...drawAims(usual),
+    ...drawDiskTrouble(usual, overrides),
+  };
   const distances = drawDistances(usual.seed, overrides.distant);
-  return addPrograms(fitToDistances(vary({ ...drawn, drawsEdges: false, programs: null, distances })), overrides);
+  return addPrograms(
+    fitToDistances(vary({ ...drawn, drawsEdges: false, programs: null, distances })),
+    overrides,
+  );
 }
 
 /** Programs need transactions, and as many replies in each session as the client counts on. */
-function addPrograms(options: SimOptions, { programs = drawLastClientFault(options.seed) }: SimOptionOverrides): SimOptions {
+function addPrograms(
+  options: SimOptions,
+  { programs = drawLastClientFault(options.seed) }: SimOptionOverrides,
+): SimOptions {
   const { sessionLimits } = options.memberLimits;
-  const fits = options.differences.older === undefined && sessionLimits.sessionReplies === LIMITS.sessionReplies;
+  const fits =
+    options.differences.older === undefined &&
+    sessionLimits.sessionReplies === LIMITS.sessionReplies;
   return fits ? { ...options, programs } : options;
 }
 
-/** While the members change, only a minority gets wrong folders, since a schedule cannot know which nodes will be a majority. */
+/**
+ * While the members change, only a minority gets wrong folders, since a schedule cannot know which
+ * nodes will be a majority.
+ */
 function drawDiskTrouble(
   usual: UsualOptions,
   overrides: SimOptionOverrides,
@@ -318,7 +440,10 @@ function drawDiskTrouble(
   };
 }
 
-/** Gives some seeds an older release, and either values at the real limits or small limits and shared sessions. */
+/**
+ * Gives some seeds an older release, and either values at the real limits or small limits and
+ * shared sessions.
+ */
 function vary(usual: SimOptions): SimOptions {
   const { differences, limits, nodes, seed, snapshotEntries, transactions } = usual;
   const random = createSeededRandom(seed).fork('edges');
@@ -334,7 +459,10 @@ function vary(usual: SimOptions): SimOptions {
   if (!drawsEdges) {
     const shared = randomizeSimSessionSharing(options, seed);
     const lacksBatches = !hasOlder && shared.burstMs !== undefined && random.next() < 0.25;
-    const mixed = { ...shared, differences: { ...differences, older: { ...older, lacks: BATCH_FEATURE } } };
+    const mixed = {
+      ...shared,
+      differences: { ...differences, older: { ...older, lacks: BATCH_FEATURE } },
+    };
     return fitSnapshotPieces(randomizeSimSmallLimits(lacksBatches ? mixed : shared, seed));
   }
   return {
@@ -342,12 +470,17 @@ function vary(usual: SimOptions): SimOptions {
     drawsEdges,
     snapshotEntries: Math.min(snapshotEntries, 40),
     // The history has room for one of the largest values.
-    memberLimits: { ...options.memberLimits, historyLimits: { changes: 10, units: LIMITS.valueBytes + 10_000 } },
+    memberLimits: {
+      ...options.memberLimits,
+      historyLimits: { changes: 10, units: LIMITS.valueBytes + 10_000 },
+    },
     limits: { ...limits, snapshotPieceBytes: LIMITS.snapshotPieceBytes },
   };
 }
 
-/** The quota is about the usual size of the data, so that puts and deletes cross it again and again. */
+/**
+ * The quota is about the usual size of the data, so that puts and deletes cross it again and again.
+ */
 function drawAims({
   seed,
   keys,
@@ -358,12 +491,17 @@ function drawAims({
   'aimsFaults' | 'quotaBytes' | 'cutsAreFirewalls'
 > {
   const random = createSeededRandom(seed).fork('aims');
-  const quotaBytes = random.next() < 0.1 ? Math.ceil(keys * (128 + valueUnits / 2) * (0.5 + random.next() / 2)) : null;
+  const quotaBytes =
+    random.next() < 0.1
+      ? Math.ceil(keys * (128 + valueUnits / 2) * (0.5 + random.next() / 2))
+      : null;
   const aimsFaults = random.next() < (memberChanges > 0 || quotaBytes !== null ? 0.9 : 0.5);
   return { quotaBytes, aimsFaults, cutsAreFirewalls: random.next() < 0.5 };
 }
 
-/** Draws how the nodes' settings differ, how the cluster starts, and which nodes lose their disks. */
+/**
+ * Draws how the nodes' settings differ, how the cluster starts, and which nodes lose their disks.
+ */
 function drawMembers(
   seed: number,
   nodes: number,
@@ -371,8 +509,8 @@ function drawMembers(
   changeMembers: boolean,
 ): Pick<SimOptions, 'differences' | 'firstStart' | 'lostDisks' | 'memberChanges'> {
   const differences = randomDifferences(seed, createSimNodeIds(nodes), hasLeases);
-  // The other nodes refuse a simulated node with a wrong member list, so it stays empty. It cannot confirm that the cluster is
-  // new, and it already counts as a lost disk.
+  // The other nodes refuse a simulated node with a wrong member list, so it stays empty. It cannot
+  // confirm that the cluster is new, and it already counts as a lost disk.
   if (differences.wrongList !== null)
     return {
       differences,
@@ -392,8 +530,13 @@ function drawFewNodes(seed: number): number | null {
 
 function drawUnhealedFault(random: RandomSource, seed: number): UnhealedSimNodeFault | null {
   if (random.next() >= 0.3) return null;
-  const kind = SIM_UNHEALED_FAULT_KINDS[random.integer(0, SIM_UNHEALED_FAULT_KINDS.length)] ?? 'alone';
-  return { kind, ofLeader: random.next() < 0.6, isHandedLead: createSeededRandom(seed).fork('handover').next() < 0.5 };
+  const kind =
+    SIM_UNHEALED_FAULT_KINDS[random.integer(0, SIM_UNHEALED_FAULT_KINDS.length)] ?? 'alone';
+  return {
+    kind,
+    ofLeader: random.next() < 0.6,
+    isHandedLead: createSeededRandom(seed).fork('handover').next() < 0.5,
+  };
 }
 
 function drawUse(
@@ -401,7 +544,10 @@ function drawUse(
   { transactions, etcdApi }: SimOptionOverrides,
 ): Pick<SimOptions, 'readsAnywhere' | 'transactions'> {
   const use = randomTransactionLoad(seed, etcdApi || transactions);
-  return { readsAnywhere: drawReadsAnywhere(seed), transactions: use !== null && etcdApi === true ? { ...use, etcdApi } : use };
+  return {
+    readsAnywhere: drawReadsAnywhere(seed),
+    transactions: use !== null && etcdApi === true ? { ...use, etcdApi } : use,
+  };
 }
 
 /** Uses its own random stream, so that the other draws of the seed do not change. */
@@ -413,22 +559,34 @@ function drawReadsAnywhere(seed: number): number {
 
 /** How many entries stay unpacked, which has no visible effect. Uses its own random stream. */
 function drawLooseEntries(seed: number): number {
-  return [0, 5, LIMITS.looseEntries][createSeededRandom(seed).fork('loose entries').integer(0, 3)] ?? 0;
+  return (
+    [0, 5, LIMITS.looseEntries][createSeededRandom(seed).fork('loose entries').integer(0, 3)] ?? 0
+  );
 }
 
-/** Simulated clients seldom keep a leader busy, so in half of the seeds two overlapping writes are enough. */
+/**
+ * Simulated clients seldom keep a leader busy, so in half of the seeds two overlapping writes are
+ * enough.
+ */
 function drawPacing(seed: number): SimOptions['limits'] {
   return createSeededRandom(seed).fork('pacing').next() < 0.5 ? { busyWrites: 1 } : {};
 }
 
-/** How long a leader keeps its log for followers, and the size of appends. Small values cause snapshot transfers. */
+/**
+ * How long a leader keeps its log for followers, and the size of appends. Small values cause
+ * snapshot transfers.
+ */
 function drawCatchUp(
   seed: number,
-): Pick<RaftCoreLimits, 'heldEntries' | 'firstCatchUpBytes' | 'catchUpBytes' | 'inflightCatchUpBytes'> {
+): Pick<
+  RaftCoreLimits,
+  'heldEntries' | 'firstCatchUpBytes' | 'catchUpBytes' | 'inflightCatchUpBytes'
+> {
   const random = createSeededRandom(seed).fork('catch-up');
   const heldEntries = [0, 0, 30, LIMITS.heldEntries][random.integer(0, 4)] ?? 0;
   const { catchUpBytes, firstCatchUpBytes, inflightCatchUpBytes } = LIMITS;
-  if (random.next() < 0.5) return { heldEntries, catchUpBytes, firstCatchUpBytes, inflightCatchUpBytes };
+  if (random.next() < 0.5)
+    return { heldEntries, catchUpBytes, firstCatchUpBytes, inflightCatchUpBytes };
   return { heldEntries, catchUpBytes: 400, firstCatchUpBytes: 100, inflightCatchUpBytes: 2_000 };
 }
 
@@ -438,7 +596,11 @@ function drawLeases(seed: number): SimLeaderLeaseOptions | null {
   const clocksRunAlike = random.next() < 0.7;
   const share = random.next() < 0.5 ? 1 : 0.5;
   const { slowest, fastest } = SIM_EXTREME_CLOCK_RATES;
-  return { leaseMs: clocksRunAlike ? LIMITS.electionMs : (LIMITS.electionMs * slowest) / fastest, clocksRunAlike, share };
+  return {
+    leaseMs: clocksRunAlike ? LIMITS.electionMs : (LIMITS.electionMs * slowest) / fastest,
+    clocksRunAlike,
+    share,
+  };
 }
 
 /** Each seed has its own selection, so that rare combinations are common in some seeds. */
@@ -478,7 +640,12 @@ function firstStartWords({ delaysMs, isConfirmed }: SimClusterFirstStartPlan): s
 
 function describeLimitedTokens(options: SimOptions): string {
   // A client is named after its kind: caller, bursts, program, or program for etcd.
-  const kinds = ['c', options.bursts && 'b', options.programs && 'p', options.transactions?.etcdApi && 'e'];
+  const kinds = [
+    'c',
+    options.bursts && 'b',
+    options.programs && 'p',
+    options.transactions?.etcdApi && 'e',
+  ];
   const names = drawLimitedTokens(options).map(({ name }) => name);
   return names.filter((name) => kinds.includes(name.charAt(0))).join(', ') || 'none';
 }
@@ -490,12 +657,16 @@ function describeTransactions({ transactions }: SimOptions): string {
   return `${share * 100} % of the operations, leases of ${least} to ${most} ms, ${byteValues * 100} % of the values are bytes${transactions.etcdApi === true ? ", through etcd's API" : ''}`;
 }
 
-export function formatSimOptions(options: SimOptions): readonly (readonly [name: string, value: string])[] {
+export function formatSimOptions(
+  options: SimOptions,
+): readonly (readonly [name: string, value: string])[] {
   const span = ([from, to]: MillisecondRange, unit: string): string => `${from} to ${to} ${unit}`;
   const { leases } = options;
   const { sessionLimits, historyLimits, queueLimits } = options.memberLimits;
   const limits = Object.entries(options.limits).map(([name, limit]) => `${name} ${limit}`);
-  const mix = Object.entries(options.mix).map(([name, share]) => `${name} ${Math.round(share * 100)} %`);
+  const mix = Object.entries(options.mix).map(
+    ([name, share]) => `${name} ${Math.round(share * 100)} %`,
+  );
   return [
     ['seed', String(options.seed)],
     ['nodes', String(options.nodes)],
@@ -509,10 +680,16 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
       `${options.attemptMs} ms for a call, ${options.patienceMs} ms for an operation, ${options.meekness * 100} % of refusals accepted, ${options.strayShare * 100} % of requests disturbed`,
     ],
     ['limited tokens', describeLimitedTokens(options)],
-    ['programs', options.programs === null ? 'none' : `two, whose last fault is: ${options.programs}`],
+    [
+      'programs',
+      options.programs === null ? 'none' : `two, whose last fault is: ${options.programs}`,
+    ],
     ['aged', options.aged ? 'yes' : 'no'],
     ['little memory', options.littleMemory?.join(', ') ?? 'none'],
-    ['quiet snapshots', options.quietMs === undefined ? 'no' : `after ${options.quietMs} ms without writes`],
+    [
+      'quiet snapshots',
+      options.quietMs === undefined ? 'no' : `after ${options.quietMs} ms without writes`,
+    ],
     ['bursts', options.bursts ? 'yes' : 'no'],
     ['operations', mix.join(', ')],
     ['transactions', describeTransactions(options)],
@@ -531,7 +708,10 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
     ['cuts', options.cutsAreFirewalls ? 'stop all packets' : 'drop only messages'],
     ['sync', span(options.syncMs, 'ms')],
     ['segment', `${options.segmentBytes} bytes`],
-    ['limits', `${limits.join(', ') || 'as usual'}, ${options.applySlice} entries applied at a time`],
+    [
+      'limits',
+      `${limits.join(', ') || 'as usual'}, ${options.applySlice} entries applied at a time`,
+    ],
     [
       'members',
       `${sessionLimits.sessions} sessions of ${sessionLimits.sessionReplies} answers, ${historyLimits.changes} changes of history, ${queueLimits.proposalQueue} writes and ${queueLimits.readQueue} reads in the queue`,
@@ -547,7 +727,10 @@ export function formatSimOptions(options: SimOptions): readonly (readonly [name:
 function faultRows(options: SimOptions): readonly (readonly [name: string, value: string])[] {
   const { ailment } = options;
   return [
-    ['faults', `${options.faults} of ${options.faultKinds.length} kinds: ${options.faultKinds.join(', ')}`],
+    [
+      'faults',
+      `${options.faults} of ${options.faultKinds.length} kinds: ${options.faultKinds.join(', ')}`,
+    ],
     ['aimed faults', options.aimsFaults ? 'yes' : 'no'],
     ['short pauses', options.shortPauses ? 'yes' : 'no'],
     ['quota', options.quotaBytes === null ? 'none' : `${options.quotaBytes} bytes`],

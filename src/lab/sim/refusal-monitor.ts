@@ -1,13 +1,15 @@
 /**
- * Checks that definite errors are true. From a node, one means that this attempt is never applied. From the client, it means that
- * no attempt of the call ever is.
+ * Checks that definite errors are true. From a node, one means that this attempt is never applied.
+ * From the client, it means that no attempt of the call ever is.
  *
- * The client hides a node's false refusal, because it repeats the write under the same number and gets the stored reply. The log
- * does not say which attempt an entry came from, so the monitor counts. Each committed copy of a write uses up one earlier attempt
- * that was not refused, and so does each retry that a leader answers without a new entry.
+ * The client hides a node's false refusal, because it repeats the write under the same number and
+ * gets the stored reply. The log does not say which attempt an entry came from, so the monitor
+ * counts. Each committed copy of a write uses up one earlier attempt that was not refused, and so
+ * does each retry that a leader answers without a new entry.
  *
- * `ClientMachine` reports the attempts of clients before they join a batch, and `CallMonitor` reports those that reach a replica.
- * The monitor draws no randomness and schedules no event, so it does not change a run.
+ * `ClientMachine` reports the attempts of clients before they join a batch, and `CallMonitor`
+ * reports those that reach a replica. The monitor draws no randomness and schedules no event, so it
+ * does not change a run.
  */
 import { assert } from '../../base/assert.ts';
 import { RpcError } from '../../base/errors.ts';
@@ -24,7 +26,10 @@ interface Attempt {
 
 interface WriteRecord {
   readonly events: (Attempt | 'committed' | 'answered as a retry')[];
-  /** What the first committed command under this number did. The store's own refusal and a cancellation are `not executed`. */
+  /**
+   * What the first committed command under this number did. The store's own refusal and a
+   * cancellation are `not executed`.
+   */
   effect: 'not executed' | 'executed' | 'changed' | null;
 }
 
@@ -37,10 +42,17 @@ export class RefusalMonitor {
     return this.#noteAttempt(request, { place: 'connection', node, refusal: null }, response) === 1;
   }
 
-  proposed(node: string, command: KvCommand, response: Promise<{ readonly isRetry?: boolean }>): void {
+  proposed(
+    node: string,
+    command: KvCommand,
+    response: Promise<{ readonly isRetry?: boolean }>,
+  ): void {
     const request = requestOf(command);
     if (request === null || cancelsWrite(command)) return;
-    const noted = response.then(({ isRetry }) => isRetry === true && this.#recordOf(request).events.push('answered as a retry'));
+    const noted = response.then(
+      ({ isRetry }) =>
+        isRetry === true && this.#recordOf(request).events.push('answered as a retry'),
+    );
     this.#noteAttempt(request, { place: 'replica', node, refusal: null }, noted);
   }
 
@@ -53,13 +65,18 @@ export class RefusalMonitor {
       return;
     }
     const hasChangedLeases = reply.type === 'lease' || (reply.type === 'revoked' && reply.revoked);
-    write.effect ??= hasChangedKeys || hasChangedLeases || reply.type === 'compacted' ? 'changed' : 'executed';
+    write.effect ??=
+      hasChangedKeys || hasChangedLeases || reply.type === 'compacted' ? 'changed' : 'executed';
     write.events.push('committed');
   }
 
-  /** Called when a call or its `retry()` has thrown a definite error. `requests` are the numbers of all its attempts. */
+  /**
+   * Called when a call or its `retry()` has thrown a definite error. `requests` are the numbers of
+   * all its attempts.
+   */
   callFailed(method: string, requests: readonly SessionRequestId[], error: RpcError): void {
-    for (const request of requests) this.#failed.set(this.#recordOf(request), `${method}: ${error.message}`);
+    for (const request of requests)
+      this.#failed.set(this.#recordOf(request), `${method}: ${error.message}`);
   }
 
   checkEnd(): void {
@@ -67,12 +84,19 @@ export class RefusalMonitor {
       const { effect, events } = write;
       if (effect === null || effect === 'not executed') continue;
       const isExplained = PLACES.every((place) => hasEnoughAttempts(events, place));
-      assert(isExplained, 'an attempt that a node has refused is never applied', () => ({ name, events }));
-      const error = this.#failed.get(write);
-      assert(effect !== 'changed' || error === undefined, 'a call with a definite error changes nothing', () => ({
+      assert(isExplained, 'an attempt that a node has refused is never applied', () => ({
         name,
-        error,
+        events,
       }));
+      const error = this.#failed.get(write);
+      assert(
+        effect !== 'changed' || error === undefined,
+        'a call with a definite error changes nothing',
+        () => ({
+          name,
+          error,
+        }),
+      );
     }
   }
 
@@ -101,9 +125,12 @@ function hasEnoughAttempts(events: WriteRecord['events'], place: Attempt['place'
   return true;
 }
 
-export const isDefinite = (ended: unknown): ended is RpcError => ended instanceof RpcError && ended.outcome === 'definite';
+export const isDefinite = (ended: unknown): ended is RpcError =>
+  ended instanceof RpcError && ended.outcome === 'definite';
 
-const requestOf = (command: KvCommand): SessionRequestId | null => (command.type === 'open-session' ? null : command.request);
+const requestOf = (command: KvCommand): SessionRequestId | null =>
+  command.type === 'open-session' ? null : command.request;
 
 const cancelsWrite = (command: KvCommand): boolean =>
-  command.type === 'delete' && isCancellation('kv.delete', { key: command.key, session: command.request?.session });
+  command.type === 'delete' &&
+  isCancellation('kv.delete', { key: command.key, session: command.request?.session });

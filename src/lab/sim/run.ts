@@ -1,6 +1,6 @@
 /**
- * Simulates a cluster for one seed: first with faults, then healed. Then checks that the cluster works and that all nodes are
- * equal.
+ * Simulates a cluster for one seed: first with faults, then healed. Then checks that the cluster
+ * works and that all nodes are equal.
  */
 
 import { assert, InvariantViolation } from '../../base/assert.ts';
@@ -14,7 +14,12 @@ import { AgedLoad } from './clients/aged-load.ts';
 import { BinaryKeyLoad } from './clients/binary-key-load.ts';
 import { BurstLoad } from './clients/bursts/burst-load.ts';
 import { drawLimitedTokens } from './clients/client-settings.ts';
-import { type SimClientRequest, type SimHistoryOperation, type SimOperationResult, toCheckerHistory } from './clients/history.ts';
+import {
+  type SimClientRequest,
+  type SimHistoryOperation,
+  type SimOperationResult,
+  toCheckerHistory,
+} from './clients/history.ts';
 import { LEARN_MEMBERS_MS, ProgramLoad } from './clients/programs/program-load.ts';
 import type { InjectedSimClientBugs } from './clients/shared-client.ts';
 import { type SimOperationOutcomeCounts, SimWorkload } from './clients/workload.ts';
@@ -23,7 +28,14 @@ import { SimEtcdPorts } from './etcd/sim-etcd-ports.ts';
 import { leaseQueueMs, PROGRESS_MS, slowdownOf } from './exemptions.ts';
 import { SimFaultInjector } from './faults/fault-injector.ts';
 import type { ScheduledSimFault, SimFaultKind } from './faults/faults.ts';
-import { fillAllDisks, type Hardship, type HardshipContext, rotInUse, slowAllDisks, writeSteadily } from './faults/hardships.ts';
+import {
+  fillAllDisks,
+  type Hardship,
+  type HardshipContext,
+  rotInUse,
+  slowAllDisks,
+  writeSteadily,
+} from './faults/hardships.ts';
 import { injectUnhealedSimFault } from './faults/inject-unhealed-fault.ts';
 import { floodNarrowLinks } from './faults/large-writes.ts';
 import { randomFaultSchedule } from './faults/nemesis.ts';
@@ -68,24 +80,38 @@ export interface SimStatistics {
   readonly committed: number;
   readonly elections: number;
   readonly restarts: number;
-  /** Number of simulated nodes' logs that were found damaged, and number of those that were restored from other nodes. */
+  /**
+   * Number of simulated nodes' logs that were found damaged, and number of those that were restored
+   * from other nodes.
+   */
   readonly repairs: { readonly begun: number; readonly done: number };
   readonly snapshots: { readonly taken: number; readonly installed: number };
   /** Whether a node has dropped revisions for lack of memory. */
   readonly hasTrimmed: boolean;
   readonly messages: number;
-  /** Virtual time from the end of all faults until every client had a new success; null if that never happened. */
+  /**
+   * Virtual time from the end of all faults until every client had a new success; null if that
+   * never happened.
+   */
   readonly progressMs: number | null;
-  /** Virtual time from the end of all operations until all nodes were equal; null if that never happened. */
+  /**
+   * Virtual time from the end of all operations until all nodes were equal; null if that never
+   * happened.
+   */
   readonly convergenceMs: number | null;
-  /** False if the search budget of the linearizability check was too small; null if the check did not start. */
+  /**
+   * False if the search budget of the linearizability check was too small; null if the check did
+   * not start.
+   */
   readonly historyChecked: boolean | null;
   /** Set if the run ended at a loss that no store could have prevented (folder-monitor.ts). */
   readonly excuse?: string;
 }
 
 const SUPERVISOR_MS = 500;
-/** An election is acceptable for this long after a new fault. For as long again, there must be none. */
+/**
+ * An election is acceptable for this long after a new fault. For as long again, there must be none.
+ */
 const SETTLING_MS = 3_000;
 const STEADY_LOAD_SHARE = 0.2;
 const LAST_LINES = 40;
@@ -177,8 +203,13 @@ class Simulation {
       note,
     };
     this.#programs = options.programs === null ? null : new ProgramLoad(programs);
-    this.#binaryKeys = options.transactions?.etcdApi === true ? new BinaryKeyLoad(cluster, random.fork('binary keys')) : null;
-    this.#bursts = options.bursts ? new BurstLoad(cluster, random.fork('bursts'), options, note) : null;
+    this.#binaryKeys =
+      options.transactions?.etcdApi === true
+        ? new BinaryKeyLoad(cluster, random.fork('binary keys'))
+        : null;
+    this.#bursts = options.bursts
+      ? new BurstLoad(cluster, random.fork('bursts'), options, note)
+      : null;
     this.#etcd = ports && new EtcdLoad({ ...programs, ports, random: random.fork('etcd') });
     this.#aged = options.aged ? new AgedLoad(cluster, random.fork('aged load')) : null;
     this.#snapshots = new SnapshotMonitor(options.snapshotEntries);
@@ -195,10 +226,14 @@ class Simulation {
     try {
       const { aimsFaults, firstStart, seconds } = this.#setting.options;
       this.#cluster.start(firstStart);
-      // In the other seeds, faults begin while the nodes still ask each other whether their cluster is new.
+      // In the other seeds, faults begin while the nodes still ask each other whether their cluster
+      // is new.
       if (!firstStart.isConfirmed && !aimsFaults)
-        await this.#until('nodes find out by themselves that their cluster is new', () => this.#cluster.isFilled());
-      if (this.#aged !== null) await this.#untilDone('a new cluster serves short programs', this.#aged.age());
+        await this.#until('nodes find out by themselves that their cluster is new', () =>
+          this.#cluster.isFilled(),
+        );
+      if (this.#aged !== null)
+        await this.#untilDone('a new cluster serves short programs', this.#aged.age());
       this.#injector.schedule(this.#schedule);
       await this.#cluster.pass(seconds * 1_000);
       await this.#recover();
@@ -212,10 +247,20 @@ class Simulation {
     const { options } = this.#setting;
     const figures = this.#statistics();
     const operations = this.#workload.operations;
-    return { options, schedule: this.#schedule, hash: this.#trace.hash(), failure, figures, operations };
+    return {
+      options,
+      schedule: this.#schedule,
+      hash: this.#trace.hash(),
+      failure,
+      figures,
+      operations,
+    };
   }
 
-  /** Heals all faults. Then every client must make progress and all nodes must become equal, in bounded time. */
+  /**
+   * Heals all faults. Then every client must make progress and all nodes must become equal, in
+   * bounded time.
+   */
   async #recover(): Promise<void> {
     this.#injector.heal();
     this.#cluster.correctNodes();
@@ -230,7 +275,9 @@ class Simulation {
     if ([folders, lostDisks].includes('majority') && (await this.#checkHalt())) return;
     const healedAt = this.#cluster.queue.now;
     this.#workload.expectProgress();
-    await this.#until('a healed cluster makes progress', () => this.#workload.hasProgressed(healedAt));
+    await this.#until('a healed cluster makes progress', () =>
+      this.#workload.hasProgressed(healedAt),
+    );
     this.#progressMs = this.#cluster.queue.now - healedAt;
     await this.#endure('full-disks', fillAllDisks);
     this.#workload.stop();
@@ -240,8 +287,8 @@ class Simulation {
     this.#bursts?.close();
     await this.#finishEtcdPrograms();
     await this.#finishPrograms();
-    // Kills the simulated leader: the next one must find out by itself which entries are committed, even if the last one had not
-    // announced it yet.
+    // Kills the simulated leader: the next one must find out by itself which entries are committed,
+    // even if the last one had not announced it yet.
     if (this.#setting.options.lastCrash) this.#crashLeader();
     const quietAt = this.#cluster.queue.now;
     await this.#until('healed nodes become equal', () => this.#cluster.hasConverged());
@@ -260,11 +307,17 @@ class Simulation {
     await this.#endure('steady-writer', writeSteadily);
   }
 
-  /** The cluster replaces outdated folders by itself where it can. An operator stops the other wrong nodes, and later fixes them. */
+  /**
+   * The cluster replaces outdated folders by itself where it can. An operator stops the other wrong
+   * nodes, and later fixes them.
+   */
   async #correctFolders(): Promise<void> {
     const cluster = this.#cluster;
     const { folders } = this.#injector;
-    await this.#until('an outdated folder is refilled without an operator', () => !folders.expectsRefill);
+    await this.#until(
+      'an outdated folder is refilled without an operator',
+      () => !folders.expectsRefill,
+    );
     const stopped = folders.stopWrongNodes();
     folders.trustMisledNodes();
     const intact = [...cluster.nodes.values()].filter(({ keepsVote }) => keepsVote);
@@ -273,7 +326,10 @@ class Simulation {
     folders.returnFolders(stopped);
   }
 
-  async #endure(hardship: Hardship, endure: (context: HardshipContext) => Promise<void>): Promise<void> {
+  async #endure(
+    hardship: Hardship,
+    endure: (context: HardshipContext) => Promise<void>,
+  ): Promise<void> {
     const { options } = this.#setting;
     if (options.hardship !== hardship) return;
     const cluster = this.#cluster;
@@ -300,27 +356,39 @@ class Simulation {
 
   async #expectLastWrites(): Promise<void> {
     if (!this.#setting.options.variesClients) return;
-    const waiting = new Set([...this.#workload.clients, ...(this.#bursts === null ? [] : [this.#bursts.client])]);
+    const waiting = new Set([
+      ...this.#workload.clients,
+      ...(this.#bursts === null ? [] : [this.#bursts.client]),
+    ]);
     for (const client of waiting)
       client.writeLast().then(
         () => waiting.delete(client),
         (error: unknown) => this.#cluster.queue.fail(error),
       );
-    await this.#until('every client writes beyond its window of sequence numbers', () => waiting.size === 0);
+    await this.#until(
+      'every client writes beyond its window of sequence numbers',
+      () => waiting.size === 0,
+    );
   }
 
   async #finishEtcdPrograms(): Promise<void> {
     const etcd = this.#etcd;
     if (etcd === null) return;
     etcd.finish();
-    await this.#until('programs for etcd write, read, lock and watch in a healed cluster', () => etcd.isDone);
+    await this.#until(
+      'programs for etcd write, read, lock and watch in a healed cluster',
+      () => etcd.isDone,
+    );
     etcd.close();
   }
 
   async #finishPrograms(): Promise<void> {
     const fault = this.#setting.options.programs;
     if (this.#programs === null || fault === null) return;
-    assert(await this.#programs.finish(fault, () => this.#crashLeader()), 'all pending operations finish');
+    assert(
+      await this.#programs.finish(fault, () => this.#crashLeader()),
+      'all pending operations finish',
+    );
   }
 
   async #retryThroughFailover(): Promise<void> {
@@ -332,18 +400,30 @@ class Simulation {
     await this.#until('healed nodes become equal', () => this.#cluster.hasConverged());
   }
 
-  /** Replaces one more disk in the calm cluster. Under faults, a change of leader would hide a leader that never fills it. */
+  /**
+   * Replaces one more disk in the calm cluster. Under faults, a change of leader would hide a
+   * leader that never fills it.
+   */
   async #refillAtDistance(): Promise<void> {
     const cluster = this.#cluster;
     const { distances, lostDisks } = this.#setting.options;
     const node = cluster.voters.find((voter) => voter !== cluster.leader());
-    if (distances === null || lostDisks === 'none' || node === undefined || cluster.voters.length < 3) return;
+    if (
+      distances === null ||
+      lostDisks === 'none' ||
+      node === undefined ||
+      cluster.voters.length < 3
+    )
+      return;
     cluster.replaceDisk(node);
     this.#injector.restartLater(node, SUPERVISOR_MS);
     await this.#until('a healed cluster fills a new disk', () => cluster.hasConverged());
   }
 
-  /** No client keeps the leases alive. The leader may give each its full TTL once more before it expires. */
+  /**
+   * No client keeps the leases alive. The leader may give each its full TTL once more before it
+   * expires.
+   */
   async #waitForLeases(): Promise<void> {
     const { queue, referee } = this.#cluster;
     const { leases } = referee.model;
@@ -351,17 +431,25 @@ class Simulation {
     const since = queue.now;
     const queueMs = leaseQueueMs(this.#setting.options, leases.size);
     const limitMs = Math.max(...leases.values()) + LIMITS.electionMs * this.#slowdown + queueMs;
-    // A delayed keep-alive may still reach a simulated node and renew a lease, so the waiting time counts from the last one.
+    // A delayed keep-alive may still reach a simulated node and renew a lease, so the waiting time
+    // counts from the last one.
     const isOver = (): boolean => queue.now > Math.max(since, referee.leases.keptAliveAt) + limitMs;
     await this.#cluster.until(() => leases.size === 0 || isOver(), limitMs + PROGRESS_MS);
-    assert(leases.size === 0, 'a lease outlives its time by an election and its TTL at most', () => ({
-      limitMs,
-      leases: [...leases],
-    }));
+    assert(
+      leases.size === 0,
+      'a lease outlives its time by an election and its TTL at most',
+      () => ({
+        limitMs,
+        leases: [...leases],
+      }),
+    );
     await this.#until('healed nodes become equal', () => this.#cluster.hasConverged());
   }
 
-  /** Whether so many disks are lost that acknowledged data may be gone. If so, checks that nothing is committed. */
+  /**
+   * Whether so many disks are lost that acknowledged data may be gone. If so, checks that nothing
+   * is committed.
+   */
   async #checkHalt(): Promise<boolean> {
     await this.#cluster.pass(SETTLING_MS * this.#slowdown);
     if (!this.#cluster.mayHaveLostEntries()) return false;
@@ -369,8 +457,11 @@ class Simulation {
     this.#trace.note('sim', 'halted: the only copies may be lost');
     const { commitIndex } = this.#cluster.referee;
     await this.#cluster.pass(SETTLING_MS * this.#slowdown);
-    const isQuiet = this.#cluster.mayHaveLostEntries() && this.#cluster.referee.commitIndex === commitIndex;
-    assert(isQuiet, 'a cluster that may have lost data commits nothing', () => this.#cluster.nodeSummaries());
+    const isQuiet =
+      this.#cluster.mayHaveLostEntries() && this.#cluster.referee.commitIndex === commitIndex;
+    assert(isQuiet, 'a cluster that may have lost data commits nothing', () =>
+      this.#cluster.nodeSummaries(),
+    );
     this.#programs?.abandon();
     this.#etcd?.close();
     this.#workload.stop();
@@ -383,7 +474,10 @@ class Simulation {
     const { ailment } = this.#setting.options;
     if (ailment === null) return;
     // A requested removal may leave so few voters that none can fail.
-    await this.#cluster.until(() => !this.#injector.hasPendingMemberChange, SETTLING_MS * this.#slowdown);
+    await this.#cluster.until(
+      () => !this.#injector.hasPendingMemberChange,
+      SETTLING_MS * this.#slowdown,
+    );
     if (ailment.kind === 'paused') await this.#letClientsLearnMembers();
     const heal = await injectUnhealedSimFault(this.#cluster, ailment);
     if (heal === null) return;
@@ -393,15 +487,22 @@ class Simulation {
     await this.#expectProgress('a cluster with one faulty part makes progress');
     this.#workload.setHurried(false);
     await this.#waitUnchanged(SETTLING_MS * this.#slowdown);
-    // Split votes may leave the simulated cluster without a leader for longer. That is acceptable, since no leader was deposed.
-    await this.#until('a cluster with one faulty part has a leader', () => this.#cluster.hasLeader());
+    // Split votes may leave the simulated cluster without a leader for longer. That is acceptable,
+    // since no leader was deposed.
+    await this.#until('a cluster with one faulty part has a leader', () =>
+      this.#cluster.hasLeader(),
+    );
     const { elections } = this.#cluster;
     await this.#waitUnchanged(SETTLING_MS * this.#slowdown);
-    assert(this.#cluster.elections === elections, 'a leader that a majority hears is not deposed', () => ({
-      ailment,
-      elections: this.#cluster.elections - elections,
-      nodes: this.#cluster.nodeSummaries(),
-    }));
+    assert(
+      this.#cluster.elections === elections,
+      'a leader that a majority hears is not deposed',
+      () => ({
+        ailment,
+        elections: this.#cluster.elections - elections,
+        nodes: this.#cluster.nodeSummaries(),
+      }),
+    );
     this.#trace.note('sim', 'cured');
     heal();
   }
@@ -411,12 +512,17 @@ class Simulation {
     const cluster = this.#cluster;
     const firstMembers = [...cluster.nodes.values()].slice(0, this.#setting.options.nodes);
     const knownVoters = cluster.voters.filter((voter) => firstMembers.includes(voter));
-    if (cluster.membersMayChange && knownVoters.length < 2) await this.#waitUnchanged(LEARN_MEMBERS_MS);
+    if (cluster.membersMayChange && knownVoters.length < 2)
+      await this.#waitUnchanged(LEARN_MEMBERS_MS);
   }
 
-  /** Lets time pass in which no fault begins or ends. A full load then costs much and shows little, so few seeds keep it. */
+  /**
+   * Lets time pass in which no fault begins or ends. A full load then costs much and shows little,
+   * so few seeds keep it.
+   */
   async #waitUnchanged(ms: number): Promise<void> {
-    const keepsLoad = createSeededRandom(this.#setting.options.seed).fork('steady load').next() < STEADY_LOAD_SHARE;
+    const keepsLoad =
+      createSeededRandom(this.#setting.options.seed).fork('steady load').next() < STEADY_LOAD_SHARE;
     this.#workload.setQuiet(!keepsLoad);
     await this.#cluster.pass(ms);
     this.#workload.setQuiet(false);
@@ -450,7 +556,10 @@ class Simulation {
     for (const { action, result } of this.#workload.operations) {
       if (action.type === 'transaction') this.#checkUntaken(action, result);
       if (action.type !== 'put' && action.type !== 'cas') continue;
-      if (result.outcome === 'failed' || (result.outcome === 'ok' && result.type === 'cas' && !result.swapped))
+      if (
+        result.outcome === 'failed' ||
+        (result.outcome === 'ok' && result.type === 'cas' && !result.swapped)
+      )
         referee.checkNeverHappened(action.value);
     }
     this.#programs?.checkEnd();
@@ -461,18 +570,30 @@ class Simulation {
     referee.membership.refusals.checkEnd();
   }
 
-  /** No put may take effect from a list that was not executed. A refused transaction executes neither list. */
-  #checkUntaken({ failure, success }: SimClientRequest & { type: 'transaction' }, result: SimOperationResult): void {
-    const succeeded = result.outcome === 'ok' && result.type === 'transaction' ? result.succeeded : null;
+  /**
+   * No put may take effect from a list that was not executed. A refused transaction executes
+   * neither list.
+   */
+  #checkUntaken(
+    { failure, success }: SimClientRequest & { type: 'transaction' },
+    result: SimOperationResult,
+  ): void {
+    const succeeded =
+      result.outcome === 'ok' && result.type === 'transaction' ? result.succeeded : null;
     const untaken =
-      result.outcome === 'unknown' ? [] : [...(succeeded === true ? [] : success), ...(succeeded === false ? [] : failure)];
+      result.outcome === 'unknown'
+        ? []
+        : [...(succeeded === true ? [] : success), ...(succeeded === false ? [] : failure)];
     for (const operation of untaken)
-      if (operation.type === 'put') this.#cluster.referee.checkNeverHappened(String(operation.value));
+      if (operation.type === 'put')
+        this.#cluster.referee.checkNeverHappened(String(operation.value));
   }
 
   #checkHistory(): void {
     const { leases, model } = this.#cluster.referee;
-    const history = toCheckerHistory(this.#workload.operations, leases.expired, (request) => model.revisionOf(request));
+    const history = toCheckerHistory(this.#workload.operations, leases.expired, (request) =>
+      model.revisionOf(request),
+    );
     const check = new LinearizabilityChecker(history, { budget: SEARCH_BUDGET });
     while (check.advance());
     const { verdict, violations } = check.report();
@@ -513,7 +634,12 @@ class Simulation {
   }
 }
 
-function replicaSettingsOf({ applySlice, leases, limits, memberLimits }: SimOptions): SimReplicaSettings {
+function replicaSettingsOf({
+  applySlice,
+  leases,
+  limits,
+  memberLimits,
+}: SimOptions): SimReplicaSettings {
   return {
     limits: { snapshotPieceBytes: 700, ...limits },
     applySlice,
@@ -530,7 +656,11 @@ function snapshotPolicyOf(options: SimOptions): Partial<SnapshotPolicy> {
     tailEntries: options.logTail,
     tailBytes: options.logTailUnits,
     chunkBytes: 512,
-    ...(options.quietMs !== undefined && { quietMs: options.quietMs, lightWrites: 0, heavyWrites: 10 }),
+    ...(options.quietMs !== undefined && {
+      quietMs: options.quietMs,
+      lightWrites: 0,
+      heavyWrites: 10,
+    }),
   };
 }
 

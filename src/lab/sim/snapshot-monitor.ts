@@ -7,7 +7,10 @@ import type { SimNode } from './machine/node.ts';
 
 export const DUE_SNAPSHOT = 'a snapshot that is due is taken';
 
-/** A busy node waits for twice the usual number of entries, and a follower may wait for its leader's snapshot to be due too. */
+/**
+ * A busy node waits for twice the usual number of entries, and a follower may wait for its leader's
+ * snapshot to be due too.
+ */
 const LATEST_FACTOR = 3;
 const GRACE_TURNS = 20;
 
@@ -28,13 +31,14 @@ export function isWorkingOnSnapshot({ disk }: SimNode): boolean {
 /** A snapshot that is written gets its name only once the lineage is stored. */
 function isWaitingForLineage({ disk }: SimNode): boolean {
   for (const { path } of disk.unfinished)
-    if (path === DATA_DIR || path.includes(PEER_DISKS_FILE)) return disk.files.exists(`${DATA_DIR}/snap/taking.tmp`);
+    if (path === DATA_DIR || path.includes(PEER_DISKS_FILE))
+      return disk.files.exists(`${DATA_DIR}/snap/taking.tmp`);
   return false;
 }
 
 /**
- * Checks that no node keeps applying entries without beginning a snapshot that is due. It judges by the operations on the disk,
- * so an attempt that a fault has spoiled counts too.
+ * Checks that no node keeps applying entries without beginning a snapshot that is due. It judges by
+ * the operations on the disk, so an attempt that a fault has spoiled counts too.
  */
 export class SnapshotMonitor {
   readonly #latestEntries: number;
@@ -50,8 +54,15 @@ export class SnapshotMonitor {
     const { appliedIndex } = replica;
     const growth = this.#growths.get(replica);
     const isWorking = isWorkingOnSnapshot(node) || isWaitingForLineage(node);
-    // Without a leader or during a repair, the node may not be sure of the members that the snapshot would record.
-    if (growth === undefined || leader === null || repairing || replica.halted !== null || isWorking) {
+    // Without a leader or during a repair, the node may not be sure of the members that the
+    // snapshot would record.
+    if (
+      growth === undefined ||
+      leader === null ||
+      repairing ||
+      replica.halted !== null ||
+      isWorking
+    ) {
       this.#growths.set(replica, { from: appliedIndex, appliedIndex, lateTurns: 0 });
       return;
     }

@@ -1,4 +1,7 @@
-/** The trace of a simulation run: hashes all events, and keeps the last ones as text for failure reports. */
+/**
+ * The trace of a simulation run: hashes all events, and keeps the last ones as text for failure
+ * reports.
+ */
 import { StateHasher } from '../../store/kv/state-hash.ts';
 import type { RaftMessage } from '../../store/raft/messages.ts';
 import { describeRaftMessage } from './machine/network.ts';
@@ -10,7 +13,10 @@ export interface SimTraceLine {
   readonly what: string;
 }
 
-/** A line of the simulation's trace. A Raft message in it is converted to text only when the text is needed. */
+/**
+ * A line of the simulation's trace. A Raft message in it is converted to text only when the text is
+ * needed.
+ */
 interface TraceNote extends Omit<SimTraceLine, 'what'> {
   readonly what: string | RaftMessage;
 }
@@ -44,29 +50,46 @@ export class SimTrace {
     this.#sink?.(toTraceLine(line));
   }
 
-  /** Hash of all events of the simulation run, as 14 hexadecimal digits. Equal runs have equal hashes. */
+  /**
+   * Hash of all events of the simulation run, as 14 hexadecimal digits. Equal runs have equal
+   * hashes.
+   */
   hash(): string {
     return this.#hash.value().toString(16).padStart(14, '0');
   }
 
   last(count: number): readonly SimTraceLine[] {
     const taken = Math.min(count, this.#last.length);
-    return Array.from({ length: taken }, (_, i) => this.#last[(this.#steps - taken + i) % MAX_LINES])
+    return Array.from(
+      { length: taken },
+      (_, i) => this.#last[(this.#steps - taken + i) % MAX_LINES],
+    )
       .filter((line) => line !== undefined)
       .map(toTraceLine);
   }
 
-  /** Hashes the two most frequent types by their numbers: formatting them would take longer than simulating them. */
+  /**
+   * Hashes the two most frequent types by their numbers: formatting them would take longer than
+   * simulating them.
+   */
   #message(message: RaftMessage): void {
     const hash = this.#hash;
     if (message.type === 'append-request') {
       const { from, term, previous, entries, commit, readRound } = message;
       hash.text(from);
-      for (const number of [term, previous.index, previous.term, entries.length, commit, readRound]) hash.number(number);
+      for (const number of [term, previous.index, previous.term, entries.length, commit, readRound])
+        hash.number(number);
     } else if (message.type === 'append-reply') {
       const { from, term, matched, hint, readRound } = message;
       hash.text(from);
-      for (const number of [term, matched === null ? 0 : matched + 1, hint.index, hint.term, readRound]) hash.number(number);
+      for (const number of [
+        term,
+        matched === null ? 0 : matched + 1,
+        hint.index,
+        hint.term,
+        readRound,
+      ])
+        hash.number(number);
     } else hash.text(describeRaftMessage(message));
   }
 }

@@ -1,8 +1,14 @@
-/** Checks that a cluster has converged after its faults were healed, and reads its keys for the final check. */
+/**
+ * Checks that a cluster has converged after its faults were healed, and reads its keys for the
+ * final check.
+ */
 import type { NodeId } from '../../base/brand.ts';
 import type { ClusterDriver, ClusterStatus } from '../../ops/cluster/driver.ts';
 
-/** The first node that is down, has different data or has not applied `index`. Null if all have converged. */
+/**
+ * The first node that is down, has different data or has not applied `index`. Null if all have
+ * converged.
+ */
 export function findConvergenceObstacle(status: ClusterStatus, index: number): string | null {
   return findNodeBehind(status, index) ?? findOpenMemberChange(status);
 }
@@ -21,8 +27,8 @@ export function findNodeBehind({ nodes, leader }: ClusterStatus, index: number):
 }
 
 /**
- * The first node from which the leader has not heard in the last `withinMs`. After a short fault, all nodes still name the leader,
- * but their election timers keep running until the next heartbeat.
+ * The first node from which the leader has not heard in the last `withinMs`. After a short fault,
+ * all nodes still name the leader, but their election timers keep running until the next heartbeat.
  */
 export function findUnheardNode({ nodes, leader }: ClusterStatus, withinMs: number): string | null {
   const peers = nodes.find(({ id }) => id === leader)?.status?.peers ?? [];
@@ -33,7 +39,8 @@ export function findUnheardNode({ nodes, leader }: ClusterStatus, withinMs: numb
 
 function findOpenMemberChange({ nodes, leader }: ClusterStatus): string | null {
   const members = nodes.find(({ id }) => id === leader)?.status?.configuration;
-  if (members !== undefined && members.outgoing.length > 0) return 'a change of the members is not complete';
+  if (members !== undefined && members.outgoing.length > 0)
+    return 'a change of the members is not complete';
   const [learner] = members?.learners ?? [];
   return learner === undefined ? null : `${learner} has no vote yet`;
 }
@@ -46,29 +53,47 @@ export function highestNodeCommitIndex({ nodes }: ClusterStatus): number {
 export function findStateHashMismatches({ nodes }: ClusterStatus): readonly string[] | null {
   const [first, ...others] = nodes.map(({ id, status }) => {
     const applied = status?.appliedIndex ?? 0;
-    return { id, applied, hash: status?.checkpoints.find(({ index }) => index === applied)?.hash ?? null };
+    return {
+      id,
+      applied,
+      hash: status?.checkpoints.find(({ index }) => index === applied)?.hash ?? null,
+    };
   });
   if (first === undefined || first.hash === null) return null;
   if (others.some(({ applied, hash }) => applied !== first.applied || hash === null)) return null;
   return others
     .filter(({ hash }) => hash !== first.hash)
-    .map(({ id, hash }) => `at index ${first.applied} ${id} has state ${hash}, ${first.id} has ${first.hash}`);
+    .map(
+      ({ id, hash }) =>
+        `at index ${first.applied} ${id} has state ${hash}, ${first.id} has ${first.hash}`,
+    );
 }
 
-/** The same for an engine that compares the data of its members on request. Null unless all members took part. */
-export async function findDataMismatches(driver: ClusterDriver, signal: AbortSignal): Promise<readonly string[] | null> {
+/**
+ * The same for an engine that compares the data of its members on request. Null unless all members
+ * took part.
+ */
+export async function findDataMismatches(
+  driver: ClusterDriver,
+  signal: AbortSignal,
+): Promise<readonly string[] | null> {
   await driver.compareData?.(signal);
   const comparison = driver.status().databases?.comparison;
   if (comparison === undefined || comparison.skipped.length > 0) return null;
   const { groups } = comparison;
   return groups.length < 2
     ? []
-    : [`the data differ: ${groups.map(({ nodes, data }) => `${nodes.join(', ')} with ${data}`).join('; ')}`];
+    : [
+        `the data differ: ${groups.map(({ nodes, data }) => `${nodes.join(', ')} with ${data}`).join('; ')}`,
+      ];
 }
 
 const PAGE_KEYS = 500;
 
-/** Reads the own state of `node`, or linearizably if it is null. Rejects if the node does not respond. */
+/**
+ * Reads the own state of `node`, or linearizably if it is null. Rejects if the node does not
+ * respond.
+ */
 export async function readKeysWithPrefixFromNode(
   driver: ClusterDriver,
   node: NodeId | null,

@@ -1,4 +1,7 @@
-/** Checks the diagnosis against what clients experience. The fault ledger is hidden from it, as on a real machine. */
+/**
+ * Checks the diagnosis against what clients experience. The fault ledger is hidden from it, as on a
+ * real machine.
+ */
 import type { ClusterDriver } from '../../ops/cluster/driver.ts';
 import { isAdvice } from '../../ops/explain/diagnosis/summary.ts';
 import type { Finding } from '../../ops/explain/finding.ts';
@@ -37,19 +40,26 @@ export class DiagnosisCheck {
     this.#hasError = false;
   }
 
-  /** Findings that a healed cluster must not have. A failed snapshot and exits from disk faults are rightly reported for a while. */
+  /**
+   * Findings that a healed cluster must not have. A failed snapshot and exits from disk faults are
+   * rightly reported for a while.
+   */
   problems(): readonly Finding[] {
     const status = { ...this.#driver.status(), faults: [] };
     const findings = listFindings({ status, events: [], wall: Date.now(), now: performance.now() });
     return findings.filter(
-      (finding) => finding.severity !== 'info' && !isAdvice(finding) && !['snapshot', 'restarts'].includes(finding.kind),
+      (finding) =>
+        finding.severity !== 'info' &&
+        !isAdvice(finding) &&
+        !['snapshot', 'restarts'].includes(finding.kind),
     );
   }
 
   #sample(): void {
     this.#samples += 1;
     // While puts succeed, the findings need not be computed.
-    if (this.#samples > 1) this.#hasError ||= this.problems().some(({ severity }) => severity === 'error');
+    if (this.#samples > 1)
+      this.#hasError ||= this.problems().some(({ severity }) => severity === 'error');
     if (this.#samples < OUTAGE_SAMPLES) return;
     this.outages += 1;
     if (!this.#hasError) this.missed += 1;

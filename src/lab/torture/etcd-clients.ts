@@ -4,8 +4,15 @@ import { EtcdCaller } from '../../ops/etcd/caller.ts';
 import { etcdClient } from '../../ops/etcd/keys/etcd-kv.ts';
 import { EtcdTransport, NO_CREDENTIALS } from '../../ops/etcd/transport/transport.ts';
 
-/** Each client begins at another node, so that most writes are forwarded. Members of etcd need no token. */
-export function createEtcdClient(ports: readonly number[], index: number, token: string | null): { kv: KvClient; close(): void } {
+/**
+ * Each client begins at another node, so that most writes are forwarded. Members of etcd need no
+ * token.
+ */
+export function createEtcdClient(
+  ports: readonly number[],
+  index: number,
+  token: string | null,
+): { kv: KvClient; close(): void } {
   const urls = ports.map((_, at) => `http://127.0.0.1:${ports[(index + at) % ports.length]}`);
   const transport = new EtcdTransport(
     urls,

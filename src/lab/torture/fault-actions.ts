@@ -1,4 +1,7 @@
-/** Converts a fault that the torture test has planned to an action on the cluster as it is at that moment. */
+/**
+ * Converts a fault that the torture test has planned to an action on the cluster as it is at that
+ * moment.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -8,17 +11,25 @@ import { CLIENT_FAULTS } from '../../store/fault/client-faults.ts';
 import { type NodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
 import { pickTortureFaultTarget, type TortureFaultTargets } from '../../store/fault/descriptor.ts';
 import { withNodeFaultDefaults } from '../../store/fault/node-fault-effect.ts';
-import { NODE_FAULT_KINDS, NODE_FAULTS, type NodeFaultDescriptor } from '../../store/fault/node-faults.ts';
+import {
+  NODE_FAULT_KINDS,
+  NODE_FAULTS,
+  type NodeFaultDescriptor,
+} from '../../store/fault/node-faults.ts';
 import { type PlannedTortureFault, shuffleItems } from './schedule.ts';
 
-type TortureDraws = Readonly<Record<string, (targets: TortureFaultTargets) => ClusterAction | null>>;
-const DESCRIBED_DRAWS: readonly TortureDraws[] = Object.values({ ...PROCESS_AND_LINK_FAULTS, ...CLIENT_FAULTS }).map(
-  ({ torture }) => torture,
-);
+type TortureDraws = Readonly<
+  Record<string, (targets: TortureFaultTargets) => ClusterAction | null>
+>;
+const DESCRIBED_DRAWS: readonly TortureDraws[] = Object.values({
+  ...PROCESS_AND_LINK_FAULTS,
+  ...CLIENT_FAULTS,
+}).map(({ torture }) => torture);
 
 /**
- * Selects the nodes for a planned fault of the torture test, and returns the action that injects it. Null when the cluster is too
- * small for the fault, or no further node may be damaged. `corrupted`: the nodes whose logs were damaged before.
+ * Selects the nodes for a planned fault of the torture test, and returns the action that injects
+ * it. Null when the cluster is too small for the fault, or no further node may be damaged.
+ * `corrupted`: the nodes whose logs were damaged before.
  */
 export function resolvePlannedFault(
   fault: PlannedTortureFault,
@@ -34,37 +45,74 @@ export function resolvePlannedFault(
   if (leader === undefined) return null;
   const followers = all.filter((id) => id !== leader);
   const minority = Math.floor((all.length - 1) / 2);
-  const targets: TortureFaultTargets = { leader, followers, all, minority, damaged: corrupted, random, seed: fault.seed };
+  const targets: TortureFaultTargets = {
+    leader,
+    followers,
+    all,
+    minority,
+    damaged: corrupted,
+    random,
+    seed: fault.seed,
+  };
   const [draw] = DESCRIBED_DRAWS.flatMap((draws) => draws[fault.kind] ?? []);
-  return draw === undefined ? (byOperator(fault, targets) ?? onNodes(fault, targets)) : draw(targets);
+  return draw === undefined
+    ? (byOperator(fault, targets) ?? onNodes(fault, targets))
+    : draw(targets);
 }
 
 /** Nodes are added as often as removed, so the cluster keeps about its size. */
-function byOperator({ kind }: PlannedTortureFault, targets: TortureFaultTargets): ClusterAction | null {
+function byOperator(
+  { kind }: PlannedTortureFault,
+  targets: TortureFaultTargets,
+): ClusterAction | null {
   const { all, followers } = targets;
   switch (kind) {
     case 'transfer':
       return followers[0] === undefined ? null : { type: 'transfer', to: followers[0] };
     case 'add-node':
       if (all.length >= LIMITS.maxNodes) return null;
-      return { type: 'add-member', node: null, address: null, out: null, staysLearner: false, force: false };
+      return {
+        type: 'add-member',
+        node: null,
+        address: null,
+        out: null,
+        staysLearner: false,
+        force: false,
+      };
     case 'remove-node':
-      // At least three nodes must remain in the torture test's cluster: with two, the next fault would stop all service.
-      return all.length < 4 ? null : { type: 'remove-member', node: pickTortureFaultTarget(targets), force: false };
+      // At least three nodes must remain in the torture test's cluster: with two, the next fault
+      // would stop all service.
+      return all.length < 4
+        ? null
+        : { type: 'remove-member', node: pickTortureFaultTarget(targets), force: false };
     case 'move-node':
-      return { type: 'update-member', node: pickTortureFaultTarget(targets), address: null, out: null, force: false };
+      return {
+        type: 'update-member',
+        node: pickTortureFaultTarget(targets),
+        address: null,
+        out: null,
+        force: false,
+      };
     default:
       return null;
   }
 }
 
-function onNodes({ kind }: PlannedTortureFault, targets: TortureFaultTargets): ClusterAction | null {
+function onNodes(
+  { kind }: PlannedTortureFault,
+  targets: TortureFaultTargets,
+): ClusterAction | null {
   const nodes = [pickTortureFaultTarget(targets)];
   for (const type of NODE_FAULT_KINDS) {
     const draws: NodeFaultDescriptor['torture'] = NODE_FAULTS[type].torture;
     const options = draws[kind]?.(targets.random);
     if (options !== undefined)
-      return { type, nodes, effect: withNodeFaultDefaults(type, options), forMs: null } as NodeFaultAction;
+      return {
+        type,
+        nodes,
+        effect: withNodeFaultDefaults(type, options),
+        forMs: null,
+      } as NodeFaultAction;
   }
   return null;
 }

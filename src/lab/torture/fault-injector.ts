@@ -14,7 +14,10 @@ import type { TortureEpochFaultPlan } from './schedule.ts';
 const MEMBER_CHANGE_LEAD_MS = 700;
 const POLL_MS = 50;
 
-/** Injects faults, tells the observer which exits they explain, and brings the nodes back afterwards. */
+/**
+ * Injects faults, tells the observer which exits they explain, and brings the nodes back
+ * afterwards.
+ */
 export class TortureFaultInjector {
   readonly #parts: TortureRunContext;
   readonly #observer: TortureObserver;
@@ -45,8 +48,8 @@ export class TortureFaultInjector {
         (error: Error): TortureFaultResult => ({ kind, text: error.message, hit: false }),
       );
       done.push(result);
-      // A member change in a torture test gets only a head start, so that the next fault happens while the new member is catching
-      // up.
+      // A member change in a torture test gets only a head start, so that the next fault happens
+      // while the new member is catching up.
       await (isMembershipChangeAction(action)
         ? Promise.race([result, pause(MEMBER_CHANGE_LEAD_MS, this.#parts.signal)])
         : result);
@@ -54,21 +57,28 @@ export class TortureFaultInjector {
     return done;
   }
 
-  /** Returns null once all nodes have converged after the change, and otherwise what prevents it. */
+  /**
+   * Returns null once all nodes have converged after the change, and otherwise what prevents it.
+   */
   changeMembers(action: ClusterAction): Promise<string | null> {
     this.#expectEffects(action);
     return this.#parts.driver.act(action).then(() => this.waitForConvergence(), errorMessageOf);
   }
 
   #expectEffects(action: ClusterAction): void {
-    if (action.type === 'remove-member' || action.type === 'update-member') this.#observer.expectExit([action.node], false);
+    if (action.type === 'remove-member' || action.type === 'update-member')
+      this.#observer.expectExit([action.node], false);
     if (!('nodes' in action)) return;
     if (action.type === 'rot') for (const node of action.nodes) this.#corrupted.add(node);
     const stalls = action.type === 'stall' || action.type === 'pause';
-    if (action.type !== 'isolate' && action.type !== 'clock') this.#observer.expectExit(action.nodes, stalls);
+    if (action.type !== 'isolate' && action.type !== 'clock')
+      this.#observer.expectExit(action.nodes, stalls);
   }
 
-  /** Waits until all nodes have converged. Returns null then, or the remaining obstacle after a timeout. */
+  /**
+   * Waits until all nodes have converged. Returns null then, or the remaining obstacle after a
+   * timeout.
+   */
   async waitForConvergence(): Promise<string | null> {
     const { driver } = this.#parts;
     const deadline = performance.now() + CONVERGENCE_MS;
@@ -79,7 +89,12 @@ export class TortureFaultInjector {
       const status = driver.status();
       if (goal === 0) goal = highestNodeCommitIndex(status);
       const obstacle = findConvergenceObstacle(status, goal);
-      if (obstacle === null || this.#parts.signal.aborted || this.#findings.isViolated || performance.now() > deadline)
+      if (
+        obstacle === null ||
+        this.#parts.signal.aborted ||
+        this.#findings.isViolated ||
+        performance.now() > deadline
+      )
         return obstacle;
       await pause(POLL_MS, this.#parts.signal);
     }
@@ -89,6 +104,7 @@ export class TortureFaultInjector {
   async #restartExited(): Promise<void> {
     const { driver } = this.#parts;
     const down = driver.status().nodes.filter(({ state }) => state === 'down');
-    if (down.length > 0) await driver.act({ type: 'restart', nodes: down.map(({ id }) => id) }).catch(() => null);
+    if (down.length > 0)
+      await driver.act({ type: 'restart', nodes: down.map(({ id }) => id) }).catch(() => null);
   }
 }

@@ -21,17 +21,25 @@ export class HistoryJudge {
     return this.#checker.open;
   }
 
-  checkEpoch(operations: readonly RecordedOperation[], report: Omit<TortureEpochReport, 'verdict'>): void {
+  checkEpoch(
+    operations: readonly RecordedOperation[],
+    report: Omit<TortureEpochReport, 'verdict'>,
+  ): void {
     const verdict = this.#checker.check(`epoch ${report.epoch}`, operations).then(
       (judgement) => {
         this.epochs.push({ ...report, verdict: judgement.verdict });
         if (judgement.verdict === 'linearizable') return;
         if (judgement.verdict === 'gave-up')
           this.#findings.failures.push(`epoch ${report.epoch}: the checker gave up on its history`);
-        this.#findings.violations.push(...judgement.violations.map((text) => `epoch ${report.epoch}: ${text}`));
+        this.#findings.violations.push(
+          ...judgement.violations.map((text) => `epoch ${report.epoch}: ${text}`),
+        );
         this.counterexamples.push(judgement);
       },
-      (error: Error) => void this.#findings.failures.push(`epoch ${report.epoch} was not checked: ${error.message}`),
+      (error: Error) =>
+        void this.#findings.failures.push(
+          `epoch ${report.epoch} was not checked: ${error.message}`,
+        ),
     );
     this.#verdicts.push(verdict);
   }

@@ -1,6 +1,6 @@
 /**
- * Generates the load of one epoch of a torture test: each client sends one operation or one batch of writes at a time, at a given
- * rate, on keys that no other epoch uses.
+ * Generates the load of one epoch of a torture test: each client sends one operation or one batch
+ * of writes at a time, at a given rate, on keys that no other epoch uses.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RandomSource } from '../../base/random.ts';
@@ -11,17 +11,24 @@ import { LeaseHolder } from './lease-holder.ts';
 import type { OperationRateMeter } from './operation-rate-meter.ts';
 import { historyLog, recordedClient } from './recorded-kv.ts';
 
-/** Range reads and transactions stay within one group of keys, which keeps the linearizability check small. */
+/**
+ * Range reads and transactions stay within one group of keys, which keeps the linearizability check
+ * small.
+ */
 const GROUPS = ['a', 'b', 'c'];
 const KEYS_OF_A_GROUP = 4;
 const LONE_KEYS = 4;
-/** Long enough for an election. Every fourth client gives up early, so that outcomes stay unknown. */
+/**
+ * Long enough for an election. Every fourth client gives up early, so that outcomes stay unknown.
+ */
 const LONG_DEADLINE_MS = 2_000;
 const SHORT_DEADLINE_MS = 80;
 /** One in this many clients ends its calls by a signal instead of a deadline. */
 const CLIENTS_PER_SIGNAL = 3;
 const CLIENTS_PER_LEASE_HOLDER = 8;
-/** The share of steps in which a client makes several writes at once, which then travel as a batch. */
+/**
+ * The share of steps in which a client makes several writes at once, which then travel as a batch.
+ */
 const BATCH_SHARE = 0.05;
 const BATCH_WRITES = 3;
 /** Keeps immediate refusals from causing a busy loop. */
@@ -76,7 +83,12 @@ export class TortureLoad {
   }
 
   #holdLeases(client: KvClient, at: number): readonly LeaseHolder[] {
-    if (this.#options.skipsLeases === true || at % CLIENTS_PER_LEASE_HOLDER !== 0 || !client.hasTransactions) return [];
+    if (
+      this.#options.skipsLeases === true ||
+      at % CLIENTS_PER_LEASE_HOLDER !== 0 ||
+      !client.hasTransactions
+    )
+      return [];
     const { epoch, recorder } = this.#options;
     const kv = recordedClient(client, historyLog(recorder, `holder ${at}`), LONG_DEADLINE_MS);
     return [new LeaseHolder({ kv, recorder, prefix: `${TORTURE_PREFIX}/${epoch}/leased${at}.` })];
@@ -90,7 +102,8 @@ export class TortureLoad {
     const deadlineMs = at % 4 === 3 ? SHORT_DEADLINE_MS : LONG_DEADLINE_MS;
     const limit = at % CLIENTS_PER_SIGNAL === 0 ? 'signal' : 'deadline';
     const kv = recordedClient(client, log, deadlineMs, limit);
-    // A process of the history has one call at a time, so each write of a batch has a process of its own.
+    // A process of the history has one call at a time, so each write of a batch has a process of
+    // its own.
     const batchWriters = Array.from({ length: BATCH_WRITES }, (_, place) =>
       recordedClient(client, historyLog(recorder, `c${at}w${place}`, meter), deadlineMs, limit),
     );
@@ -100,17 +113,26 @@ export class TortureLoad {
       const wait = due - performance.now();
       if (wait > 0) await sleep(wait);
       if (this.#stopped) return;
-      const step = mine.next() < BATCH_SHARE ? this.#writeBatch(batchWriters, mine) : this.#operation(kv, log, mine, seen);
+      const step =
+        mine.next() < BATCH_SHARE
+          ? this.#writeBatch(batchWriters, mine)
+          : this.#operation(kv, log, mine, seen);
       const answered = await step.then(
         () => true,
         () => false,
       );
-      // The torture test does not make up for missed operations: bursts after faults would change the load.
+      // The torture test does not make up for missed operations: bursts after faults would change
+      // the load.
       due = Math.max(due + spacingMs, performance.now() + (answered ? 0 : REFUSED_PAUSE_MS));
     }
   }
 
-  async #operation(kv: KvClient, log: CallLog<number>, random: RandomSource, seen: Map<string, string | null>): Promise<void> {
+  async #operation(
+    kv: KvClient,
+    log: CallLog<number>,
+    random: RandomSource,
+    seen: Map<string, string | null>,
+  ): Promise<void> {
     const key = this.#keys[random.integer(0, this.#keys.length)] ?? '';
     if (random.next() < 0.08) return this.#putBoth(kv, log, random, seen);
     const choice = random.next();
@@ -126,7 +148,10 @@ export class TortureLoad {
       seen.set(key, null);
       await kv.delete(key);
     } else {
-      const prefix = groupPrefix(this.#options.epoch, GROUPS[random.integer(0, GROUPS.length)] ?? '');
+      const prefix = groupPrefix(
+        this.#options.epoch,
+        GROUPS[random.integer(0, GROUPS.length)] ?? '',
+      );
       await kv.range({ prefix, limit: random.next() < 0.3 ? 2 : 0, reverse: random.next() < 0.3 });
     }
   }
@@ -145,7 +170,12 @@ export class TortureLoad {
   }
 
   /** Writes two keys of a group in one transaction, if the first still has the last value seen. */
-  async #putBoth(kv: KvClient, log: CallLog<number>, random: RandomSource, seen: Map<string, string | null>): Promise<void> {
+  async #putBoth(
+    kv: KvClient,
+    log: CallLog<number>,
+    random: RandomSource,
+    seen: Map<string, string | null>,
+  ): Promise<void> {
     const prefix = groupPrefix(this.#options.epoch, GROUPS[random.integer(0, GROUPS.length)] ?? '');
     const first = random.integer(0, KEYS_OF_A_GROUP);
     const keys = [`${prefix}${first}`, `${prefix}${(first + 1) % KEYS_OF_A_GROUP}`] as const;
@@ -161,19 +191,30 @@ export class TortureLoad {
       },
       () =>
         kv.transaction({
-          compare: [expected === null ? { key: keys[0], exists: false } : { key: keys[0], value: expected }],
+          compare: [
+            expected === null ? { key: keys[0], exists: false } : { key: keys[0], value: expected },
+          ],
           success: keys.map((key) => ({ put: key, value })),
           failure: keys.map((key) => ({ get: key })),
         }),
       (result) => {
-        const steps = result.results.map((step) => (step.kv === undefined ? {} : { value: step.kv?.value ?? null }));
-        return { transaction: { succeeded: result.succeeded, results: steps }, revision: result.revision };
+        const steps = result.results.map((step) =>
+          step.kv === undefined ? {} : { value: step.kv?.value ?? null },
+        );
+        return {
+          transaction: { succeeded: result.succeeded, results: steps },
+          revision: result.revision,
+        };
       },
     );
-    for (const [at, key] of keys.entries()) seen.set(key, succeeded ? value : (results[at]?.kv?.value ?? null));
+    for (const [at, key] of keys.entries())
+      seen.set(key, succeeded ? value : (results[at]?.kv?.value ?? null));
   }
 
-  /** Creates a value that is unique in the torture test. Lengths vary, so that log records end anywhere in a disk sector. */
+  /**
+   * Creates a value that is unique in the torture test. Lengths vary, so that log records end
+   * anywhere in a disk sector.
+   */
   #freshValue(random: RandomSource): string {
     this.#values += 1;
     return `${this.#options.epoch}.${this.#values}`.padEnd(random.integer(4, 200), '.');

@@ -1,6 +1,7 @@
 /**
- * Clients that live through a whole run, as an application's do. Each watch must deliver every change or end with an error, and
- * each released lock must pass to its waiter. They get no new addresses, and the watching client makes no calls of its own.
+ * Clients that live through a whole run, as an application's do. Each watch must deliver every
+ * change or end with an error, and each released lock must pass to its waiter. They get no new
+ * addresses, and the watching client makes no calls of its own.
  */
 import { setMaxListeners } from 'node:events';
 import { errorMessageOf } from '../../base/cluster-error.ts';
@@ -48,11 +49,15 @@ export class LongLivedClients {
     this.#checkMs = checkMs;
     this.#loops = [
       ...KEYS.map((key, at) => this.#repeat(() => this.#follow(watcher, key, at % 2 === 1))),
-      ...LOCKS.flatMap((name) => [writer, rival].map((client) => this.#repeat(() => this.#hold(client, name)))),
+      ...LOCKS.flatMap((name) =>
+        [writer, rival].map((client) => this.#repeat(() => this.#hold(client, name))),
+      ),
     ];
   }
 
-  /** Keeps one key and one lock busy, for the time of a fault. Returns the function that stops it. */
+  /**
+   * Keeps one key and one lock busy, for the time of a fault. Returns the function that stops it.
+   */
   work(roundMs: number = ROUND_MS): () => Promise<void> {
     const stop = new AbortController();
     const done = this.#work(roundMs, stop.signal);
@@ -70,19 +75,27 @@ export class LongLivedClients {
     }
   }
 
-  /** Needs a healthy cluster. Returns the violations since the last check, and compacts the history for the next fault. */
+  /**
+   * Needs a healthy cluster. Returns the violations since the last check, and compacts the history
+   * for the next fault.
+   */
   async check(signal: AbortSignal = this.#stop.signal): Promise<readonly string[]> {
     const options = { deadlineMs: this.#checkMs, signal };
     const expect = async (isSo: () => boolean, describe: () => string): Promise<void> => {
-      if (!(await poll(isSo, { timeoutMs: this.#checkMs, signal })) && !signal.aborted) this.#violations.push(describe());
+      if (!(await poll(isSo, { timeoutMs: this.#checkMs, signal })) && !signal.aborted)
+        this.#violations.push(describe());
     };
     try {
       await expect(
         () => this.#seen.size === KEYS.length,
         () => 'watches have not started',
       );
-      const { revision } = await this.#writer.transaction({ success: KEYS.map((put) => ({ put, value: '' })) }, options);
-      const silent = (): number => KEYS.filter((key) => (this.#seen.get(key) ?? 0) < revision).length;
+      const { revision } = await this.#writer.transaction(
+        { success: KEYS.map((put) => ({ put, value: '' })) },
+        options,
+      );
+      const silent = (): number =>
+        KEYS.filter((key) => (this.#seen.get(key) ?? 0) < revision).length;
       await expect(
         () => silent() === 0,
         () => `${silent()} watches have not delivered revision ${revision}`,
@@ -97,7 +110,8 @@ export class LongLivedClients {
       await this.#writer.compact((await this.#writer.put(BUSY_KEY, '', options)).revision, options);
       this.counts.compactions += 1;
     } catch (error) {
-      if (!signal.aborted) this.#violations.push(`a long-lived client cannot write: ${errorMessageOf(error)}`);
+      if (!signal.aborted)
+        this.#violations.push(`a long-lived client cannot write: ${errorMessageOf(error)}`);
     }
     return this.#violations.splice(0);
   }
@@ -126,7 +140,8 @@ export class LongLivedClients {
         { signal },
       )) {
         const next = event.kv?.version ?? 0;
-        if (next !== version + 1) this.#violations.push(`the watch of ${key} delivered version ${next} after ${version}`);
+        if (next !== version + 1)
+          this.#violations.push(`the watch of ${key} delivered version ${next} after ${version}`);
         version = next;
         this.counts.events += 1;
         this.#seen.set(key, event.revision);
@@ -146,11 +161,15 @@ export class LongLivedClients {
     if (former !== undefined) {
       this.counts.handovers += 1;
       if (!former.signal.aborted) this.#violations.push(`the lock ${name} has two holders`);
-      if (lock.token <= former.token) this.#violations.push(`the lock ${name} gave token ${lock.token} after ${former.token}`);
+      if (lock.token <= former.token)
+        this.#violations.push(`the lock ${name} gave token ${lock.token} after ${former.token}`);
     }
     await pause(Number.POSITIVE_INFINITY, lock.signal);
     // A release fails during an outage.
-    await poll(() => client.revokeLease(lock.fence.lease, { signal }).catch(() => null), { timeoutMs: LOCK_TTL_MS, signal });
+    await poll(() => client.revokeLease(lock.fence.lease, { signal }).catch(() => null), {
+      timeoutMs: LOCK_TTL_MS,
+      signal,
+    });
   }
 
   #release(name: string): OwnedName | undefined {

@@ -1,14 +1,27 @@
-/** Observes a cluster under torture: changes of leader, processes that ended without a fault, blocked event loops, snapshots. */
+/**
+ * Observes a cluster under torture: changes of leader, processes that ended without a fault,
+ * blocked event loops, snapshots.
+ */
 import type { NodeId } from '../../base/brand.ts';
-import type { ClusterDriver, ClusterEvent, InvariantCheckResult } from '../../ops/cluster/driver.ts';
+import type {
+  ClusterDriver,
+  ClusterEvent,
+  InvariantCheckResult,
+} from '../../ops/cluster/driver.ts';
 
 const MAX_EVENTS = 4_096;
-/** A node reports its longest stall for this long, so a stall that a fault caused is ignored for as long. */
+/**
+ * A node reports its longest stall for this long, so a stall that a fault caused is ignored for as
+ * long.
+ */
 const STALL_WINDOW_MS = 21_000;
 
 export class TortureObserver {
   readonly events: ClusterEvent[] = [];
-  /** Descriptions of nodes whose process ended although no fault of the torture test could have caused it. */
+  /**
+   * Descriptions of nodes whose process ended although no fault of the torture test could have
+   * caused it.
+   */
   readonly unexpectedExits: string[] = [];
   longestStallMs = 0;
   leaderChanges = 0;
@@ -17,7 +30,9 @@ export class TortureObserver {
   readonly snapshots = { taken: 0, installed: 0 };
   readonly #driver: ClusterDriver;
   readonly #mayExit = new Set<NodeId>();
-  /** Time until which a blocked event loop counts as caused by a fault of the torture test, by node. */
+  /**
+   * Time until which a blocked event loop counts as caused by a fault of the torture test, by node.
+   */
   readonly #stalled = new Map<NodeId, number>();
   readonly #stop: readonly (() => void)[];
   #leader: NodeId | null;
@@ -41,16 +56,26 @@ export class TortureObserver {
     return this.#driver.checks?.status()?.promises ?? [];
   }
 
-  /** Invariants that the cluster has violated, including violations found in the responses to the driver's own calls. */
+  /**
+   * Invariants that the cluster has violated, including violations found in the responses to the
+   * driver's own calls.
+   */
   get violations(): readonly string[] {
     const checks = this.#driver.checks?.status() ?? null;
     if (checks === null) return [];
     const { promises, traffic } = checks;
-    const violations = promises.filter(({ state }) => state === 'broken').map(({ id, detail }) => `${id}: ${detail}`);
-    return traffic.verdict === 'not-linearizable' ? [...violations, `not linearizable: ${traffic.detail}`] : violations;
+    const violations = promises
+      .filter(({ state }) => state === 'broken')
+      .map(({ id, detail }) => `${id}: ${detail}`);
+    return traffic.verdict === 'not-linearizable'
+      ? [...violations, `not linearizable: ${traffic.detail}`]
+      : violations;
   }
 
-  /** A fault may end these processes or, with `stalls`, block them. Neither then counts as a failure. */
+  /**
+   * A fault may end these processes or, with `stalls`, block them. Neither then counts as a
+   * failure.
+   */
   expectExit(nodes: readonly NodeId[], stalls: boolean): void {
     for (const node of nodes) {
       this.#mayExit.add(node);
@@ -58,7 +83,10 @@ export class TortureObserver {
     }
   }
 
-  /** Called after the torture test has healed its faults: from then on an ended process is a failure. */
+  /**
+   * Called after the torture test has healed its faults: from then on an ended process is a
+   * failure.
+   */
   clearExpectedExits(): void {
     this.#mayExit.clear();
   }
@@ -87,6 +115,7 @@ export class TortureObserver {
     const { raft } = event;
     if (raft?.type === 'snapshot' && raft.state !== 'sending') this.snapshots[raft.state] += 1;
     const isExit = event.kind === 'process' && event.severity === 'error' && event.node !== null;
-    if (isExit && event.node !== null && !this.#mayExit.has(event.node)) this.unexpectedExits.push(`${event.node} ${event.text}`);
+    if (isExit && event.node !== null && !this.#mayExit.has(event.node))
+      this.unexpectedExits.push(`${event.node} ${event.text}`);
   }
 }

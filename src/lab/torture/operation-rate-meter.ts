@@ -1,4 +1,6 @@
-/** Counts the operations that the cluster acknowledged in a torture test, in total and per second. */
+/**
+ * Counts the operations that the cluster acknowledged in a torture test, in total and per second.
+ */
 
 const BUCKET_MS = 50;
 const MAX_BUCKETS = 400;
@@ -19,12 +21,16 @@ export class OperationRateMeter {
     }
   }
 
-  /** Operations per second that were acknowledged within the last `windowMs`, counted in whole buckets of 50 ms. */
+  /**
+   * Operations per second that were acknowledged within the last `windowMs`, counted in whole
+   * buckets of 50 ms.
+   */
   rate(now: number, windowMs: number): number {
     const last = Math.floor(now / BUCKET_MS);
     const count = Math.max(1, Math.round(windowMs / BUCKET_MS));
     let sum = 0;
-    for (let bucket = last - count; bucket < last; bucket += 1) sum += this.#buckets.get(bucket) ?? 0;
+    for (let bucket = last - count; bucket < last; bucket += 1)
+      sum += this.#buckets.get(bucket) ?? 0;
     return (sum * 1_000) / (count * BUCKET_MS);
   }
 }

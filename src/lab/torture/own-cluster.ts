@@ -1,5 +1,6 @@
 /**
- * Starts a new cluster for one torture run, and stops it after the run. If this program dies, a guard process stops the nodes.
+ * Starts a new cluster for one torture run, and stops it after the run. If this program dies, a
+ * guard process stops the nodes.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,7 +32,10 @@ const NAME = 'torture';
 /** Low enough that a load of some seconds causes snapshots and snapshot transfers. */
 const SNAPSHOT_ENTRIES = 200;
 
-/** Rejects with a ClusterError if the cluster does not start, or if an earlier run left its cluster in `folder`. */
+/**
+ * Rejects with a ClusterError if the cluster does not start, or if an earlier run left its cluster
+ * in `folder`.
+ */
 export async function startTortureCluster(
   folder: string,
   nodes: number,
@@ -39,9 +43,12 @@ export async function startTortureCluster(
   target: TortureTarget = 'store',
 ): Promise<TortureCluster> {
   const home = join(folder, 'cluster');
-  // The cluster of an earlier run is refused: the torture test would take its keys and values for violations.
+  // The cluster of an earlier run is refused: the torture test would take its keys and values for
+  // violations.
   if (existsSync(home))
-    throw new ClusterError(`${home} holds the cluster of an earlier run. Choose another folder, or delete it.`);
+    throw new ClusterError(
+      `${home} holds the cluster of an earlier run. Choose another folder, or delete it.`,
+    );
   const isEtcd = target === 'etcd';
   const { dir, file, hold } = await startCluster({
     home,
@@ -57,9 +64,11 @@ export async function startTortureCluster(
   const isMixed = file.nodes.some(({ id }) => nodeProgramFile(id) !== programFile());
   const limitedToken = isEtcd || isMixed ? token : await addLimitedToken(dir);
   if (limitedToken !== token) await deliverNewToken({ dir, file }, limitedToken);
-  // Each client of the torture test has its own connection, like a separate program, so that a waiting client does not block the
-  // others.
-  const ports = isEtcd ? file.nodes.map(({ port }) => port) : Object.values(file.options.etcdApi?.ports ?? {});
+  // Each client of the torture test has its own connection, like a separate program, so that a
+  // waiting client does not block the others.
+  const ports = isEtcd
+    ? file.nodes.map(({ port }) => port)
+    : Object.values(file.options.etcdApi?.ports ?? {});
   const etcd = target === 'store' ? null : await import('./etcd-clients.ts');
   const own = Array.from({ length: clients }, (_, index) => {
     const ownToken = index % 2 === 1 ? limitedToken : token;
@@ -83,8 +92,14 @@ export async function startTortureCluster(
 
 async function optionsFor(target: TortureTarget): Promise<StartClusterOptions> {
   if (target !== 'etcd')
-    return { operationLog: true, snapshotEntries: SNAPSHOT_ENTRIES, ...(target === 'etcd-api' && { etcdApi: {} }) };
-  const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import('../../ops/etcd/local-etcd.ts');
+    return {
+      operationLog: true,
+      snapshotEntries: SNAPSHOT_ENTRIES,
+      ...(target === 'etcd-api' && { etcdApi: {} }),
+    };
+  const { assertEtcdInstalled, LOCAL_ETCD_CLUSTER_ENGINE } = await import(
+    '../../ops/etcd/local-etcd.ts'
+  );
   assertEtcdInstalled();
   return { engine: LOCAL_ETCD_CLUSTER_ENGINE };
 }

@@ -1,7 +1,14 @@
 /** Progress of a torture run, as plain data for a status line, a view or the report. */
 import type { TortureFaultKind } from './kinds.ts';
 
-export type TorturePhase = 'steady' | 'fault' | 'recovering' | 'reading' | 'last look' | 'judging' | 'over';
+export type TorturePhase =
+  | 'steady'
+  | 'fault'
+  | 'recovering'
+  | 'reading'
+  | 'last look'
+  | 'judging'
+  | 'over';
 
 export interface TortureProgress {
   readonly phase: TorturePhase;
@@ -24,7 +31,9 @@ export interface TortureRunOutcome {
   readonly verdict: TortureVerdict;
   readonly text: string;
   readonly problems: readonly string[];
-  /** Folder with report, history and events of the torture run; null if they could not be written. */
+  /**
+   * Folder with report, history and events of the torture run; null if they could not be written.
+   */
   readonly folder: string | null;
 }
 
@@ -39,7 +48,10 @@ export interface TortureFaultResult {
   readonly hit: boolean;
 }
 
-/** Report of one epoch of a torture run. Times are in milliseconds, rates in acknowledged operations per second. */
+/**
+ * Report of one epoch of a torture run. Times are in milliseconds, rates in acknowledged operations
+ * per second.
+ */
 export interface TortureEpochReport {
   readonly epoch: number;
   readonly atMs: number;
@@ -47,9 +59,15 @@ export interface TortureEpochReport {
   readonly holdMs: number;
   readonly rateBefore: number;
   readonly rateDuring: number;
-  /** Milliseconds from healing the faults until the required rate of operations was reached again; null: not in time. */
+  /**
+   * Milliseconds from healing the faults until the required rate of operations was reached again;
+   * null: not in time.
+   */
   readonly recoveryMs: number | null;
-  /** Milliseconds from healing the faults until all nodes were up and had the same data; null: not in time. */
+  /**
+   * Milliseconds from healing the faults until all nodes were up and had the same data; null: not
+   * in time.
+   */
   readonly convergenceMs: number | null;
   readonly operations: number;
   readonly unknown: number;

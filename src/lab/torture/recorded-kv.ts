@@ -3,10 +3,17 @@ import type { CallOptions, KvClient } from '../../client/kv-client.ts';
 import { type CallLog, recordCalls } from '../../ops/cluster/watch/record-calls.ts';
 import type { OperationRateMeter } from './operation-rate-meter.ts';
 
-/** Time for the history of operations: microseconds on the clock of this machine, the same for all its programs. */
+/**
+ * Time for the history of operations: microseconds on the clock of this machine, the same for all
+ * its programs.
+ */
 export const historyClockUs = (): number => Number(process.hrtime.bigint() / 1_000n);
 
-export function historyLog(recorder: OperationRecorder, name: string, meter?: OperationRateMeter): CallLog<number> {
+export function historyLog(
+  recorder: OperationRecorder,
+  name: string,
+  meter?: OperationRateMeter,
+): CallLog<number> {
   return {
     called: (request) => recorder.call(name, historyClockUs(), request),
     answered: (call, response) => {
@@ -30,6 +37,9 @@ export function recordedClient(
   deadlineMs: number,
   limit: 'deadline' | 'signal' = 'deadline',
 ): KvClient {
-  const limitCall = (): CallOptions => (limit === 'signal' ? { signal: AbortSignal.timeout(deadlineMs) } : { deadlineMs });
-  return recordCalls(kv, log).wrap((call) => (method, params, options) => call(method, params, { ...limitCall(), ...options }));
+  const limitCall = (): CallOptions =>
+    limit === 'signal' ? { signal: AbortSignal.timeout(deadlineMs) } : { deadlineMs };
+  return recordCalls(kv, log).wrap(
+    (call) => (method, params, options) => call(method, params, { ...limitCall(), ...options }),
+  );
 }

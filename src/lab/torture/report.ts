@@ -10,7 +10,10 @@ export interface TortureReport {
   readonly verdict: TortureVerdict;
   readonly exit: 0 | 1 | 5 | 130;
   readonly broken: readonly string[];
-  /** Descriptions of the requirements that the torture run did not meet, such as the rate or the recovery time. */
+  /**
+   * Descriptions of the requirements that the torture run did not meet, such as the rate or the
+   * recovery time.
+   */
   readonly failed: readonly string[];
   /** Absent for this store. */
   readonly engine?: 'etcd';
@@ -25,11 +28,17 @@ export interface TortureReport {
   /** Planned faults that the cluster's state did not allow at their time. */
   readonly missed: number;
   readonly leaderChanges: number;
-  /** The lowest rate of acknowledged operations in the second before a fault, over all epochs of the torture run. */
+  /**
+   * The lowest rate of acknowledged operations in the second before a fault, over all epochs of the
+   * torture run.
+   */
   readonly leastRateBefore: number | null;
   readonly slowestRecovery: { readonly epoch: number; readonly ms: number } | null;
   readonly slowestConvergence: { readonly epoch: number; readonly ms: number } | null;
-  /** Longest time in milliseconds for which a node's event loop was blocked without a fault that caused it. */
+  /**
+   * Longest time in milliseconds for which a node's event loop was blocked without a fault that
+   * caused it.
+   */
   readonly longestStallMs: number;
   readonly snapshots: { readonly taken: number; readonly installed: number };
   readonly promises: Readonly<Partial<Record<InvariantCheckResult['id'], number>>>;
@@ -77,7 +86,8 @@ export function createTortureReport(result: TortureResult): TortureReport {
     faults,
     missed: epochs.flatMap((epoch) => epoch.faults).length - hit.length,
     leaderChanges: result.leaderChanges,
-    leastRateBefore: epochs.length === 0 ? null : Math.min(...epochs.map(({ rateBefore }) => rateBefore)),
+    leastRateBefore:
+      epochs.length === 0 ? null : Math.min(...epochs.map(({ rateBefore }) => rateBefore)),
     slowestRecovery: slowest(epochs, ({ recoveryMs }) => recoveryMs),
     slowestConvergence: slowest(epochs, ({ convergenceMs }) => convergenceMs),
     longestStallMs: Math.round(result.longestStallMs),
@@ -91,10 +101,15 @@ export function createTortureReport(result: TortureResult): TortureReport {
   };
 }
 
-/** A write takes half a millisecond, so about half of the leader kills leave no write of unknown outcome. */
+/**
+ * A write takes half a millisecond, so about half of the leader kills leave no write of unknown
+ * outcome.
+ */
 const MIN_KILLS_FOR_UNKNOWN = 10;
 
-/** Reasons why the run has tested too little to pass. `hits` has the kind of each injected fault. */
+/**
+ * Reasons why the run has tested too little to pass. `hits` has the kind of each injected fault.
+ */
 function coverageGaps(result: TortureResult, hits: readonly TortureFaultKind[]): readonly string[] {
   const { options, acked, unknown, leaderChanges, epochs } = result;
   const kinds = new Set(hits);
@@ -103,11 +118,16 @@ function coverageGaps(result: TortureResult, hits: readonly TortureFaultKind[]):
   return [
     acked < min ? `only ${acked} operations were acknowledged, fewer than ${min}` : '',
     kinds.size === 0 ? 'no fault was injected' : '',
-    tortureEngineOf(options).reportsInvariants && result.promises.every(({ checked }) => checked === 0)
+    tortureEngineOf(options).reportsInvariants &&
+    result.promises.every(({ checked }) => checked === 0)
       ? 'no node reported its status'
       : '',
-    DEPOSING_FAULTS.some((kind) => kinds.has(kind)) && leaderChanges === 0 ? 'the leader never changed' : '',
-    kills >= MIN_KILLS_FOR_UNKNOWN && unknown === 0 ? `a leader was killed ${kills} times, and no outcome was unknown` : '',
+    DEPOSING_FAULTS.some((kind) => kinds.has(kind)) && leaderChanges === 0
+      ? 'the leader never changed'
+      : '',
+    kills >= MIN_KILLS_FOR_UNKNOWN && unknown === 0
+      ? `a leader was killed ${kills} times, and no outcome was unknown`
+      : '',
   ].filter((text) => text !== '');
 }
 
@@ -143,7 +163,10 @@ export function tortureReportRows(report: TortureReport): readonly (readonly [st
     found === null ? 'none' : `${found.ms} ms, epoch ${found.epoch}`;
   const { nodesNoun, unmeasuredRows } = tortureEngineOf(report);
   const rows: readonly (readonly [string, string])[] = [
-    ['seed', `${report.seed}, ${report.nodes} ${nodesNoun}, ${report.seconds} s, ${report.epochs.length} epochs`],
+    [
+      'seed',
+      `${report.seed}, ${report.nodes} ${nodesNoun}, ${report.seconds} s, ${report.epochs.length} epochs`,
+    ],
     [
       'operations',
       `${report.acked} acknowledged (${report.ackedPerSecond}/s), ${report.unknown} unknown, ${report.refused} refused`,
@@ -157,12 +180,18 @@ export function tortureReportRows(report: TortureReport): readonly (readonly [st
     ['slowest recovery', took(slowestRecovery)],
     ['slowest catch-up', took(slowestConvergence)],
     ['longest stall', `${report.longestStallMs} ms`],
-    ['snapshots', `${report.snapshots.taken} taken, ${report.snapshots.installed} installed from a leader`],
+    [
+      'snapshots',
+      `${report.snapshots.taken} taken, ${report.snapshots.installed} installed from a leader`,
+    ],
     [
       'histories',
       `${report.histories} checked, ${report.epochs.filter(({ verdict }) => verdict === 'linearizable').length} linearizable`,
     ],
-    ['live invariants', `${counts.filter((times) => times > 0).length} of ${counts.length} compared, ${sum(counts)} times`],
+    [
+      'live invariants',
+      `${counts.filter((times) => times > 0).length} of ${counts.length} compared, ${sum(counts)} times`,
+    ],
     [
       'watches and locks',
       `${longLived.events} events, ${longLived.watchErrors} watch errors, ${longLived.handovers} lock handovers`,

@@ -1,4 +1,7 @@
-/** Writes the results of a torture run to its folder: the history continuously, then report, events and drawings. */
+/**
+ * Writes the results of a torture run to its folder: the history continuously, then report, events
+ * and drawings.
+ */
 
 import { createWriteStream, type WriteStream } from 'node:fs';
 import { mkdir, writeFile } from 'node:fs/promises';
@@ -25,23 +28,39 @@ export class TortureResultWriter {
 
   static async open(folder: string): Promise<TortureResultWriter> {
     await mkdir(folder, { recursive: true, mode: 0o700 });
-    return new TortureResultWriter(folder, createWriteStream(join(folder, 'history.ndjson'), { mode: MODE }));
+    return new TortureResultWriter(
+      folder,
+      createWriteStream(join(folder, 'history.ndjson'), { mode: MODE }),
+    );
   }
 
   add(operation: RecordedOperation): void {
     this.#history.write(`${encodeRecordedOperation(operation)}\n`);
   }
 
-  /** Writes the report of the torture run. Rejects when the history could not be written: a verdict without it proves nothing. */
-  async finish(result: TortureResult, report: TortureReport, lines: readonly string[]): Promise<void> {
+  /**
+   * Writes the report of the torture run. Rejects when the history could not be written: a verdict
+   * without it proves nothing.
+   */
+  async finish(
+    result: TortureResult,
+    report: TortureReport,
+    lines: readonly string[],
+  ): Promise<void> {
     await new Promise<void>((resolve) => this.#history.end(() => resolve()));
     if (this.#failure !== null) throw this.#failure;
-    const put = (name: string, text: string): Promise<void> => writeFile(join(this.folder, name), text, { mode: MODE });
+    const put = (name: string, text: string): Promise<void> =>
+      writeFile(join(this.folder, name), text, { mode: MODE });
     await Promise.all([
       put('report.json', `${JSON.stringify(report, null, 2)}\n`),
       put('report.txt', `${lines.join('\n')}\n`),
-      put('events.ndjson', result.events.map((event) => `${JSON.stringify(toPublishedEvent(event))}\n`).join('')),
-      ...result.counterexamples.map(({ page }, at) => (page === null ? null : put(`culprit-${at + 1}.html`, page))),
+      put(
+        'events.ndjson',
+        result.events.map((event) => `${JSON.stringify(toPublishedEvent(event))}\n`).join(''),
+      ),
+      ...result.counterexamples.map(({ page }, at) =>
+        page === null ? null : put(`culprit-${at + 1}.html`, page),
+      ),
     ]);
   }
 }

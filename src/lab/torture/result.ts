@@ -6,12 +6,18 @@ import type { LongLivedCounts } from './long-lived-clients.ts';
 import type { TortureEpochReport } from './progress.ts';
 
 export interface TortureOptions {
-  /** Absent for this store. On etcd, only the histories, the final values and the members' hashes are checked. */
+  /**
+   * Absent for this store. On etcd, only the histories, the final values and the members' hashes
+   * are checked.
+   */
   readonly engine?: 'etcd';
   readonly seed: number;
   readonly seconds: number;
   readonly kinds: readonly TortureFaultKind[];
-  /** The target rate of all clients. `minPerSecond` must be acknowledged before and after each fault. */
+  /**
+   * The target rate of all clients. `minPerSecond` must be acknowledged before and after each
+   * fault.
+   */
   readonly perSecond: number;
   readonly minPerSecond: number;
 }
@@ -23,7 +29,9 @@ export interface TortureResult {
   readonly elapsedMs: number;
   readonly epochs: readonly TortureEpochReport[];
   readonly broken: readonly string[];
-  /** Requirements that the run missed: the rate was too low, or the cluster did not recover in time. */
+  /**
+   * Requirements that the run missed: the rate was too low, or the cluster did not recover in time.
+   */
   readonly failed: readonly string[];
   readonly counterexamples: readonly HistoryVerdict[];
   readonly acked: number;

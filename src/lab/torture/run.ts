@@ -26,7 +26,10 @@ const BACK_WINDOW_MS = 500;
 /** The typical duration. No epoch starts if it would end after the planned end of the run. */
 const EPOCH_MS = 5_000;
 
-/** Runs epochs of load, faults and healing until the time is over or something is found, and reports its progress. */
+/**
+ * Runs epochs of load, faults and healing until the time is over or something is found, and reports
+ * its progress.
+ */
 export class TortureRun {
   readonly #parts: TortureRunContext;
   readonly #meter = new OperationRateMeter();
@@ -62,23 +65,30 @@ export class TortureRun {
     });
   }
 
-  /** Runs the torture test. Never rejects for failures of the cluster; always heals all faults at the end. */
+  /**
+   * Runs the torture test. Never rejects for failures of the cluster; always heals all faults at
+   * the end.
+   */
   async run(): Promise<TortureResult> {
     const { options, driver } = this.#parts;
     const ticking = setInterval(() => this.#report(), 200);
     try {
       await this.#checkLongLived('the start');
       for (const planned of generateTortureEpochs(options.seed, options.kinds)) {
-        await this.#runEpoch({ ...planned, holdMs: planned.holdMs + tortureEngineOf(options).extraHoldMs });
+        await this.#runEpoch({
+          ...planned,
+          holdMs: planned.holdMs + tortureEngineOf(options).extraHoldMs,
+        });
         // A run without a fault does not count, so it continues until each kind has had its turn.
         const needsFault = !this.#hasInjected && planned.number < options.kinds.length;
         const isLast = !needsFault && this.#elapsed() + EPOCH_MS > options.seconds * 1_000;
-        // The torture test ends early if an invariant was violated or the cluster did not recover: further epochs would show
-        // nothing new.
+        // The torture test ends early if an invariant was violated or the cluster did not recover:
+        // further epochs would show nothing new.
         if (isLast || this.#findings.isOver) break;
       }
       await this.#checkClients();
-      if (options.kinds.includes('add-node') && options.kinds.includes('remove-node')) await this.#replaceMembers();
+      if (options.kinds.includes('add-node') && options.kinds.includes('remove-node'))
+        await this.#replaceMembers();
       if (!this.#aborted) {
         this.#enter('last look');
         await this.#states.checkAll();
@@ -125,7 +135,8 @@ export class TortureRun {
       epoch: planned.number,
       skipsLeases: !this.#hasStoreTimeouts,
       // etcd's API does not report the log entry of a write.
-      onWritten: (written) => written.index > 0 && this.#parts.driver.checks?.acknowledged?.(written),
+      onWritten: (written) =>
+        written.index > 0 && this.#parts.driver.checks?.acknowledged?.(written),
     });
     const stopWork = this.#longLived?.work();
     if (this.#hasStoreTimeouts) this.#diagnosis.start();
@@ -136,7 +147,9 @@ export class TortureRun {
       const ackedBefore = meter.acked;
       const since = performance.now();
       await pause(planned.holdMs, this.#parts.signal);
-      const rateDuring = Math.round(((meter.acked - ackedBefore) * 1_000) / Math.max(1, performance.now() - since));
+      const rateDuring = Math.round(
+        ((meter.acked - ackedBefore) * 1_000) / Math.max(1, performance.now() - since),
+      );
       this.#enter('recovering');
       const { recoveryMs, convergenceMs } = await this.#heal(planned.number, injected);
       const faults = await Promise.all(injected);
@@ -151,8 +164,21 @@ export class TortureRun {
       await this.#states.compareStates(`epoch ${planned.number}`);
       const operations = this.#operations;
       const unknown = operations.filter(({ outcome }) => outcome === 'unknown').length;
-      const report = { epoch: planned.number, atMs, faults, holdMs: planned.holdMs, rateBefore: rateBefore ?? 0, rateDuring };
-      this.#judge.checkEpoch(operations, { ...report, recoveryMs, convergenceMs, operations: operations.length, unknown });
+      const report = {
+        epoch: planned.number,
+        atMs,
+        faults,
+        holdMs: planned.holdMs,
+        rateBefore: rateBefore ?? 0,
+        rateDuring,
+      };
+      this.#judge.checkEpoch(operations, {
+        ...report,
+        recoveryMs,
+        convergenceMs,
+        operations: operations.length,
+        unknown,
+      });
     } finally {
       this.#diagnosis.stop();
       await Promise.all([load.stop(), stopWork?.()]);
@@ -164,40 +190,68 @@ export class TortureRun {
     const diagnosis = this.#diagnosis;
     diagnosis.stop();
     if (!this.#hasStoreTimeouts || this.#findings.isOver || this.#findings.isViolated) return;
-    if (diagnosis.missed > 0) this.#findings.failures.push(`epoch ${epoch}: puts failed for 3 s, and no finding was an error`);
-    await poll(() => diagnosis.problems().length === 0, { timeoutMs: RECOVERY_MS, signal: this.#parts.signal });
+    if (diagnosis.missed > 0)
+      this.#findings.failures.push(
+        `epoch ${epoch}: puts failed for 3 s, and no finding was an error`,
+      );
+    await poll(() => diagnosis.problems().length === 0, {
+      timeoutMs: RECOVERY_MS,
+      signal: this.#parts.signal,
+    });
     const [left] = this.#aborted ? [] : diagnosis.problems();
-    if (left !== undefined) this.#findings.failures.push(`epoch ${epoch}: the healed cluster has a finding: ${left.text}`);
+    if (left !== undefined)
+      this.#findings.failures.push(
+        `epoch ${epoch}: the healed cluster has a finding: ${left.text}`,
+      );
   }
 
   /** Clients cannot be judged in a cluster that has not recovered. */
   async #checkLongLived(when: string): Promise<void> {
     if (this.#longLived === null || this.#findings.isOver || this.#findings.isViolated) return;
-    this.#findings.violations.push(...(await this.#longLived.check(this.#parts.signal)).map((text) => `${when}: ${text}`));
+    this.#findings.violations.push(
+      ...(await this.#longLived.check(this.#parts.signal)).map((text) => `${when}: ${text}`),
+    );
   }
 
   async #checkClients(): Promise<void> {
     if (this.#findings.isOver || this.#findings.isViolated) return;
-    const stuck = await findStuckClients(this.#parts.clients, { deadlineMs: RECOVERY_MS, signal: this.#parts.signal });
+    const stuck = await findStuckClients(this.#parts.clients, {
+      deadlineMs: RECOVERY_MS,
+      signal: this.#parts.signal,
+    });
     if (!this.#aborted) this.#findings.failures.push(...stuck);
   }
 
-  /** Replaces the first members that are left, so that no address remains which the long-lived clients were given. */
+  /**
+   * Replaces the first members that are left, so that no address remains which the long-lived
+   * clients were given.
+   */
   async #replaceMembers(): Promise<void> {
-    const add: ClusterAction = { type: 'add-member', node: null, address: null, out: null, staysLearner: false, force: false };
+    const add: ClusterAction = {
+      type: 'add-member',
+      node: null,
+      address: null,
+      out: null,
+      staysLearner: false,
+      force: false,
+    };
     for (const node of this.#firstMembers.filter((id) => this.#members.includes(id))) {
       const remove: ClusterAction = { type: 'remove-member', node, force: false };
       for (const action of this.#members.length < LIMITS.maxNodes ? [add, remove] : [remove, add]) {
         if (this.#findings.isOver) return;
         this.#enter('fault');
         const obstacle = await this.#faults.changeMembers(action);
-        if (obstacle !== null && !this.#aborted) this.#findings.failures.push(`replacing ${node}: ${obstacle}`);
+        if (obstacle !== null && !this.#aborted)
+          this.#findings.failures.push(`replacing ${node}: ${obstacle}`);
       }
     }
     await this.#checkLongLived('after the replacement of all members');
   }
 
-  /** Waits until the required rate is reached, and returns the rate; null if it is not reached in time. */
+  /**
+   * Waits until the required rate is reached, and returns the rate; null if it is not reached in
+   * time.
+   */
   async #waitForRate(): Promise<number | null> {
     const { minPerSecond } = this.#parts.options;
     await pause(RATE_WINDOW_MS, this.#parts.signal);
@@ -223,10 +277,11 @@ export class TortureRun {
     await driver
       .act({ type: 'heal', fault: null })
       .catch((error: Error) => this.#findings.failures.push(`healing: ${error.message}`));
-    // Waits for the injected faults to complete before the nodes are compared: a member change may still be starting its new
-    // node.
+    // Waits for the injected faults to complete before the nodes are compared: a member change may
+    // still be starting its new node.
     const level = Promise.all(injected).then(() => this.#faults.waitForConvergence());
-    const isBack = (): true | null => (this.#rate(BACK_WINDOW_MS) >= options.minPerSecond ? true : null);
+    const isBack = (): true | null =>
+      this.#rate(BACK_WINDOW_MS) >= options.minPerSecond ? true : null;
     const recovered = await poll(isBack, { timeoutMs: RECOVERY_MS, signal: this.#parts.signal });
     const recoveryMs = recovered === null ? null : Math.round(performance.now() - since);
     if (recoveryMs === null && !this.#aborted) {
@@ -292,7 +347,12 @@ export class TortureRun {
       longestStallMs: this.#observer.longestStallMs,
       snapshots: this.#observer.snapshots,
       promises: this.#observer.invariants,
-      longLived: this.#longLived?.counts ?? { events: 0, watchErrors: 0, handovers: 0, compactions: 0 },
+      longLived: this.#longLived?.counts ?? {
+        events: 0,
+        watchErrors: 0,
+        handovers: 0,
+        compactions: 0,
+      },
       membersReplaced: this.#firstMembers.filter((id) => !this.#members.includes(id)).length,
       equalState: this.#states.areStatesEqual,
       events: this.#observer.events,

@@ -1,6 +1,6 @@
 /**
- * The schedule of faults in a torture test: the same for the same seed and kinds. The nodes that a fault hits depend on the
- * leader of that moment.
+ * The schedule of faults in a torture test: the same for the same seed and kinds. The nodes that a
+ * fault hits depend on the leader of that moment.
  */
 import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import { EXCLUSIVE_FAULTS, type TortureFaultKind } from './kinds.ts';
@@ -21,7 +21,10 @@ const HOLD_MS = [800, 2_400] as const;
 /** Probability that an epoch of a torture test has two faults, if both may be combined. */
 const TOGETHER = 0.4;
 
-/** Generates the epochs of a torture test without end. Every kind of fault comes once before any repeats. */
+/**
+ * Generates the epochs of a torture test without end. Every kind of fault comes once before any
+ * repeats.
+ */
 export function* generateTortureEpochs(
   seed: number,
   kinds: readonly TortureFaultKind[],
@@ -34,7 +37,10 @@ export function* generateTortureEpochs(
     const taken = first === undefined ? [] : [first];
     const [next] = deck;
     const mayPair =
-      first !== undefined && !EXCLUSIVE_FAULTS.includes(first) && next !== undefined && !EXCLUSIVE_FAULTS.includes(next);
+      first !== undefined &&
+      !EXCLUSIVE_FAULTS.includes(first) &&
+      next !== undefined &&
+      !EXCLUSIVE_FAULTS.includes(next);
     if (random.next() < TOGETHER && mayPair) taken.push(...deck.splice(0, 1));
     const faults = taken.map((kind) => ({ kind, seed: random.integer(0, 2 ** 32) }));
     yield { number, faults, holdMs: random.integer(HOLD_MS[0], HOLD_MS[1]) };

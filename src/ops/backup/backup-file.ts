@@ -1,4 +1,6 @@
-/** Reads backups, and the snapshots and data folders of nodes, from files, pipes and standard input. */
+/**
+ * Reads backups, and the snapshots and data folders of nodes, from files, pipes and standard input.
+ */
 
 import { createReadStream } from 'node:fs';
 import { pipeline } from 'node:stream';
@@ -8,7 +10,11 @@ import { RpcError } from '../../base/errors.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { quoteForUserShell } from '../../base/text/quote.ts';
 import { UsageError } from '../../base/usage-error.ts';
-import { type BackupDescription, BackupLoader, BackupVerifier } from '../../store/storage/snapshots/backup-format.ts';
+import {
+  type BackupDescription,
+  BackupLoader,
+  BackupVerifier,
+} from '../../store/storage/snapshots/backup-format.ts';
 import { SnapshotCorruptionError } from '../../store/storage/snapshots/snapshot-format.ts';
 import type { TextSink } from '../terminal/io.ts';
 import { COMPRESSION_HEAD_BYTES, identifyCompression } from '../transfer/formats/binary.ts';
@@ -25,12 +31,22 @@ export interface Streams {
 type Forward = (bytes: Buffer, isCompressed: boolean) => Promise<void>;
 
 /** `forward` gets each part of the file. The next one is read when it has resolved. */
-export function verifyBackupFile(path: string, io: Streams, forward?: Forward): Promise<BackupDescription> {
+export function verifyBackupFile(
+  path: string,
+  io: Streams,
+  forward?: Forward,
+): Promise<BackupDescription> {
   return readBackupFile(path, io, new BackupVerifier(), forward);
 }
 
-/** Loads a backup and builds the key-value state from it. Rejects with an Error if the file is damaged. */
-export function loadBackupFile(path: string, io: Streams): Promise<ReturnType<BackupLoader['end']>> {
+/**
+ * Loads a backup and builds the key-value state from it. Rejects with an Error if the file is
+ * damaged.
+ */
+export function loadBackupFile(
+  path: string,
+  io: Streams,
+): Promise<ReturnType<BackupLoader['end']>> {
   return readBackupFile(path, io, new BackupLoader());
 }
 
@@ -63,7 +79,10 @@ async function peek(
   return { head, parts: parts() };
 }
 
-/** Passes all bytes to `push`, and resolves with the result of `end`. Rejects if the file is damaged. */
+/**
+ * Passes all bytes to `push`, and resolves with the result of `end`. Rejects if the file is
+ * damaged.
+ */
 async function readBackupFile<T>(
   path: string,
   io: Streams,
@@ -83,7 +102,9 @@ async function readBackupFile<T>(
     }
     // The loop gets the errors of the pipeline.
     const unpacked: AsyncIterable<Buffer> =
-      compression === null ? parts : pipeline(parts, createGunzip({ chunkSize: PART_BYTES }), () => {});
+      compression === null
+        ? parts
+        : pipeline(parts, createGunzip({ chunkSize: PART_BYTES }), () => {});
     for await (const bytes of unpacked) {
       readBytes += bytes.length;
       reader.push(bytes);
@@ -91,13 +112,18 @@ async function readBackupFile<T>(
     }
     return reader.end();
   } catch (error) {
-    if (error instanceof UsageError || error instanceof RpcError || error instanceof ClusterError) throw error;
+    if (error instanceof UsageError || error instanceof RpcError || error instanceof ClusterError)
+      throw error;
     if (systemErrorCodeOf(error) === 'EISDIR')
       throw new UsageError(`cannot read ${path}: it is a folder without a node's log`, {
         next: 'name a backup file, or the data folder of a stopped node, which contains the folder wal',
       });
-    if (error instanceof Error && 'syscall' in error) throw new UsageError(`cannot read ${path}: ${error.message}`);
-    const position = error instanceof SnapshotCorruptionError ? `at byte ${error.offset}` : `within the first ${readBytes} bytes`;
+    if (error instanceof Error && 'syscall' in error)
+      throw new UsageError(`cannot read ${path}: ${error.message}`);
+    const position =
+      error instanceof SnapshotCorruptionError
+        ? `at byte ${error.offset}`
+        : `within the first ${readBytes} bytes`;
     const detail = `${systemErrorCodeOf(error)?.startsWith('Z_') ? 'gzip: ' : ''}${errorMessageOf(error)}`;
     throw new Error(`${name} is not a valid backup: ${position}: ${detail}`);
   }

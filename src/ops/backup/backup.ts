@@ -1,6 +1,6 @@
 /**
- * `backup FILE`: writes all keys at one revision, page by page. `backup --verify FILE`: checks that a backup is
- * complete and undamaged.
+ * `backup FILE`: writes all keys at one revision, page by page. `backup --verify FILE`: checks that
+ * a backup is complete and undamaged.
  */
 
 import type { NodeId } from '../../base/brand.ts';
@@ -12,7 +12,11 @@ import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { describeReadablePart } from '../cluster/readable-prefixes.ts';
-import { type BackupCopy, type BackupSummary, copyIntoBackup } from '../cluster/saving/backup-copy.ts';
+import {
+  type BackupCopy,
+  type BackupSummary,
+  copyIntoBackup,
+} from '../cluster/saving/backup-copy.ts';
 import { describeLostRevision } from '../cluster/saving/revision-reader.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
@@ -20,15 +24,22 @@ import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printCommandResult, printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
 import { warnIfStopped } from '../terminal/stopped-cluster.ts';
-import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
+import {
+  type ExportTarget,
+  isStandardOutputPath,
+  openExportTarget,
+} from '../transfer/export-target.ts';
 import { describeMissingCompression } from '../transfer/misleading-name.ts';
 import { verifyBackupFile } from './backup-file.ts';
 import { awaitLogEnd, describeLogEnd, type LogEnd } from './log-end.ts';
 import { type KeptBackup, keepNewerBackup } from './newer-backup.ts';
 
-const STALE_NOTE = 'POSSIBLY STALE: it was read from one node without a quorum, and may lack acknowledged writes';
+const STALE_NOTE =
+  'POSSIBLY STALE: it was read from one node without a quorum, and may lack acknowledged writes';
 
-export async function runBackupCommand(invocation: CliCommandInvocation<'backup'>): Promise<number> {
+export async function runBackupCommand(
+  invocation: CliCommandInvocation<'backup'>,
+): Promise<number> {
   const { io, globals, args, flags } = invocation;
   const path = args[0] ?? '-';
   if (flags.verify && flags.from !== null)
@@ -49,11 +60,21 @@ export async function runBackupCommand(invocation: CliCommandInvocation<'backup'
   try {
     const limited = describeReadablePart(driver.status().limitedToken);
     if (limited !== null)
-      throw new UsageError(`a backup needs all keys, but ${limited}`, { next: 'use another token, or export' });
+      throw new UsageError(`a backup needs all keys, but ${limited}`, {
+        next: 'use another token, or export',
+      });
     const from = flags.from === null ? null : findSource(driver, flags.from);
     const target = await openExportTarget(path, io, interrupt.signal);
     const { kv, dialect, snapshots } = driver;
-    const made = await writeBackup(invocation, { kv, dialect, snapshots, target, revision, from, signal: interrupt.signal });
+    const made = await writeBackup(invocation, {
+      kv,
+      dialect,
+      snapshots,
+      target,
+      revision,
+      from,
+      signal: interrupt.signal,
+    });
     const seconds = (performance.now() - startedAt) / 1_000;
     const summary = `saved ${describeBackup(made, `${toOutput ? '' : ` to ${path}`} in ${formatPreciseTime(seconds * 1_000)}`)}`;
     const json = {
@@ -118,7 +139,10 @@ async function verify({ io, globals }: CliCommandInvocation, path: string): Prom
     await printLinesOrJson(
       io,
       globals,
-      [`${path === '-' ? 'standard input' : path} is valid: ${describeBackup(found)}`, ...staleNotes(found)],
+      [
+        `${path === '-' ? 'standard input' : path} is valid: ${describeBackup(found)}`,
+        ...staleNotes(found),
+      ],
       {
         file: path,
         valid: true,
@@ -144,9 +168,15 @@ async function writeBackup(
   const { target } = work;
   const progress = new ProgressBar(io.err, globals.quiet);
   try {
-    const logEnd = work.from === null || work.revision !== null ? null : await awaitLogEnd(work.kv, work.from, work.signal);
-    const made = await copyIntoBackup(work, (keys, total) => progress.update({ done: keys, total, count: keys, noun: 'keys' }));
-    const kept = target.restart === null ? null : await keepNewerBackup(args[0] ?? '-', made.revision, io);
+    const logEnd =
+      work.from === null || work.revision !== null
+        ? null
+        : await awaitLogEnd(work.kv, work.from, work.signal);
+    const made = await copyIntoBackup(work, (keys, total) =>
+      progress.update({ done: keys, total, count: keys, noun: 'keys' }),
+    );
+    const kept =
+      target.restart === null ? null : await keepNewerBackup(args[0] ?? '-', made.revision, io);
     await target.finish();
     return { ...made, kept, logEnd };
   } catch (error) {
@@ -156,11 +186,21 @@ async function writeBackup(
       const result = target.restart === null ? 'the backup is incomplete' : 'no backup was made';
       throw new Error(`${result}: ${lost}; repeat it, and upgrade nodes that are older than 0.3.0`);
     }
-    if (error instanceof RpcError && error.kind === 'NO_QUORUM' && work.snapshots === undefined && !work.signal.aborted) {
+    if (
+      error instanceof RpcError &&
+      error.kind === 'NO_QUORUM' &&
+      work.snapshots === undefined &&
+      !work.signal.aborted
+    ) {
       const line = formatLine('argv', 'backup FILE --from NODE', [], globals.clusterFlags);
       const advice =
-        work.from === null ? `Without a quorum, ${line} saves what one node has.` : '--from needs a node that runs and has data.';
-      throw new RpcError(error.kind, { ...error.data, detail: `${error.message.replace(/\.$/, '')}. ${advice}` });
+        work.from === null
+          ? `Without a quorum, ${line} saves what one node has.`
+          : '--from needs a node that runs and has data.';
+      throw new RpcError(error.kind, {
+        ...error.data,
+        detail: `${error.message.replace(/\.$/, '')}. ${advice}`,
+      });
     }
     const isOfSystem = error instanceof Error && 'syscall' in error;
     throw isOfSystem ? new Error(`cannot write ${args[0] ?? '-'}: ${error.message}`) : error;

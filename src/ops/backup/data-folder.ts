@@ -1,4 +1,7 @@
-/** Reads the data folder of a stopped node as a backup. That undoes a restore, which keeps the former data in such a folder. */
+/**
+ * Reads the data folder of a stopped node as a backup. That undoes a restore, which keeps the
+ * former data in such a folder.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { asWallClockTime } from '../../base/brand.ts';
@@ -14,11 +17,16 @@ import { readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
 export const isDataFolder = (path: string): boolean => existsSync(join(path, 'wal'));
 
 /** Like a recovery, it includes the end of the log, which may never have been committed. */
-export async function* encodeDataFolder(path: string, warn: (text: string) => void): AsyncGenerator<Buffer> {
+export async function* encodeDataFolder(
+  path: string,
+  warn: (text: string) => void,
+): AsyncGenerator<Buffer> {
   const found = await readStoppedNodeData(path);
   const { disk, problem } = readCondition(found);
   if (disk !== 'whole')
-    throw new ClusterError(`${path} cannot be restored: ${problem ?? `its log is ${disk}`}. Use the folder of another node.`);
+    throw new ClusterError(
+      `${path} cannot be restored: ${problem ?? `its log is ${disk}`}. Use the folder of another node.`,
+    );
   if (found.hardState?.repairFrom != null)
     warn(
       `${path} is INCOMPLETE: its node has lost log entries, and their repair has not finished. Use the folder of another node if you can, or run recover, which also reads the entries in quarantine/.`,
@@ -36,6 +44,7 @@ export function* encodeMachine(machine: KvMachine, time: number): Generator<Buff
     yield encoder.add(kvs);
     start = more ? smallestKeyAfter(kvs.at(-1)?.key ?? '') : null;
   }
-  const ttlMsOf = (id: number): number => Math.min(machine.leases.get(id)?.ttlMs ?? 0, LIMITS.maxLeaseTtlMs);
+  const ttlMsOf = (id: number): number =>
+    Math.min(machine.leases.get(id)?.ttlMs ?? 0, LIMITS.maxLeaseTtlMs);
   yield encoder.end(new Map([...machine.leases.keys()].map((id) => [id, ttlMsOf(id)]))).bytes;
 }

@@ -1,4 +1,7 @@
-/** `snapshot save FILE`: writes etcd's own snapshot. The file appears only after its checksum is verified. */
+/**
+ * `snapshot save FILE`: writes etcd's own snapshot. The file appears only after its checksum is
+ * verified.
+ */
 
 import { formatLine } from '../../base/text/advised-line.ts';
 import { formatByteSize } from '../../base/text/byte-size.ts';
@@ -10,9 +13,15 @@ import { installInterruptHandler } from '../terminal/interrupt.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
-import { type ExportTarget, isStandardOutputPath, openExportTarget } from '../transfer/export-target.ts';
+import {
+  type ExportTarget,
+  isStandardOutputPath,
+  openExportTarget,
+} from '../transfer/export-target.ts';
 
-export async function runSnapshotCommand(invocation: CliCommandInvocation<'snapshot'>): Promise<number> {
+export async function runSnapshotCommand(
+  invocation: CliCommandInvocation<'snapshot'>,
+): Promise<number> {
   const { io, globals, args } = invocation;
   const [action, path = '-'] = args;
   const file = quoteForUserShell(path);
@@ -25,7 +34,9 @@ export async function runSnapshotCommand(invocation: CliCommandInvocation<'snaps
     });
   const toOutput = isStandardOutputPath(path);
   if (toOutput && (globals.json || io.out.isTTY === true))
-    throw new UsageError('a snapshot cannot share standard output with --json or a terminal', { next: 'name a file' });
+    throw new UsageError('a snapshot cannot share standard output with --json or a terminal', {
+      next: 'name a file',
+    });
   const driver = await io.open(globals, { watch: false });
   const interrupt = installInterruptHandler();
   const progress = new ProgressBar(io.err, globals.quiet);
@@ -36,13 +47,26 @@ export async function runSnapshotCommand(invocation: CliCommandInvocation<'snaps
         next: `${formatLine('argv', 'backup', [path], globals.clusterFlags)} saves all keys of this store`,
       });
     const target = await openExportTarget(path, io, interrupt.signal);
-    const { node, bytes, mayBeStale } = await write(driver.snapshots.stream(interrupt.signal), target, progress);
+    const { node, bytes, mayBeStale } = await write(
+      driver.snapshots.stream(interrupt.signal),
+      target,
+      progress,
+    );
     const elapsedMs = performance.now() - startedAt;
     const summary = `saved the snapshot of ${node}, ${formatByteSize(bytes)}, checksum verified, in ${formatPreciseTime(elapsedMs)}`;
-    const lines = [`${summary} to ${path}`, `restore it with: etcdutl snapshot restore ${file} (up to etcd 3.4: etcdctl)`];
+    const lines = [
+      `${summary} to ${path}`,
+      `restore it with: etcdutl snapshot restore ${file} (up to etcd 3.4: etcdctl)`,
+    ];
     if (mayBeStale) io.err.write(`${node} has no leader: other members may have newer data\n`);
     if (!toOutput)
-      await printLinesOrJson(io, globals, lines, { file: path, node, bytes, mayBeStale, seconds: elapsedMs / 1_000 });
+      await printLinesOrJson(io, globals, lines, {
+        file: path,
+        node,
+        bytes,
+        mayBeStale,
+        seconds: elapsedMs / 1_000,
+      });
     else if (!globals.quiet) io.err.write(`${summary}\n`);
     return 0;
   } finally {
@@ -62,7 +86,12 @@ async function write(
       await target.write(bytes);
       Object.assign(saved, source);
       saved.bytes += bytes.length;
-      progress.update({ done: saved.bytes, total: saved.bytes + remainingBytes, count: saved.bytes, noun: 'bytes' });
+      progress.update({
+        done: saved.bytes,
+        total: saved.bytes + remainingBytes,
+        count: saved.bytes,
+        noun: 'bytes',
+      });
     }
     await target.finish();
     return saved;

@@ -1,4 +1,7 @@
-/** What `recover --live` knows besides the members' logs: which files are damaged, and what copies of the data folders have. */
+/**
+ * What `recover --live` knows besides the members' logs: which files are damaged, and what copies
+ * of the data folders have.
+ */
 import type { NodeId } from '../../base/brand.ts';
 import { joinWithConjunction as list } from '../../base/text/wording.ts';
 import { hasDamagedLog, hasHarmfulDamage } from '../../store/replica/status.ts';
@@ -22,7 +25,10 @@ function* encodeInParts(plan: DiskPlan): Generator<Buffer> {
   }
 }
 
-/** Call `prepare` first. The recovery then reads the copies if it needs them, and `describe` tells the user the outcome. */
+/**
+ * Call `prepare` first. The recovery then reads the copies if it needs them, and `describe` tells
+ * the user the outcome.
+ */
 export class LiveSources {
   readonly #folder: string | undefined;
   readonly #lineWithCopies: string;
@@ -40,7 +46,10 @@ export class LiveSources {
     return this.#copies?.plan?.best.id ?? null;
   }
 
-  async prepare(calls: MemberCalls, { states }: Survey): Promise<Pick<LiveOptions, 'findBetterData' | 'withDamagedFiles'>> {
+  async prepare(
+    calls: MemberCalls,
+    { states }: Survey,
+  ): Promise<Pick<LiveOptions, 'findBetterData' | 'withDamagedFiles'>> {
     const answers = await Promise.all(states.map(({ id }) => calls.statusOf(id)));
     const statuses = answers.filter((status) => status !== null);
     this.#withDamagedLogs = statuses.filter(hasDamagedLog).map(({ id }) => id);
@@ -56,12 +65,21 @@ export class LiveSources {
     return { withDamagedFiles, findBetterData };
   }
 
-  describe(plan: LivePlan): { readonly choice: readonly string[]; readonly warnings: readonly string[] } {
+  describe(plan: LivePlan): {
+    readonly choice: readonly string[];
+    readonly warnings: readonly string[];
+  } {
     const copies = this.#copies;
-    const warnings = [...(copies === null ? [] : describeUnusedRecords(copies)), ...this.#warnOfUncopied(plan)];
+    const warnings = [
+      ...(copies === null ? [] : describeUnusedRecords(copies)),
+      ...this.#warnOfUncopied(plan),
+    ];
     if (copies === null) return { choice: describeChoice(plan), warnings };
     if (copies.plan === null)
-      return { choice: [`The copies in ${this.#folder} add nothing.`, ...describeChoice(plan)], warnings };
+      return {
+        choice: [`The copies in ${this.#folder} add nothing.`, ...describeChoice(plan)],
+        warnings,
+      };
 
     const source = `The copies in ${this.#folder} have more than the running nodes.`;
     return { choice: [source, ...describeChoice(copies.plan), DROPPED_BY_BACKUP], warnings };

@@ -1,4 +1,7 @@
-/** A store that has lost its data starts again at a low revision. Its scheduled backup must not replace the last good one. */
+/**
+ * A store that has lost its data starts again at a low revision. Its scheduled backup must not
+ * replace the last good one.
+ */
 import { stat } from 'node:fs/promises';
 import { UsageError } from '../../base/usage-error.ts';
 import { keepFile } from '../transfer/keep-file.ts';
@@ -10,13 +13,26 @@ export interface KeptBackup {
   readonly revision: number;
 }
 
-/** If `path` holds a valid backup above `revision`, gives it a second name, so that `path` can be replaced. */
-export async function keepNewerBackup(path: string, revision: number, io: Streams): Promise<KeptBackup | null> {
+/**
+ * If `path` holds a valid backup above `revision`, gives it a second name, so that `path` can be
+ * replaced.
+ */
+export async function keepNewerBackup(
+  path: string,
+  revision: number,
+  io: Streams,
+): Promise<KeptBackup | null> {
   if ((await stat(path).catch(() => null))?.isFile() !== true) return null;
   const old = await verifyBackupFile(path, io).catch((error: unknown) => {
     if (!(error instanceof UsageError)) return null;
-    throw new UsageError(error.message, { next: 'it may be a newer backup, so it stays; move it, or name another file' });
+    throw new UsageError(error.message, {
+      next: 'it may be a newer backup, so it stays; move it, or name another file',
+    });
   });
   if (old === null || old.revision <= revision) return null;
-  return { file: await keepFile(path, `revision-${old.revision}`), keys: old.keys, revision: old.revision };
+  return {
+    file: await keepFile(path, `revision-${old.revision}`),
+    keys: old.keys,
+    revision: old.revision,
+  };
 }

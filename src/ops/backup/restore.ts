@@ -33,23 +33,30 @@ import { describeRestored, quotaNotes, restoredJson } from './wording.ts';
 
 const DEFAULT_NODES = 5;
 
-export async function runRestoreCommand(invocation: CliCommandInvocation<'restore'>): Promise<number> {
+export async function runRestoreCommand(
+  invocation: CliCommandInvocation<'restore'>,
+): Promise<number> {
   if (isLive(invocation)) return restoreOverNetwork(invocation);
   const { for: platform, hostName, node, out } = invocation.flags;
   if (node.length === 0 && (platform !== null || hostName.length > 0))
     throw new UsageError('--for and --host-name need a --node for each machine');
   if (node.length === 0 && out === null) return restoreHere(invocation);
   if (node.length === 0 || out === null) {
-    throw new UsageError('--node and --out must be used together', { next: 'leave both out for a cluster on this machine' });
+    throw new UsageError('--node and --out must be used together', {
+      next: 'leave both out for a cluster on this machine',
+    });
   }
   if (invocation.flags.replace)
-    throw new UsageError('--out writes a new folder, and replaces nothing', { next: 'leave out --replace' });
+    throw new UsageError('--out writes a new folder, and replaces nothing', {
+      next: 'leave out --replace',
+    });
   return restoreForMachines(invocation, node, out);
 }
 
 async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise<number> {
   const { io, globals, args } = invocation;
-  const typedCount = args[1] === undefined ? null : parseIntegerInRange(args[1], 'COUNT', 1, LIMITS.maxNodes);
+  const typedCount =
+    args[1] === undefined ? null : parseIntegerInRange(args[1], 'COUNT', 1, LIMITS.maxNodes);
   const which = clusterSelectionFromOptions(globals);
   const [path = ''] = args;
   // Comes first, because the next refusal offers to delete the cluster.
@@ -64,7 +71,10 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
   const formerCount = ifExists === 'keep' ? replaced?.file.nodes.length : undefined;
   const count = typedCount ?? formerCount ?? DEFAULT_NODES;
   const restored = await load(invocation, replaced?.file.options.quotaBytes);
-  const { dir, file, former } = await createClusterFromBackup({ ...which, ...restored.settings, count, ifExists }, restored.seed);
+  const { dir, file, former } = await createClusterFromBackup(
+    { ...which, ...restored.settings, count, ifExists },
+    restored.seed,
+  );
   warnOfExposedTokens(dir, io.err);
   warnOfLocalSettings(io, { dir, file });
   const lines = [
@@ -80,7 +90,10 @@ async function restoreHere(invocation: CliCommandInvocation<'restore'>): Promise
   return 0;
 }
 
-function chooseIfExists({ flags, globals }: CliCommandInvocation<'restore'>): RestoreClusterOptions['ifExists'] {
+function chooseIfExists({
+  flags,
+  globals,
+}: CliCommandInvocation<'restore'>): RestoreClusterOptions['ifExists'] {
   if (flags.replace) return 'keep';
   return globals.yes ? 'delete' : 'refuse';
 }
@@ -90,11 +103,16 @@ function describeFormerCluster(
   cluster: string,
   ifExists: RestoreClusterOptions['ifExists'],
 ): readonly string[] {
-  if (former === null) return ifExists === 'keep' ? [`  old data:  none, since there was no cluster ${cluster}`] : [];
+  if (former === null)
+    return ifExists === 'keep' ? [`  old data:  none, since there was no cluster ${cluster}`] : [];
   const clients = '  clients:   must connect again, since the cluster has new ports and tokens';
   if (former.fate === 'deleted') return ['  old data:  deleted', clients];
   const start = formatLine('argv', 'start', [], { cluster, home: former.home });
-  return [`  old data:  kept in ${former.home} until you delete it`, `  to open:   ${start}`, clients];
+  return [
+    `  old data:  kept in ${former.home} until you delete it`,
+    `  to open:   ${start}`,
+    clients,
+  ];
 }
 
 async function restoreForMachines(
@@ -104,9 +122,12 @@ async function restoreForMachines(
 ): Promise<number> {
   const { io, globals, args, flags } = invocation;
   if (args[1] !== undefined)
-    throw new UsageError('the --node options already set the number of nodes', { next: `leave out "${args[1]}"` });
+    throw new UsageError('the --node options already set the number of nodes', {
+      next: `leave out "${args[1]}"`,
+    });
   const machines = parseMachineAddresses(nodes);
-  if (machines.length > LIMITS.maxNodes) throw new UsageError(`a cluster has at most ${LIMITS.maxNodes} nodes`);
+  if (machines.length > LIMITS.maxNodes)
+    throw new UsageError(`a cluster has at most ${LIMITS.maxNodes} nodes`);
   const deployment = flags.for === null ? null : { platform: flags.for };
   const hostNames = parseHostNames(flags.hostName);
   const voters = machines.map(({ id }) => id);
@@ -117,10 +138,14 @@ async function restoreForMachines(
     deployment,
     hostNames,
     settings: restored.settings,
-    fillDataDir: (dataDir, { id, clusterId }) => writeInitialNodeData({ id, dataDir }, clusterId, voters, restored.seed),
+    fillDataDir: (dataDir, { id, clusterId }) =>
+      writeInitialNodeData({ id, dataDir }, clusterId, voters, restored.seed),
   });
   warnOfFolderSettings(io, created.dir, restored.settings, machines.length, true);
-  const lines = [...describe(restored, created.clusterName), ...describeMachineFolders(created, machines, deployment)];
+  const lines = [
+    ...describe(restored, created.clusterName),
+    ...describeMachineFolders(created, machines, deployment),
+  ];
   await printLinesOrJson(io, globals, lines, { ...created, ...toJson(restored) });
   return 0;
 }
@@ -136,21 +161,33 @@ async function load(
   formerQuota: number | null = null,
 ): Promise<LoadedBackup> {
   const { machine, description } = await loadBackupFile(args[0] ?? '-', io);
-  const settings = nodeSettings({ ...flags, quota: flags.quota ?? description.quotaBytes ?? formerQuota });
+  const settings = nodeSettings({
+    ...flags,
+    quota: flags.quota ?? description.quotaBytes ?? formerQuota,
+  });
   return {
     description,
     settings,
-    seed: createSeed({ machine, index: description.last.index, time: description.time }, Date.now()),
+    seed: createSeed(
+      { machine, index: description.last.index, time: description.time },
+      Date.now(),
+    ),
   };
 }
 
-function describe({ description, seed, settings }: LoadedBackup, cluster: string): readonly string[] {
+function describe(
+  { description, seed, settings }: LoadedBackup,
+  cluster: string,
+): readonly string[] {
   return [
     ...describeRestored(description, seed.machine.revision, cluster),
-    ...(settings.quotaBytes === undefined ? [] : [`  quota:     ${formatByteSize(settings.quotaBytes)}`]),
+    ...(settings.quotaBytes === undefined
+      ? []
+      : [`  quota:     ${formatByteSize(settings.quotaBytes)}`]),
     ...staleNotes(description).map((note) => `  backup:    ${note}`),
     ...quotaNotes(description, settings.quotaBytes),
   ];
 }
 
-const toJson = ({ description, seed }: LoadedBackup): object => restoredJson(description, seed.machine.revision);
+const toJson = ({ description, seed }: LoadedBackup): object =>
+  restoredJson(description, seed.machine.revision);

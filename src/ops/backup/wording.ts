@@ -4,7 +4,13 @@ import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wordin
 import { listMemberIds } from '../../store/raft/quorum.ts';
 import type { BackupDescription } from '../../store/storage/snapshots/backup-format.ts';
 import type { SurvivingNodeData } from '../cluster/recovery/folder-facts.ts';
-import { type DiskFacts, idsOf, losesNothing, type PassedOverDisk, type RecoveryPlan } from '../cluster/recovery/plan.ts';
+import {
+  type DiskFacts,
+  idsOf,
+  losesNothing,
+  type PassedOverDisk,
+  type RecoveryPlan,
+} from '../cluster/recovery/plan.ts';
 import type { RecoveryResult } from '../cluster/recovery/recover-cluster.ts';
 import { type FolderPlan, listUnreadable, type MemoryPlan } from '../cluster/recovery/survivors.ts';
 import type { SavedMemory } from '../cluster/saving/saved-memory.ts';
@@ -29,7 +35,8 @@ const WHY_PASSED_OVER: Readonly<Record<PassedOverDisk['reason'], string>> = {
   superseded: 'its last entries were never committed, or are from an older term',
 };
 
-type AnyPlan = RecoveryPlan & Partial<Pick<MemoryPlan, 'isJoined' | 'leftBehind' | 'memory' | 'nodes'>>;
+type AnyPlan = RecoveryPlan &
+  Partial<Pick<MemoryPlan, 'isJoined' | 'leftBehind' | 'memory' | 'nodes'>>;
 
 /** Says which disk a recovery continues from, and what is lost. */
 export function describeChoice(plan: AnyPlan): readonly string[] {
@@ -40,7 +47,8 @@ export function describeChoice(plan: AnyPlan): readonly string[] {
   const { disk, id, last, lastTime } = best;
   const written = lastTime === null ? '' : `, written at ${new Date(lastTime).toISOString()}`;
   const rank = longer.length === 0 ? 'has the most data' : 'has the best log';
-  const choice = isJoined === true ? `The log of ${id} can be rebuilt from the intact records` : `${id} ${rank}`;
+  const choice =
+    isJoined === true ? `The log of ${id} can be rebuilt from the intact records` : `${id} ${rank}`;
   const warning = `WARNING: the data of ${id} have diverged from the majority's, so some values may be wrong. No other disk can be used. If you have a backup, consider restoring it instead.`;
   return [
     `${choice}: up to entry ${last.index} of term ${last.term}${written}.`,
@@ -96,17 +104,26 @@ const LOCK_WARNING = [
 export function describeEffect(plan: RecoveryPlan): readonly string[] {
   const { best } = plan;
   // Older nodes do not count their leases, and a lost disk may have had some.
-  const isKnown = best !== null && losesNothing(plan) && (best.leader !== null || !best.hasUnappliedWrites);
+  const isKnown =
+    best !== null && losesNothing(plan) && (best.leader !== null || !best.hasUnappliedWrites);
   return [
     "Running programs must open a new client. Those on etcd's API continue, but their watches end as compacted.",
     ...(isKnown && best.leases === 0 ? [] : LOCK_WARNING),
   ];
 }
 
-export const describeRecovered = ({ from, keys, revision }: Pick<RecoveryResult, 'from' | 'keys' | 'revision'>): string =>
+export const describeRecovered = ({
+  from,
+  keys,
+  revision,
+}: Pick<RecoveryResult, 'from' | 'keys' | 'revision'>): string =>
   `recovered ${formatCountWithNoun(keys, 'key')} from ${from}; the revision is ${revision}`;
 
-export function describeRestored(backup: BackupDescription, revision: number, cluster: string): readonly string[] {
+export function describeRestored(
+  backup: BackupDescription,
+  revision: number,
+  cluster: string,
+): readonly string[] {
   const what = `${formatCountWithNoun(backup.keys, 'key')} (backup taken at ${new Date(backup.time).toISOString()})`;
   return [
     `restored ${what} to ${cluster}, hash ${backup.keysHash}`,
@@ -114,7 +131,10 @@ export function describeRestored(backup: BackupDescription, revision: number, cl
   ];
 }
 
-export function quotaNotes({ dataBytes }: BackupDescription, quotaBytes: number | undefined): readonly string[] {
+export function quotaNotes(
+  { dataBytes }: BackupDescription,
+  quotaBytes: number | undefined,
+): readonly string[] {
   if (quotaBytes === undefined || dataBytes < quotaBytes) return [];
   const sizes = `The keys need ${formatByteSize(dataBytes)}, but the quota is ${formatByteSize(quotaBytes)}`;
   return [`${sizes}, so the cluster will refuse writes until you raise it or delete keys.`];

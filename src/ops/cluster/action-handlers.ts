@@ -1,10 +1,22 @@
-/** A driver gives one handler for each group of actions that it supports. Commands and keys are offered for those groups. */
+/**
+ * A driver gives one handler for each group of actions that it supports. Commands and keys are
+ * offered for those groups.
+ */
 import { ClusterError } from '../../base/cluster-error.ts';
 import { isClientFaultAction } from '../../store/fault/client-faults.ts';
 import { isNodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../store/fault/cluster-faults.ts';
-import type { ActionGroup, ActionGroups, ActionOptions, ClusterAction, ClusterActionResult } from './driver.ts';
+import type {
+  ActionGroup,
+  ActionGroups,
+  ActionOptions,
+  ClusterAction,
+  ClusterActionResult,
+} from './driver.ts';
 
-type Handler<Action> = (action: Action, options: ActionOptions) => Promise<ClusterActionResult> | ClusterActionResult;
+type Handler<Action> = (
+  action: Action,
+  options: ActionOptions,
+) => Promise<ClusterActionResult> | ClusterActionResult;
 
 export type ActionHandlers = { readonly [Group in ActionGroup]?: Handler<ActionGroups[Group]> };
 
@@ -27,7 +39,8 @@ const GROUPS = {
   stop: 'stop-cluster',
 } as const;
 
-const isFault = (type: string): type is keyof typeof PROCESS_AND_LINK_FAULTS => Object.hasOwn(PROCESS_AND_LINK_FAULTS, type);
+const isFault = (type: string): type is keyof typeof PROCESS_AND_LINK_FAULTS =>
+  Object.hasOwn(PROCESS_AND_LINK_FAULTS, type);
 
 export function groupOf(action: ClusterAction): ActionGroup {
   if (isClientFaultAction(action)) return 'client-faults';
@@ -35,9 +48,13 @@ export function groupOf(action: ClusterAction): ActionGroup {
   return isFault(action.type) ? PROCESS_AND_LINK_FAULTS[action.type].needs : GROUPS[action.type];
 }
 
-export const groupsOf = (handlers: ActionHandlers): readonly ActionGroup[] => Object.keys(handlers) as ActionGroup[];
+export const groupsOf = (handlers: ActionHandlers): readonly ActionGroup[] =>
+  Object.keys(handlers) as ActionGroup[];
 
-/** Undefined if the action's group has no handler. The cast is safe because the action selects its handler. */
+/**
+ * Undefined if the action's group has no handler. The cast is safe because the action selects its
+ * handler.
+ */
 export function runHandler(
   handlers: ActionHandlers,
   action: ClusterAction,
@@ -48,5 +65,6 @@ export function runHandler(
 
 /** An action calls this after each wait, until it has begun to change something. */
 export function throwIfInterrupted(signal: AbortSignal | undefined): void {
-  if (signal?.aborted) throw new ClusterError('The command was interrupted, so nothing was changed.');
+  if (signal?.aborted)
+    throw new ClusterError('The command was interrupted, so nothing was changed.');
 }

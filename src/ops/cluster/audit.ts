@@ -1,4 +1,7 @@
-/** Collects what only `doctor` reads: each node's own check, the credentials that it accepts, and what the operator's folder expects. */
+/**
+ * Collects what only `doctor` reads: each node's own check, the credentials that it accepts, and
+ * what the operator's folder expects.
+ */
 import type { NodeId } from '../../base/brand.ts';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
@@ -15,7 +18,11 @@ import { describeTcpReachability, parseUrlHostAndPort } from './connection-steps
 import type { BlockedPort, ClusterAudit, ClusterStatus, ObservedNode, OwnNode } from './driver.ts';
 import { clusterFilePaths } from './files/directory.ts';
 import { readFolderSettings } from './files/folder-settings.ts';
-import { operatorFolderPaths as paths, readConnectionConfig, readOperatorFile } from './files/operator-folder.ts';
+import {
+  operatorFolderPaths as paths,
+  readConnectionConfig,
+  readOperatorFile,
+} from './files/operator-folder.ts';
 import { loadTokenFile, TOKEN_KINDS } from './files/token-files.ts';
 import { readCurrentMemory } from './launch/failed-start.ts';
 import { findMissingConfig } from './launch/lost-files.ts';
@@ -29,12 +36,15 @@ export async function auditCluster(
   timeoutMs: number,
   ownNode?: OwnNode,
 ): Promise<ClusterAudit> {
-  const answering = cluster.nodes.filter(({ silence, state, unknown }) => state === 'up' && (silence ?? unknown) === undefined);
+  const answering = cluster.nodes.filter(
+    ({ silence, state, unknown }) => state === 'up' && (silence ?? unknown) === undefined,
+  );
   const credentials = new Map<NodeId, readonly CredentialFingerprint[]>();
   const hostNames = new Map<NodeId, readonly string[]>();
   const errors = new Map<NodeId, RpcError['kind']>();
   const checks = new Map<NodeId, NodeCheck>();
-  const resolving = cluster.dir === null ? resolveNames(cluster.nodes.map(({ url }) => url)) : undefined;
+  const resolving =
+    cluster.dir === null ? resolveNames(cluster.nodes.map(({ url }) => url)) : undefined;
   const dialling = Promise.all(answering.map((node) => dialEtcdPort(node, timeoutMs / 2)));
   await Promise.all(
     answering.map(async ({ id }) => {
@@ -43,7 +53,8 @@ export async function auditCluster(
         errors.set(id, response.kind);
         return;
       }
-      const limited = response.limitedTokens?.map((token) => ({ ...token, kind: 'limited' as const })) ?? [];
+      const limited =
+        response.limitedTokens?.map((token) => ({ ...token, kind: 'limited' as const })) ?? [];
       credentials.set(id, [...response.credentials, ...limited]);
       if (response.hostNames !== undefined) hostNames.set(id, response.hostNames);
       const check = await ask(admin, id, 'node.check', timeoutMs);
@@ -51,25 +62,44 @@ export async function auditCluster(
     }),
   );
   for (const { id, state } of cluster.nodes.filter((node) => !answering.includes(node))) {
-    if (cluster.dir !== null) checks.set(id, await checkFromOutside(clusterFilePaths.config(cluster.dir, id), state));
+    if (cluster.dir !== null)
+      checks.set(id, await checkFromOutside(clusterFilePaths.config(cluster.dir, id), state));
     else if (id === ownNode?.id) checks.set(id, await checkFromOutside(ownNode.configFile, state));
   }
   for (const [id, check] of checks) {
     const missing = cluster.dir === null ? null : findMissingConfig(cluster.dir, id);
     if (missing !== null) checks.set(id, { ...check, problems: [missing] });
   }
-  const found = { checks, credentials, errors, names: await resolving, blockedEtcdPorts: (await dialling).flat() };
+  const found = {
+    checks,
+    credentials,
+    errors,
+    names: await resolving,
+    blockedEtcdPorts: (await dialling).flat(),
+  };
   if (cluster.dir !== null && (await readCurrentMemory(cluster.dir).catch(() => [])).length > 0)
     return { ...found, hasSavedMemory: true };
   const dir = cluster.operatorDir;
   if (dir === undefined) return found;
   const statuses = answering.flatMap(({ status }) => status ?? []);
-  const { adopted, hostNames: wanted, settings } = await readFolderSettings(dir, await readConnectionConfig(dir), statuses);
-  const folder = { adopted, settings, hostNames: wanted, credentials: await readFolderCredentials(dir) };
+  const {
+    adopted,
+    hostNames: wanted,
+    settings,
+  } = await readFolderSettings(dir, await readConnectionConfig(dir), statuses);
+  const folder = {
+    adopted,
+    settings,
+    hostNames: wanted,
+    credentials: await readFolderCredentials(dir),
+  };
   return { ...found, hostNames, folder };
 }
 
-/** Behind a forwarded port, no address of a node works from here, which says nothing about its clients. */
+/**
+ * Behind a forwarded port, no address of a node works from here, which says nothing about its
+ * clients.
+ */
 async function dialEtcdPort(
   { id, route, status, url: ownUrl }: ObservedNode,
   timeoutMs: number,
@@ -85,12 +115,16 @@ async function dialEtcdPort(
 }
 
 /** A node that does not answer cannot check itself, but its files are on this machine. */
-async function checkFromOutside(configFile: string, state: ObservedNode['state']): Promise<NodeCheck> {
+async function checkFromOutside(
+  configFile: string,
+  state: ObservedNode['state'],
+): Promise<NodeCheck> {
   const { loaded, problems: found } = await checkNextStart(configFile);
   // A paused node holds its own port. The check cannot know that if the lock file is gone.
   const problems = found.filter(({ topic }) => state !== 'paused' || topic !== 'address');
   const fatal = loaded === null ? undefined : readRuns(loaded.dataDir).lastFatal;
-  const errors = fatal === undefined ? [] : [{ agoMs: Math.max(0, Date.now() - fatal.time), text: fatal.error }];
+  const errors =
+    fatal === undefined ? [] : [{ agoMs: Math.max(0, Date.now() - fatal.time), text: fatal.error }];
   return { problems, names: [], errors };
 }
 
@@ -111,7 +145,9 @@ async function ask<Method extends 'node.check' | 'node.credentials'>(
   }
 }
 
-/** Leaves out a file that is missing or damaged. The nodes are then compared only with each other. */
+/**
+ * Leaves out a file that is missing or damaged. The nodes are then compared only with each other.
+ */
 async function readFolderCredentials(dir: string): Promise<readonly CredentialFingerprint[]> {
   const files = await Promise.allSettled([
     ...TOKEN_KINDS.map(async (kind) => fingerprintTokens((await loadTokenFile(dir, kind)).tokens)),

@@ -1,4 +1,7 @@
-/** Calls one node, once: the node does not forward the call, and nothing is retried. This is how `at` sends a command. */
+/**
+ * Calls one node, once: the node does not forward the call, and nothing is retried. This is how
+ * `at` sends a command.
+ */
 
 import type { Clock } from '../../base/clock.ts';
 import { RpcError } from '../../base/errors.ts';
@@ -15,7 +18,10 @@ export interface CallTarget extends Pick<NodeDialOptions, 'url' | 'token'> {
   readonly clusterId?: string | undefined;
 }
 
-/** Adds the deadline to the parameters of a method that takes one, and turns forwarding off unless they ask for it. */
+/**
+ * Adds the deadline to the parameters of a method that takes one, and turns forwarding off unless
+ * they ask for it.
+ */
 function directParams(method: RpcMethodName, params: unknown, deadlineMs: number): object {
   if (routeOf(method) === 'node') return params as object;
   return {
@@ -25,19 +31,40 @@ function directParams(method: RpcMethodName, params: unknown, deadlineMs: number
   };
 }
 
-/** Uses a new connection. If connecting fails, nothing was executed; after that, a lost response is an unknown outcome. */
-export function callOnce(dial: NodeDialer, clock: Pick<Clock, 'now'>, { url, token, ca = null, clusterId }: CallTarget): Call {
+/**
+ * Uses a new connection. If connecting fails, nothing was executed; after that, a lost response is
+ * an unknown outcome.
+ */
+export function callOnce(
+  dial: NodeDialer,
+  clock: Pick<Clock, 'now'>,
+  { url, token, ca = null, clusterId }: CallTarget,
+): Call {
   return async (method, params, { deadlineMs = LIMITS.requestDeadlineMs, signal }) => {
     const until = clock.now() + deadlineMs;
-    const connection = await dial({ url, token, ca, timeoutMs: deadlineMs, onNotification: () => {}, onClose: () => {} });
+    const connection = await dial({
+      url,
+      token,
+      ca,
+      timeoutMs: deadlineMs,
+      onNotification: () => {},
+      onClose: () => {},
+    });
     const close = (): void => connection.close();
     signal?.addEventListener('abort', close);
     try {
-      if (signal?.aborted) throw new RpcError('NO_QUORUM', { detail: 'Cancelled; nothing was sent.' });
+      if (signal?.aborted)
+        throw new RpcError('NO_QUORUM', { detail: 'Cancelled; nothing was sent.' });
       if (clusterId !== undefined && (connection.clusterId ?? clusterId) !== clusterId)
-        throw new RpcError('FORBIDDEN', { detail: `${url} belongs to another cluster.`, reason: 'other-cluster' });
+        throw new RpcError('FORBIDDEN', {
+          detail: `${url} belongs to another cluster.`,
+          reason: 'other-cluster',
+        });
       const leftMs = Math.max(1, Math.floor(until - clock.now()));
-      return parseRpcResult(method, await connection.request(method, directParams(method, params, leftMs), leftMs));
+      return parseRpcResult(
+        method,
+        await connection.request(method, directParams(method, params, leftMs), leftMs),
+      );
     } finally {
       signal?.removeEventListener('abort', close);
       close();

@@ -7,7 +7,14 @@ import { dialNode } from '../../client/dial.ts';
 import { describeConnectError } from '../../store/net/connect-problem.ts';
 import { parseRpcResult } from '../../store/wire/check.ts';
 
-export type ConnectionCheckStepName = 'address' | 'connection' | 'certificate' | 'version' | 'token' | 'login' | 'node';
+export type ConnectionCheckStepName =
+  | 'address'
+  | 'connection'
+  | 'certificate'
+  | 'version'
+  | 'token'
+  | 'login'
+  | 'node';
 
 export interface ConnectionCheckResult {
   readonly step: ConnectionCheckStepName;
@@ -18,7 +25,10 @@ export interface ConnectionCheckResult {
 export interface ConnectionCheckTarget {
   readonly url: string;
   readonly token: string;
-  /** Certificate authority that must have signed the tested node's certificate, as PEM text. Null: Node's default authorities. */
+  /**
+   * Certificate authority that must have signed the tested node's certificate, as PEM text. Null:
+   * Node's default authorities.
+   */
   readonly ca: string | null;
   readonly timeoutMs: number;
 }
@@ -27,14 +37,21 @@ const DAY_MS = 86_400_000;
 
 export type ConnectionCheckStep = readonly [ConnectionCheckStepName, () => Promise<string>];
 
-/** Tests the connection to a node step by step, from the address to the access token, up to the first failure. Never rejects. */
-export async function diagnoseConnection(target: ConnectionCheckTarget): Promise<readonly ConnectionCheckResult[]> {
+/**
+ * Tests the connection to a node step by step, from the address to the access token, up to the
+ * first failure. Never rejects.
+ */
+export async function diagnoseConnection(
+  target: ConnectionCheckTarget,
+): Promise<readonly ConnectionCheckResult[]> {
   const at = parseUrlHostAndPort(target.url, target.timeoutMs);
   const trust = target.ca === null ? {} : { ca: target.ca };
   const checks: readonly ConnectionCheckStep[] = [
     ['address', () => describeHostNameResolution(at.host)],
     ['connection', () => describeTcpReachability(at)],
-    ...(target.url.startsWith('wss:') ? [['certificate', () => describeServerCertificate(at, trust)] as const] : []),
+    ...(target.url.startsWith('wss:')
+      ? [['certificate', () => describeServerCertificate(at, trust)] as const]
+      : []),
     ['token', () => presentToken(target)],
     ['node', () => queryNode(target)],
   ];
@@ -69,7 +86,11 @@ export interface HostAndPort {
 export function parseUrlHostAndPort(url: string, timeoutMs: number): HostAndPort {
   const { hostname, port, protocol } = new URL(url);
   const isSecure = protocol === 'wss:' || protocol === 'https:';
-  return { host: hostname.replace(/^\[|\]$/g, ''), port: Number(port) || (isSecure ? 443 : 80), timeoutMs };
+  return {
+    host: hostname.replace(/^\[|\]$/g, ''),
+    port: Number(port) || (isSecure ? 443 : 80),
+    timeoutMs,
+  };
 }
 
 export async function describeHostNameResolution(host: string): Promise<string> {
@@ -77,10 +98,19 @@ export async function describeHostNameResolution(host: string): Promise<string> 
   return address === host ? `${host} is an address` : `${host} is ${address}`;
 }
 
-/** Waits until a socket is connected: resolves with it when it emits `event`; rejects on a socket error or after `timeoutMs`. */
-function waitForConnection<S extends Socket>(socket: S, event: string, { host, port, timeoutMs }: HostAndPort): Promise<S> {
+/**
+ * Waits until a socket is connected: resolves with it when it emits `event`; rejects on a socket
+ * error or after `timeoutMs`.
+ */
+function waitForConnection<S extends Socket>(
+  socket: S,
+  event: string,
+  { host, port, timeoutMs }: HostAndPort,
+): Promise<S> {
   return new Promise((resolve, reject) => {
-    socket.setTimeout(timeoutMs, () => socket.destroy(new Error(`no answer from ${host}:${port} within ${timeoutMs} ms`)));
+    socket.setTimeout(timeoutMs, () =>
+      socket.destroy(new Error(`no answer from ${host}:${port} within ${timeoutMs} ms`)),
+    );
     socket.once('error', reject);
     socket.once(event, () => resolve(socket));
   });
@@ -88,7 +118,11 @@ function waitForConnection<S extends Socket>(socket: S, event: string, { host, p
 
 export async function describeTcpReachability(at: HostAndPort): Promise<string> {
   const startedAt = performance.now();
-  const socket = await waitForConnection(connectTcp({ host: at.host, port: at.port }), 'connect', at);
+  const socket = await waitForConnection(
+    connectTcp({ host: at.host, port: at.port }),
+    'connect',
+    at,
+  );
   socket.destroy();
   return `${at.host}:${at.port} accepts connections (${(performance.now() - startedAt).toFixed(1)} ms)`;
 }
@@ -96,10 +130,13 @@ export async function describeTcpReachability(at: HostAndPort): Promise<string> 
 /** `tls` has the authority to trust, and a client certificate if the server requires one. */
 export async function describeServerCertificate(
   at: HostAndPort,
-  tls: Pick<ConnectionOptions, 'ca' | 'cert' | 'key' | 'allowPartialTrustChain' | 'rejectUnauthorized'>,
+  tls: Pick<
+    ConnectionOptions,
+    'ca' | 'cert' | 'key' | 'allowPartialTrustChain' | 'rejectUnauthorized'
+  >,
 ): Promise<string> {
-  // This TLS check ignores the name in the node's certificate, which may be the node's name instead of its address. The later
-  // step "token" checks the name.
+  // This TLS check ignores the name in the node's certificate, which may be the node's name instead
+  // of its address. The later step "token" checks the name.
   const options = { host: at.host, port: at.port, ...tls, checkServerIdentity: () => undefined };
   const socket: TLSSocket = await waitForConnection(connectTls(options), 'secureConnect', at);
   const { subjectaltname = 'no names', valid_to } = socket.getPeerCertificate();
@@ -110,15 +147,32 @@ export async function describeServerCertificate(
 }
 
 async function presentToken({ url, token, ca, timeoutMs }: ConnectionCheckTarget): Promise<string> {
-  const connection = await dialNode({ url, token, ca, timeoutMs, onNotification: () => {}, onClose: () => {} });
+  const connection = await dialNode({
+    url,
+    token,
+    ca,
+    timeoutMs,
+    onNotification: () => {},
+    onClose: () => {},
+  });
   connection.close();
   return 'the token is accepted';
 }
 
 async function queryNode({ url, token, ca, timeoutMs }: ConnectionCheckTarget): Promise<string> {
-  const connection = await dialNode({ url, token, ca, timeoutMs, onNotification: () => {}, onClose: () => {} });
+  const connection = await dialNode({
+    url,
+    token,
+    ca,
+    timeoutMs,
+    onNotification: () => {},
+    onClose: () => {},
+  });
   try {
-    const status = parseRpcResult('node.status', await connection.request('node.status', {}, timeoutMs));
+    const status = parseRpcResult(
+      'node.status',
+      await connection.request('node.status', {}, timeoutMs),
+    );
     const leader = status.leader === null ? 'it knows no leader' : `${status.leader} leads`;
     return `${status.id} of cluster ${status.cluster}: ${leader}`;
   } finally {

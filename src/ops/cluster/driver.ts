@@ -1,13 +1,18 @@
 /**
- * The interface through which the console and the commands use a cluster. `ClusterDriver`, at the end of this file, has a few
- * required parts and many optional ones. Callers check whether a part is present, never which engine the cluster runs.
+ * The interface through which the console and the commands use a cluster. `ClusterDriver`, at the
+ * end of this file, has a few required parts and many optional ones. Callers check whether a part
+ * is present, never which engine the cluster runs.
  */
 
 import type { LogIndex, NodeId, Term, WallClockTime } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
 import type { LinearizabilityReport } from '../../check/linearizability-checker.ts';
 import type { KvClient, PutOrDeleteEvent, ReadOptions, Written } from '../../client/kv-client.ts';
-import type { ClusterFaultKind, FaultAction, LastingFaultAction } from '../../store/fault/cluster-faults.ts';
+import type {
+  ClusterFaultKind,
+  FaultAction,
+  LastingFaultAction,
+} from '../../store/fault/cluster-faults.ts';
 import type { NamedRules } from '../../store/net/access/key-rights.ts';
 import type { ClientSummary, CredentialFingerprint } from '../../store/net/api/service.ts';
 import type { ClusterInvariantDescription } from '../../store/raft/invariants/invariant-list.ts';
@@ -27,15 +32,22 @@ import type { TraceTap } from './trace/trace-tap.ts';
 
 export type NodeProcessState = 'up' | 'down' | 'paused';
 
-/** `allocatedBytes` is the size on disk, which includes deleted data until the file is defragmented. */
+/**
+ * `allocatedBytes` is the size on disk, which includes deleted data until the file is defragmented.
+ */
 export interface DatabaseSize {
   readonly usedBytes: number;
   readonly allocatedBytes: number;
-  /** Maximum size of the node's database in bytes, beyond which writes are refused; null if unknown. */
+  /**
+   * Maximum size of the node's database in bytes, beyond which writes are refused; null if unknown.
+   */
   readonly quotaBytes: number | null;
 }
 
-/** `no-space`: the database has reached the quota, and writes are refused until the alarm is disarmed. */
+/**
+ * `no-space`: the database has reached the quota, and writes are refused until the alarm is
+ * disarmed.
+ */
 export type EtcdMemberAlarm = 'no-space' | 'corrupt';
 
 export interface EtcdAlarm {
@@ -45,7 +57,10 @@ export interface EtcdAlarm {
 }
 
 export interface DataComparison {
-  /** Nodes with the same data, the largest group first. `data` says what they have: `hash 7 at revision 9`. */
+  /**
+   * Nodes with the same data, the largest group first. `data` says what they have:
+   * `hash 7 at revision 9`.
+   */
   readonly groups: readonly { readonly nodes: readonly NodeId[]; readonly data: string }[];
   readonly skipped: readonly { readonly node: NodeId; readonly reason: string }[];
 }
@@ -90,10 +105,16 @@ export interface NodeRoute {
   readonly directFailure?: string | undefined;
 }
 
-/** A node as this program sees it. `status` is its latest response, which is kept when the node is gone. */
+/**
+ * A node as this program sees it. `status` is its latest response, which is kept when the node is
+ * gone.
+ */
 export interface ObservedNode {
   readonly id: NodeId;
-  /** Other names that select the node in commands. An etcd member has its full name first, and then its id. */
+  /**
+   * Other names that select the node in commands. An etcd member has its full name first, and then
+   * its id.
+   */
   readonly names?: readonly string[] | undefined;
   readonly url: string;
   readonly pid: number | null;
@@ -101,16 +122,28 @@ export interface ObservedNode {
   /** Whether a command has stopped the node, so that it is expected to be down. */
   readonly isStopped?: boolean;
   readonly status: MemberStatus | null;
-  /** When the newest data from the node arrived, as `performance.now()`; null if there never was any. */
+  /**
+   * When the newest data from the node arrived, as `performance.now()`; null if there never was
+   * any.
+   */
   readonly seenAt: number | null;
-  /** Whether the node of a past moment won an election after its last status. No commit of its term is known then. */
+  /**
+   * Whether the node of a past moment won an election after its last status. No commit of its term
+   * is known then.
+   */
   readonly hasJustWon?: true;
   /** Size of the node's database file; absent if the database engine has none. */
   readonly database?: DatabaseSize | undefined;
   readonly alarms?: readonly EtcdMemberAlarm[] | undefined;
-  /** Why the node does not respond, as a clause of a sentence; absent if its process shows the reason. */
+  /**
+   * Why the node does not respond, as a clause of a sentence; absent if its process shows the
+   * reason.
+   */
   readonly silence?: string | undefined;
-  /** Why this program cannot tell whether the node runs or serves, as a clause. The node then counts as neither up nor down. */
+  /**
+   * Why this program cannot tell whether the node runs or serves, as a clause. The node then counts
+   * as neither up nor down.
+   */
   readonly unknown?: string | undefined;
   /** The error with which the process of a node on this machine ended, from its log. */
   readonly exitReason?: string | undefined;
@@ -126,17 +159,28 @@ export interface ClusterAudit {
   readonly errors: ReadonlyMap<NodeId, ErrorKind>;
   /** The `hostNames` that each node runs with. Releases up to 0.4.0 do not report them. */
   readonly hostNames?: ReadonlyMap<NodeId, readonly string[]>;
-  /** The checks that running nodes report, since release 0.6.0. This program checks a silent node on this machine itself. */
+  /**
+   * The checks that running nodes report, since release 0.6.0. This program checks a silent node on
+   * this machine itself.
+   */
   readonly checks?: ReadonlyMap<NodeId, NodeCheck>;
   /** The members' host names, as this machine resolves them; absent for a local cluster. */
   readonly names?: readonly ResolvedName[] | undefined;
-  /** The nodes at the given URLs that have halted because their cluster was replaced. They need not be members. */
+  /**
+   * The nodes at the given URLs that have halted because their cluster was replaced. They need not
+   * be members.
+   */
   readonly replacedNodes?: readonly ReplacedNode[] | undefined;
-  /** Whether the cluster is stopped, and the stop has left the memory of its nodes for `recover`. */
+  /**
+   * Whether the cluster is stopped, and the stop has left the memory of its nodes for `recover`.
+   */
   readonly hasSavedMemory?: boolean;
   /** The nodes whose own port this machine reaches, but not their port for etcd's API. */
   readonly blockedEtcdPorts?: readonly BlockedPort[];
-  /** The settings that the operator's folder expects. `adopted` names those that its next update takes from the nodes. */
+  /**
+   * The settings that the operator's folder expects. `adopted` names those that its next update
+   * takes from the nodes.
+   */
   readonly folder?: {
     readonly settings: ClusterSettings;
     readonly adopted: readonly (keyof ClusterSettings)[];
@@ -167,19 +211,27 @@ export interface OwnNode {
 export interface StoredFault {
   readonly id: number;
   readonly kind: ClusterFaultKind;
-  /** The command that injects the fault, as a user would type it: `isolate n2`, `link n1 n5 --drop 1`. */
+  /**
+   * The command that injects the fault, as a user would type it: `isolate n2`,
+   * `link n1 n5 --drop 1`.
+   */
   readonly command: string;
   readonly nodes: readonly NodeId[];
   /** When the fault was injected, in wall-clock milliseconds since 1970. */
   readonly since: number;
   readonly until: number | null;
-  /** Owner of the fault: `cli`, or the id of the console that injected it. A console's faults are healed when it ends. */
+  /**
+   * Owner of the fault: `cli`, or the id of the console that injected it. A console's faults are
+   * healed when it ends.
+   */
   readonly owner: string;
   /** The previous setting of a changed link fault, which `undo` restores. */
   readonly former?: Pick<StoredFault, 'command' | 'until'> | undefined;
 }
 
-/** An injected fault that is active until it is healed or expires. `parseStoredFault` creates it. */
+/**
+ * An injected fault that is active until it is healed or expires. `parseStoredFault` creates it.
+ */
 export interface ActiveFault extends StoredFault {
   readonly action: LastingFaultAction;
   /** The shortest command for this fault, which people see: `cut n1 n5`. */
@@ -187,21 +239,35 @@ export interface ActiveFault extends StoredFault {
   readonly formerAction?: LastingFaultAction;
   /** How many replies a `lose-reply` with a count has lost so far. Recordings do not have it. */
   readonly lostReplies?: number;
-  /** The latest of the writes whose replies it has lost, oldest first: `put orders/7 by billing`. */
+  /**
+   * The latest of the writes whose replies it has lost, oldest first: `put orders/7 by billing`.
+   */
   readonly hits?: readonly string[];
 }
 
-/** `start` is the first start of a new member. `freeze` is a pause from outside, which this program has seen. */
+/**
+ * `start` is the first start of a new member. `freeze` is a pause from outside, which this program
+ * has seen.
+ */
 export type BriefFaultVerb = 'stall' | 'rot' | 'restart' | 'start' | 'freeze';
 
-/** A fault that was healed, or one that needs no healing. `until` is its end, which is in the future during a stall. */
+/**
+ * A fault that was healed, or one that needs no healing. `until` is its end, which is in the future
+ * during a stall.
+ */
 export interface EndedFault extends ActiveFault {
   readonly until: number;
-  /** The verb of a fault that was never active. Files do not store it, since released programs refuse unknown fields. */
+  /**
+   * The verb of a fault that was never active. Files do not store it, since released programs
+   * refuse unknown fields.
+   */
   readonly verb?: BriefFaultVerb;
 }
 
-/** The latest known status of the whole cluster. A new object is created only when something has changed. */
+/**
+ * The latest known status of the whole cluster. A new object is created only when something has
+ * changed.
+ */
 export interface ClusterStatus {
   readonly name: string;
   /** Folder of the cluster; null if it is known only by its URLs. */
@@ -225,7 +291,10 @@ export interface ClusterStatus {
   readonly electionMs?: number | undefined;
   readonly polling?: StatusPollingLoad | undefined;
   readonly databases?: EtcdDatabasesStatus | undefined;
-  /** Whether another cluster has taken this one's place, as after `recover`. The driver does not follow it. */
+  /**
+   * Whether another cluster has taken this one's place, as after `recover`. The driver does not
+   * follow it.
+   */
   readonly isReplaced?: boolean;
   /** Whether the user has turned off the verification of the nodes' certificates. */
   readonly isUnverified?: boolean;
@@ -236,17 +305,25 @@ export interface InvariantCheckResult extends ClusterInvariantDescription {
   readonly state: 'holds' | 'broken' | 'not-yet';
   readonly checked: number;
   readonly lastAt: WallClockTime | null;
-  /** The first violation, if any. It may contain characters from peers: escape it before drawing. */
+  /**
+   * The first violation, if any. It may contain characters from peers: escape it before drawing.
+   */
   readonly detail: string | null;
 }
 
-/** The entries that were compared one by one between nodes. Skipped ones are checked only through state hashes. */
+/**
+ * The entries that were compared one by one between nodes. Skipped ones are checked only through
+ * state hashes.
+ */
 export interface ComparedLogRange {
   readonly from: number;
   readonly to: number;
   /** Committed entries that were not read yet, on the node with the largest backlog. */
   readonly behind: number;
-  /** Number of log entries that were never compared between the nodes, since the log grew faster than it was read. */
+  /**
+   * Number of log entries that were never compared between the nodes, since the log grew faster
+   * than it was read.
+   */
   readonly skipped: number;
 }
 
@@ -255,16 +332,30 @@ export interface LinearizabilityStatus {
   readonly verdict: 'none' | 'linearizable' | 'not-linearizable' | 'gave-up';
   readonly checked: number;
   readonly waiting: number;
-  /** Number of operations that are never checked for linearizability, since the buffer was full or the search gave up. */
+  /**
+   * Number of operations that are never checked for linearizability, since the buffer was full or
+   * the search gave up.
+   */
   readonly leftOut: number;
-  /** Number of this program's operations with an unknown outcome, for example since the response was lost. */
+  /**
+   * Number of this program's operations with an unknown outcome, for example since the response was
+   * lost.
+   */
   readonly unknown: number;
   readonly lastAt: WallClockTime | null;
-  /** Describes the linearizability violation in one sentence; null if there is none. Its keys and values are not escaped. */
+  /**
+   * Describes the linearizability violation in one sentence; null if there is none. Its keys and
+   * values are not escaped.
+   */
   readonly detail: string | null;
-  /** A report on the operations that violate linearizability, for drawing; null if there are none. */
+  /**
+   * A report on the operations that violate linearizability, for drawing; null if there are none.
+   */
   readonly culprit: LinearizabilityReport | null;
-  /** The drawn text of the linearizability report. Recordings hold only this text, not the report itself. */
+  /**
+   * The drawn text of the linearizability report. Recordings hold only this text, not the report
+   * itself.
+   */
   readonly drawn?: readonly string[];
 }
 
@@ -275,9 +366,21 @@ export interface SafetyChecks {
   readonly traffic: LinearizabilityStatus;
 }
 
-export type ClusterEventKind = 'role' | 'election' | 'vote' | 'log' | 'process' | 'fault' | 'request' | 'command' | 'note';
+export type ClusterEventKind =
+  | 'role'
+  | 'election'
+  | 'vote'
+  | 'log'
+  | 'process'
+  | 'fault'
+  | 'request'
+  | 'command'
+  | 'note';
 
-/** An event of the cluster, described as text. `text` may contain characters from peers and keys: escape it before drawing. */
+/**
+ * An event of the cluster, described as text. `text` may contain characters from peers and keys:
+ * escape it before drawing.
+ */
 export interface ClusterEvent {
   readonly seq: number;
   /** When the event happened, in wall-clock milliseconds since 1970. */
@@ -286,11 +389,20 @@ export interface ClusterEvent {
   readonly kind: ClusterEventKind;
   readonly severity: 'info' | 'warn' | 'error';
   readonly text: string;
-  /** Id of the fault that this event reports, which the command `heal` accepts; null for other events. */
+  /**
+   * Id of the fault that this event reports, which the command `heal` accepts; null for other
+   * events.
+   */
   readonly fault: number | null;
-  /** The type of the `ClusterAction` that a fault or a command stands for. Older recordings have only the text. */
+  /**
+   * The type of the `ClusterAction` that a fault or a command stands for. Older recordings have
+   * only the text.
+   */
   readonly action?: string | undefined;
-  /** The Raft event that `text` describes, if a node reported one. Longer explanations for the user are derived from it. */
+  /**
+   * The Raft event that `text` describes, if a node reported one. Longer explanations for the user
+   * are derived from it.
+   */
   readonly raft?: RaftEvent;
 }
 
@@ -301,7 +413,9 @@ export type RepairAction =
   | { readonly type: 'restart' | 'resume'; readonly nodes: readonly NodeId[] }
   /** Heals the active fault with the id `fault`, or all active faults with null. */
   | { readonly type: 'heal'; readonly fault: number | null }
-  /** Heals the newest active fault, or restores its previous setting if it is a changed link fault. */
+  /**
+   * Heals the newest active fault, or restores its previous setting if it is a changed link fault.
+   */
   | { readonly type: 'undo' };
 
 export type ClusterAction =
@@ -309,14 +423,23 @@ export type ClusterAction =
   | RepairAction
   | { readonly type: 'transfer'; readonly to: NodeId }
   | { readonly type: 'campaign'; readonly node: NodeId }
-  /** Replaces a node's data: moves the old data folder aside and lets the leader fill the node again. */
+  /**
+   * Replaces a node's data: moves the old data folder aside and lets the leader fill the node
+   * again.
+   */
   | { readonly type: 'refill'; readonly node: NodeId }
   /** Lifts the verdict that the disks of these nodes are out of date. */
   | { readonly type: 'trust'; readonly nodes: readonly NodeId[] }
   | MembershipChangeAction
-  /** Deletes all revisions of keys older than `revision`; null keeps only the newest revision of each key. */
+  /**
+   * Deletes all revisions of keys older than `revision`; null keeps only the newest revision of
+   * each key.
+   */
   | { readonly type: 'compact'; readonly revision: number | null }
-  /** Defragments the database files of these nodes one after the other, the leader last. A node does not respond meanwhile. */
+  /**
+   * Defragments the database files of these nodes one after the other, the leader last. A node does
+   * not respond meanwhile.
+   */
   | { readonly type: 'defragment'; readonly nodes: readonly NodeId[] }
   | { readonly type: 'disarm' }
   | { readonly type: 'stop' };
@@ -324,7 +447,10 @@ export type ClusterAction =
 /** Address of a new member; null for a free port on this machine. */
 export type NewMemberAddress = { readonly host: string; readonly port: number } | null;
 
-/** `force` allows a change after which writes may stop. `out` is the operator's folder, for the new member's files. */
+/**
+ * `force` allows a change after which writes may stop. `out` is the operator's folder, for the new
+ * member's files.
+ */
 export type MembershipChangeAction =
   /** Adds a member. `node` is its name; null selects the next free name. */
   | {
@@ -335,7 +461,12 @@ export type MembershipChangeAction =
       readonly staysLearner: boolean;
       readonly force: boolean;
     }
-  | { readonly type: 'remove-member'; readonly node: NodeId; readonly force: boolean; readonly out?: string | null }
+  | {
+      readonly type: 'remove-member';
+      readonly node: NodeId;
+      readonly force: boolean;
+      readonly out?: string | null;
+    }
   | { readonly type: 'promote-member'; readonly node: NodeId; readonly force: boolean }
   | {
       readonly type: 'update-member';
@@ -349,7 +480,10 @@ export function isMembershipChangeAction(action: ClusterAction): action is Membe
   return action.type.endsWith('-member');
 }
 
-/** The groups of actions that a driver may have a handler for, each with the actions that its handler takes. */
+/**
+ * The groups of actions that a driver may have a handler for, each with the actions that its
+ * handler takes.
+ */
 export interface ActionGroups extends Record<FaultGroup, FaultAction | RepairAction> {
   'transfer-leadership': Extract<ClusterAction, { type: 'transfer' }>;
   elections: Extract<ClusterAction, { type: 'campaign' }>;
@@ -385,11 +519,17 @@ export interface LastCopies {
   readonly notes: readonly string[];
   /** One sentence for each node that could not be asked or saved. */
   readonly failures: readonly string[];
-  /** Call it once the stop has ended or was given up, since writes wait until then. Resolves with the advice on how to continue. */
+  /**
+   * Call it once the stop has ended or was given up, since writes wait until then. Resolves with
+   * the advice on how to continue.
+   */
   readonly finish: () => Promise<readonly string[]>;
 }
 
-/** `text` is one line, such as `killed n2 (pid 4211)`. `fault` is the id of the fault that is active afterwards. */
+/**
+ * `text` is one line, such as `killed n2 (pid 4211)`. `fault` is the id of the fault that is active
+ * afterwards.
+ */
 export interface ClusterActionResult {
   readonly text: string;
   /** What people see instead of `text`, if that differs: it names a cut link as `cut n1 n2`. */
@@ -407,13 +547,23 @@ export interface KeyStorageUsageByPrefix {
   readonly rows: readonly {
     readonly prefix: string;
     readonly keys: number;
-    /** The size of the prefix's data; null if the engine would have to read all values to compute it. */
+    /**
+     * The size of the prefix's data; null if the engine would have to read all values to compute
+     * it.
+     */
     readonly bytes: number | null;
     readonly writes: number;
-    readonly writers: readonly { readonly session: number | null; readonly name: string | null; readonly writes: number }[];
+    readonly writers: readonly {
+      readonly session: number | null;
+      readonly name: string | null;
+      readonly writes: number;
+    }[];
   }[];
   readonly recentWrites: number;
-  /** Start of the period in which writes were counted: time of the oldest counted write, in milliseconds since 1970. */
+  /**
+   * Start of the period in which writes were counted: time of the oldest counted write, in
+   * milliseconds since 1970.
+   */
   readonly since: number | null;
 }
 
@@ -427,38 +577,64 @@ export interface ClientList {
   readonly clients: readonly ListedClient[];
   /** The nodes whose clients are missing. `reason` is a clause: `it is paused`. */
   readonly unlisted: readonly { readonly node: NodeId; readonly reason: string }[];
-  /** All leases of the cluster, including those whose client no node knows; absent if no node reports the number. */
+  /**
+   * All leases of the cluster, including those whose client no node knows; absent if no node
+   * reports the number.
+   */
   readonly leases?: number | undefined;
 }
 
-/** Write protection of a cluster driver. While `isOpen` is false, the driver refuses all writes and actions. */
+/**
+ * Write protection of a cluster driver. While `isOpen` is false, the driver refuses all writes and
+ * actions.
+ */
 export interface WriteProtection {
   readonly isOpen: boolean;
-  /** Why writes to this cluster cannot be enabled: its configuration makes it read-only. Null if they can be enabled. */
+  /**
+   * Why writes to this cluster cannot be enabled: its configuration makes it read-only. Null if
+   * they can be enabled.
+   */
   readonly pinned: string | null;
-  /** Enables or disables writes. Throws a ClusterError if the configuration forbids enabling them. */
+  /**
+   * Enables or disables writes. Throws a ClusterError if the configuration forbids enabling them.
+   */
   setOpen(on: boolean): void;
 }
 
 export interface MessageFeed {
   read(): MessageTrace;
-  /** Whether to trace all messages. At first only elections are traced, which costs the nodes nothing. */
+  /**
+   * Whether to trace all messages. At first only elections are traced, which costs the nodes
+   * nothing.
+   */
   setDetailed(isDetailed: boolean): void;
   stop(): void;
 }
 
 export interface DriverChecks {
-  /** The latest results of the checks of Raft's invariants and of linearizability; null while there are none. */
+  /**
+   * The latest results of the checks of Raft's invariants and of linearizability; null while there
+   * are none.
+   */
   status(): SafetyChecks | null;
   /** Calls `listener` when a check has a new verdict, not when only its counters grow. */
   onChange?(listener: () => void): () => void;
-  /** Reports a write that was acknowledged to another client, so that it is checked like the driver's own. */
+  /**
+   * Reports a write that was acknowledged to another client, so that it is checked like the
+   * driver's own.
+   */
   acknowledged?(written: Written): void;
 }
 
-/** The faults that an engine cannot have. Both functions return the reason, or null if the fault works. */
+/**
+ * The faults that an engine cannot have. Both functions return the reason, or null if the fault
+ * works.
+ */
 export interface FaultLimits {
-  /** Whether links are streams, which can be cut or delayed, but cannot drop or duplicate single messages. */
+  /**
+   * Whether links are streams, which can be cut or delayed, but cannot drop or duplicate single
+   * messages.
+   */
   readonly hasStreamLinks: boolean;
   explainKind(name: string): string | null;
   explainAction(action: ClusterAction): string | null;
@@ -476,7 +652,10 @@ export interface Dialect {
   readonly hasFreeMemberNames?: boolean;
   /** Whether the values of typed commands stay out of events and recordings. */
   readonly hidesValues?: boolean;
-  /** Whether a member cannot rejoin once its data is moved away. `refill` then has no manual steps to offer either. */
+  /**
+   * Whether a member cannot rejoin once its data is moved away. `refill` then has no manual steps
+   * to offer either.
+   */
   readonly cannotRefill?: boolean;
 }
 
@@ -486,10 +665,20 @@ export interface ReplayQuery {
   readonly last: number;
 }
 
-/** Passes the changes of these revisions to `onChange`, oldest first. Resolves with false if the newest ones have not arrived. */
-export type Replay = (query: ReplayQuery, options: ReadOptions, onChange: (event: PutOrDeleteEvent) => void) => Promise<boolean>;
+/**
+ * Passes the changes of these revisions to `onChange`, oldest first. Resolves with false if the
+ * newest ones have not arrived.
+ */
+export type Replay = (
+  query: ReplayQuery,
+  options: ReadOptions,
+  onChange: (event: PutOrDeleteEvent) => void,
+) => Promise<boolean>;
 
-/** Access to the snapshot file of an engine that has its own format. `backup` cannot read a single node of such an engine. */
+/**
+ * Access to the snapshot file of an engine that has its own format. `backup` cannot read a single
+ * node of such an engine.
+ */
 export interface EngineSnapshots {
   readonly engineName: string;
   /** Tells the user of `backup` how to load the file, and what a snapshot would add. */
@@ -498,58 +687,96 @@ export interface EngineSnapshots {
 }
 
 /**
- * A driver is a record: all members are own properties, and its functions do not need `this`. So `{ ...driver, kv }` is a driver
- * with one member replaced. A class that implements it uses arrow functions.
+ * A driver is a record: all members are own properties, and its functions do not need `this`. So
+ * `{ ...driver, kv }` is a driver with one member replaced. A class that implements it uses arrow
+ * functions.
  */
 export interface ClusterDriver {
   readonly kv: KvClient;
   readonly status: () => ClusterStatus;
-  /** Asks every node for its status once and resolves when all have answered or `timeoutMs` has passed. */
+  /**
+   * Asks every node for its status once and resolves when all have answered or `timeoutMs` has
+   * passed.
+   */
   readonly refresh: (timeoutMs: number) => Promise<void>;
-  /** Reads the members, processes and active faults of a cluster on this machine. Sends no request to a node. */
+  /**
+   * Reads the members, processes and active faults of a cluster on this machine. Sends no request
+   * to a node.
+   */
   readonly poll?: () => Promise<void>;
   /** Calls `listener` with each past event of the cluster in order, then with each new one. */
   readonly onEvent: (listener: (event: ClusterEvent) => void) => () => void;
   /** Executes an action. Rejects with the reason if the action is in none of `actionGroups`. */
   readonly act: (action: ClusterAction, options?: ActionOptions) => Promise<ClusterActionResult>;
-  /** Heals the faults that this driver injected, stops the nodes if it owns them, and closes all connections. */
+  /**
+   * Heals the faults that this driver injected, stops the nodes if it owns them, and closes all
+   * connections.
+   */
   readonly close: () => Promise<void>;
 
-  /** The keys as one node serves them: it forwards no request, and none is retried. It is absent if members always forward. */
+  /**
+   * The keys as one node serves them: it forwards no request, and none is retried. It is absent if
+   * members always forward.
+   */
   readonly kvAt?: ((node: NodeId) => KvClient) | undefined;
   /** The groups that `act` has a handler for. */
   readonly actionGroups?: readonly ActionGroup[];
   readonly faultLimits?: FaultLimits | undefined;
-  /** Whether a user's command that changes keys, members, the leader or the databases shows its effect and asks first. */
+  /**
+   * Whether a user's command that changes keys, members, the leader or the databases shows its
+   * effect and asks first.
+   */
   readonly confirmsChanges?: boolean;
-  /** The switch for read-only use, which the gate of the commands consults; absent if changes are always allowed. */
+  /**
+   * The switch for read-only use, which the gate of the commands consults; absent if changes are
+   * always allowed.
+   */
   readonly gate?: WriteProtection;
   readonly dialect?: Dialect;
-  /** Calls `listener` after changes, at most once per event-loop turn. Returns a function that unsubscribes. */
+  /**
+   * Calls `listener` after changes, at most once per event-loop turn. Returns a function that
+   * unsubscribes.
+   */
   readonly onStatus?: (listener: () => void) => () => void;
   readonly checks?: DriverChecks | undefined;
   /** Reads at most 256 rows of one node's log, starting at index `from`. */
   readonly logRows?: (node: NodeId, from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
   /** Starts to collect the Raft messages between the nodes. */
   readonly followMessages?: (onChange: () => void) => MessageFeed;
-  /** Passes all messages of one node to `tap`, in place of an earlier tap, while `followMessages` runs. Returns what stops it. */
+  /**
+   * Passes all messages of one node to `tap`, in place of an earlier tap, while `followMessages`
+   * runs. Returns what stops it.
+   */
   readonly tapMessages?: (node: NodeId, tap: TraceTap) => () => void;
   /** Returns how much is stored and written in the level of the key hierarchy below `prefix`. */
   readonly usage?: (prefix: string, options?: UsageOptions) => Promise<KeyStorageUsageByPrefix>;
-  /** Reads past changes of keys. Only an engine whose watches do not report their progress needs it. */
+  /**
+   * Reads past changes of keys. Only an engine whose watches do not report their progress needs it.
+   */
   readonly replay?: Replay;
   readonly clients?: () => Promise<ClientList>;
   /** Asks each node that answers for its credentials, with the admin token. */
   readonly audit?: (timeoutMs: number) => Promise<ClusterAudit>;
-  /** Compares the data of the running nodes, and puts the result into the status. It is absent if the nodes compare it. */
+  /**
+   * Compares the data of the running nodes, and puts the result into the status. It is absent if
+   * the nodes compare it.
+   */
   readonly compareData?: (signal: AbortSignal) => Promise<void>;
   readonly snapshots?: EngineSnapshots;
-  /** Whether the operator's folder knows this node. After an interrupted `member remove`, the cluster does not. */
+  /**
+   * Whether the operator's folder knows this node. After an interrupted `member remove`, the
+   * cluster does not.
+   */
   readonly hasFolderOf?: (node: string) => boolean;
   /** Whether this program launched the nodes, and will stop them when the driver closes. */
   readonly ownsNodes?: () => boolean;
-  /** Saves data that these nodes (null: all) have only in memory, before a stop. Only a local cluster of this store has it. */
-  readonly saveLastCopies?: ((nodes: readonly NodeId[] | null, signal?: AbortSignal) => Promise<LastCopies>) | undefined;
+  /**
+   * Saves data that these nodes (null: all) have only in memory, before a stop. Only a local
+   * cluster of this store has it.
+   */
+  readonly saveLastCopies?:
+    | ((nodes: readonly NodeId[] | null, signal?: AbortSignal) => Promise<LastCopies>)
+    | undefined;
   /** Makes the driver leave the nodes running when it closes. */
   readonly detach?: (() => void) | undefined;
   /** The debugger of a cluster whose time the user controls. */
@@ -557,9 +784,17 @@ export interface ClusterDriver {
 }
 
 /** The name of a part that a command or a key may need. */
-export type DriverCapability = ActionGroup | 'stream-links' | 'confirmed-changes' | 'virtual-time' | 'detach';
+export type DriverCapability =
+  | ActionGroup
+  | 'stream-links'
+  | 'confirmed-changes'
+  | 'virtual-time'
+  | 'detach';
 
-/** Names the parts that a driver has, for code that holds only data: the console's state and the list of commands. */
+/**
+ * Names the parts that a driver has, for code that holds only data: the console's state and the
+ * list of commands.
+ */
 export function capabilitiesOf(driver: ClusterDriver): ReadonlySet<DriverCapability> {
   const names = new Set<DriverCapability>(driver.actionGroups);
   if (driver.faultLimits?.hasStreamLinks) names.add('stream-links');

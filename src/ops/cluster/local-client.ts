@@ -11,8 +11,8 @@ import type { ClusterConfig } from './files/file-schemas.ts';
 import { findNodeProcess } from './processes/processes.ts';
 
 /**
- * Connects only to nodes that serve the data in `dir`, at the first call. The role `admin` may administer. Faults of clients do
- * not affect it.
+ * Connects only to nodes that serve the data in `dir`, at the first call. The role `admin` may
+ * administer. Faults of clients do not affect it.
  */
 export async function createLocalClusterClient(
   dir: string,
@@ -20,7 +20,10 @@ export async function createLocalClusterClient(
   role: 'client' | 'admin',
 ): Promise<ClusterClient> {
   const options = await loadClientOptions(dir, config, role);
-  return new ClusterClient({ ...options, dial: asOperator(options.dial, await readAccessToken(dir, 'admin')) });
+  return new ClusterClient({
+    ...options,
+    dial: asOperator(options.dial, await readAccessToken(dir, 'admin')),
+  });
 }
 
 export async function loadClientOptions(
@@ -36,7 +39,9 @@ export async function loadClientOptions(
   };
 }
 
-/** Checks that a node serves the data in `dir`: a copy of the cluster has the same ports and tokens. */
+/**
+ * Checks that a node serves the data in `dir`: a copy of the cluster has the same ports and tokens.
+ */
 function dialOwn(dir: string, config: ClusterConfig): NodeDialer {
   const ids = new Map(config.nodes.map(({ id, url }) => [new URL(url).host, id]));
   return async (request) => {
@@ -47,13 +52,24 @@ function dialOwn(dir: string, config: ClusterConfig): NodeDialer {
       }
       return await dialNode(request);
     } catch (error) {
-      throw (error instanceof RpcError && error.kind === 'NO_QUORUM' && (await explainLoss(dir, config))) || error;
+      throw (
+        (error instanceof RpcError &&
+          error.kind === 'NO_QUORUM' &&
+          (await explainLoss(dir, config))) ||
+        error
+      );
     }
   };
 }
 
-/** Null unless the cluster has been deleted or replaced, which a client cannot tell from an outage by its connections. */
-async function explainLoss(dir: string, { clusterId, name }: ClusterConfig): Promise<RpcError | null> {
+/**
+ * Null unless the cluster has been deleted or replaced, which a client cannot tell from an outage
+ * by its connections.
+ */
+async function explainLoss(
+  dir: string,
+  { clusterId, name }: ClusterConfig,
+): Promise<RpcError | null> {
   const present = await readUncheckedClusterConfig(dir).catch(() => null);
   const isReplaced = present !== null && present.clusterId !== clusterId;
   if (!isReplaced && existsSync(dir)) return null;

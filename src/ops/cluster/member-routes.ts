@@ -7,11 +7,18 @@ import type { NodeConnection, NodeDialer, NodeDialOptions } from '../../client/c
 import { isSafeTokenDestination } from '../../client/leader-finder.ts';
 import type { MemberAddress } from '../../store/net/api/service.ts';
 import { unreachableNode } from '../../store/net/connect.ts';
-import { classifyConnectFailure, describeDialFailure, isSilentFailure } from '../../store/net/connect-problem.ts';
+import {
+  classifyConnectFailure,
+  describeDialFailure,
+  isSilentFailure,
+} from '../../store/net/connect-problem.ts';
 import { NO_RELAY, RELAY_FAILED, relayUrlOf } from '../../store/net/relay-protocol.ts';
 import type { NodeRoute } from './driver.ts';
 
-/** A direct attempt gets this head start. It is shorter than the deadline of a call for a node's status. */
+/**
+ * A direct attempt gets this head start. It is shorter than the deadline of a call for a node's
+ * status.
+ */
 const HEAD_START_MS = 400;
 /** A connection through a relay takes two handshakes, one after the other. */
 const RELAY_HANDSHAKES = 2;
@@ -36,10 +43,12 @@ export interface MemberRoutesOptions {
 }
 
 /**
- * Chooses how the commands reach each member: directly, or through a node that has answered (store/net/member-relay.ts). The
- * clients call `dial` with the member's own URL. The watch of the cluster asks `routeOf` how that has last ended.
+ * Chooses how the commands reach each member: directly, or through a node that has answered
+ * (store/net/member-relay.ts). The clients call `dial` with the member's own URL. The watch of the
+ * cluster asks `routeOf` how that has last ended.
  *
- * Only a failure of the network leads to a relay. A wrong token or certificate is reported, so that no relay hides it.
+ * Only a failure of the network leads to a relay. A wrong token or certificate is reported, so that
+ * no relay hides it.
  */
 export class MemberRoutes {
   readonly #options: MemberRoutesOptions;
@@ -58,7 +67,10 @@ export class MemberRoutes {
     return this.#routes.get(id);
   }
 
-  /** Waits for the latest attempt to reach the member through a relay. False if it fails, or if there is none. */
+  /**
+   * Waits for the latest attempt to reach the member through a relay. False if it fails, or if
+   * there is none.
+   */
   async awaitRelay(id: NodeId): Promise<boolean> {
     const attempt = this.#relayAttempts.get(id);
     return attempt !== undefined && (await errorOf(attempt)) === null;
@@ -71,14 +83,19 @@ export class MemberRoutes {
     const id = members().find(({ url }) => sameUrl(url, request.url))?.id;
     const entry = entries.find((each) => each.id === id || sameUrl(each.url, request.url));
     if (entry?.isAlias) return this.#dialAlias(entry, request);
-    return id === undefined || entry !== undefined ? this.#dialDirectly(request) : this.#dialMember(id, relay, request);
+    return id === undefined || entry !== undefined
+      ? this.#dialDirectly(request)
+      : this.#dialMember(id, relay, request);
   };
 
   /** A load balancer leads to any node, so the handshake names the one that is meant. */
   async #dialAlias(entry: EntryNode, request: NodeDialOptions): Promise<NodeConnection> {
     try {
       const connection = await this.#dialThrough(entry, entry.id, request);
-      this.#setRoute(entry.id, connection.relayedBy === undefined ? undefined : { via: connection.relayedBy });
+      this.#setRoute(
+        entry.id,
+        connection.relayedBy === undefined ? undefined : { via: connection.relayedBy },
+      );
       return connection;
     } catch (error) {
       if (!lacksRelay(error)) throw error;
@@ -88,37 +105,69 @@ export class MemberRoutes {
 
   #dialDirectly(request: NodeDialOptions): Promise<NodeConnection> {
     const { dial, entries, failures } = this.#options;
-    const isSafe = failures.has(request.url) || entries.some(({ url }) => isSafeTokenDestination(request.url, url));
+    const isSafe =
+      failures.has(request.url) ||
+      entries.some(({ url }) => isSafeTokenDestination(request.url, url));
     return isSafe ? dial(request) : Promise.reject(unreachableNode(request.url, NOT_TRIED));
   }
 
-  /** Tries the member's own address, and after a head start also the relay. The first connection wins. */
-  async #dialMember(id: NodeId, relay: EntryNode, request: NodeDialOptions): Promise<NodeConnection> {
+  /**
+   * Tries the member's own address, and after a head start also the relay. The first connection
+   * wins.
+   */
+  async #dialMember(
+    id: NodeId,
+    relay: EntryNode,
+    request: NodeDialOptions,
+  ): Promise<NodeConnection> {
     const enter = createRace(request);
     const direct = enter((each) => this.#dialDirectly(each));
     if (!(await needsRelay(direct, this.#options.clock ?? realClock))) {
       this.#setRoute(id, undefined);
       return direct;
     }
-    const relayed = enter((each) => this.#dialThrough(relay, id, { ...each, timeoutMs: RELAY_HANDSHAKES * each.timeoutMs }));
+    const relayed = enter((each) =>
+      this.#dialThrough(relay, id, { ...each, timeoutMs: RELAY_HANDSHAKES * each.timeoutMs }),
+    );
     this.#relayAttempts.set(id, relayed);
-    // A call may give up long before a silent direct attempt does, so the relay's answer is noted at once.
+    // A call may give up long before a silent direct attempt does, so the relay's answer is noted
+    // at once.
     let isConnected = false;
     relayed.catch((error: unknown) => {
-      if (!isConnected && !this.#options.failures.has(request.url)) this.#setRoute(id, routeAfter(error, relay.id));
+      if (!isConnected && !this.#options.failures.has(request.url))
+        this.#setRoute(id, routeAfter(error, relay.id));
     });
     const connection = await Promise.any([direct, relayed]).catch(async () => {
-      throw this.#chooseError(id, relay, request.url, await errorOf(direct), await errorOf(relayed));
+      throw this.#chooseError(
+        id,
+        relay,
+        request.url,
+        await errorOf(direct),
+        await errorOf(relayed),
+      );
     });
     isConnected = true;
     const via = connection.relayedBy;
-    this.#setRoute(id, via === undefined ? undefined : { via, directFailure: this.#options.failures.get(request.url) });
-    if (via !== undefined && this.#options.failures.has(request.url)) void this.#confirmFailure(id, direct, request);
+    this.#setRoute(
+      id,
+      via === undefined
+        ? undefined
+        : { via, directFailure: this.#options.failures.get(request.url) },
+    );
+    if (via !== undefined && this.#options.failures.has(request.url))
+      void this.#confirmFailure(id, direct, request);
     return connection;
   }
 
-  /** An address that the user has named should work. It may just have been slower, or its node may just have started. */
-  async #confirmFailure(id: NodeId, direct: Promise<NodeConnection>, request: NodeDialOptions): Promise<void> {
+  /**
+   * An address that the user has named should work. It may just have been slower, or its node may
+   * just have started.
+   */
+  async #confirmFailure(
+    id: NodeId,
+    direct: Promise<NodeConnection>,
+    request: NodeDialOptions,
+  ): Promise<void> {
     let error = await errorOf(direct);
     if (classifyConnectFailure(errorMessageOf(error)) === 'not-listening') {
       const again = this.#options.dial({ ...request, onNotification: () => {}, onClose: () => {} });
@@ -129,8 +178,17 @@ export class MemberRoutes {
     if (route !== undefined) this.#setRoute(id, { ...route, directFailure });
   }
 
-  /** Chooses the error that says more about the member. An address that only the members use need not work from here. */
-  #chooseError(id: NodeId, relay: EntryNode, url: string, directError: unknown, relayError: unknown): unknown {
+  /**
+   * Chooses the error that says more about the member. An address that only the members use need
+   * not work from here.
+   */
+  #chooseError(
+    id: NodeId,
+    relay: EntryNode,
+    url: string,
+    directError: unknown,
+    relayError: unknown,
+  ): unknown {
     this.#entries = [...this.#entries.filter((each) => each !== relay), relay];
     if (this.#options.failures.has(url) || !isPathFailure(directError)) {
       this.#setRoute(id, undefined);
@@ -139,7 +197,9 @@ export class MemberRoutes {
     if (lacksRelay(relayError)) return directError;
     if (isAnswerOfRelay(relayError)) return relayError;
     const isTried = !isUntried(errorMessageOf(directError));
-    return isTried ? directError : unreachableNode(url, `${NOT_TRIED}, and ${relay.id} does not answer`);
+    return isTried
+      ? directError
+      : unreachableNode(url, `${NOT_TRIED}, and ${relay.id} does not answer`);
   }
 
   /** Errors name the member's URL, as those of a direct attempt do. */
@@ -147,20 +207,26 @@ export class MemberRoutes {
     const url = relayUrlOf(entry.url, id);
     return this.#options.dial({ ...request, url }).catch((error: unknown) => {
       if (!(error instanceof RpcError)) throw error;
-      throw new RpcError(error.kind, { ...error.data, detail: error.message.replace(url, request.url) });
+      throw new RpcError(error.kind, {
+        ...error.data,
+        detail: error.message.replace(url, request.url),
+      });
     });
   }
 
   /** An unchanged route stays the same object, so that the cluster's status does not change. */
   #setRoute(id: NodeId, route: NodeRoute | undefined): void {
     if (route === undefined) this.#routes.delete(id);
-    else if (JSON.stringify(route) !== JSON.stringify(this.#routes.get(id))) this.#routes.set(id, route);
+    else if (JSON.stringify(route) !== JSON.stringify(this.#routes.get(id)))
+      this.#routes.set(id, route);
   }
 }
 
 type Attempt = (dial: NodeDialer) => Promise<NodeConnection>;
 
-/** Only the attempt that connects first gets the request's listeners. Later connections are closed. */
+/**
+ * Only the attempt that connects first gets the request's listeners. Later connections are closed.
+ */
 function createRace(request: NodeDialOptions): Attempt {
   let winner: NodeDialer | null = null;
   return async (dial) => {
@@ -182,7 +248,10 @@ function createRace(request: NodeDialOptions): Attempt {
 async function needsRelay(direct: Promise<NodeConnection>, clock: Clock): Promise<boolean> {
   const settled = new AbortController();
   const hasFailed = direct.then(() => false, isPathFailure);
-  return Promise.race([hasFailed, sleep(clock, HEAD_START_MS, settled.signal).then(() => true)]).finally(() => settled.abort());
+  return Promise.race([
+    hasFailed,
+    sleep(clock, HEAD_START_MS, settled.signal).then(() => true),
+  ]).finally(() => settled.abort());
 }
 
 function routeAfter(relayError: unknown, via: NodeId): NodeRoute | undefined {
@@ -200,10 +269,15 @@ function errorOf(attempt: Promise<unknown>): Promise<unknown> {
 /** Whether nothing has answered at the address. */
 function isPathFailure(error: unknown): boolean {
   const text = errorMessageOf(error);
-  return isUntried(text) || isSilentFailure(text) || ['not-listening', 'no-such-host'].includes(classifyConnectFailure(text));
+  return (
+    isUntried(text) ||
+    isSilentFailure(text) ||
+    ['not-listening', 'no-such-host'].includes(classifyConnectFailure(text))
+  );
 }
 
-const lacksRelay = (error: unknown): boolean => error instanceof RpcError && error.data.reason === NO_RELAY;
+const lacksRelay = (error: unknown): boolean =>
+  error instanceof RpcError && error.data.reason === NO_RELAY;
 
 const isAnswerOfRelay = (error: unknown): boolean =>
   error instanceof RpcError && (error.data.reason === RELAY_FAILED || error.kind !== 'NO_QUORUM');

@@ -1,7 +1,9 @@
 import type { DriverCapability } from './driver.ts';
 
-const NEEDS_LOCAL_NODES = 'it needs nodes that raftkv-tui start has launched on this machine, selected with --cluster NAME';
-const NEEDS_LOCAL_STORE = 'it needs nodes of this store that raftkv-tui start has launched on this machine';
+const NEEDS_LOCAL_NODES =
+  'it needs nodes that raftkv-tui start has launched on this machine, selected with --cluster NAME';
+const NEEDS_LOCAL_STORE =
+  'it needs nodes of this store that raftkv-tui start has launched on this machine';
 
 const REASONS: Readonly<Partial<Record<DriverCapability, string>>> = {
   'process-faults': NEEDS_LOCAL_NODES,
@@ -15,7 +17,9 @@ const REASONS: Readonly<Partial<Record<DriverCapability, string>>> = {
   alarms: 'it has no alarms to disarm',
 };
 
-/** Tells a user why a command does not work on a cluster whose driver lacks the part that it needs. */
+/**
+ * Tells a user why a command does not work on a cluster whose driver lacks the part that it needs.
+ */
 export function explainMissingCapability(command: string, needs: DriverCapability | null): string {
   const reason = needs === null ? undefined : REASONS[needs];
   const refusal = `${command} does not work on this cluster`;

@@ -1,4 +1,6 @@
-/** The driver through which the console and the commands control a cluster of real node processes. */
+/**
+ * The driver through which the console and the commands control a cluster of real node processes.
+ */
 
 import { existsSync } from 'node:fs';
 import type { LogIndex, NodeId } from '../../base/brand.ts';
@@ -9,9 +11,18 @@ import type { Call } from '../../client/call.ts';
 import type { ClusterClient } from '../../client/cluster-client.ts';
 import type { KvClient } from '../../client/kv-client.ts';
 import { isClientFaultAction } from '../../store/fault/client-faults.ts';
-import { type FaultAction, isLastingFaultAction, type LastingFaultAction } from '../../store/fault/cluster-faults.ts';
+import {
+  type FaultAction,
+  isLastingFaultAction,
+  type LastingFaultAction,
+} from '../../store/fault/cluster-faults.ts';
 import type { LogRow } from '../../store/replica/status.ts';
-import { type ActionHandlers, groupsOf, runHandler, throwIfInterrupted } from './action-handlers.ts';
+import {
+  type ActionHandlers,
+  groupsOf,
+  runHandler,
+  throwIfInterrupted,
+} from './action-handlers.ts';
 import { listClients, readUsage, warnOfUnknownClient } from './callers.ts';
 import type {
   ActionGroup,
@@ -65,13 +76,17 @@ export interface LocalDriverOptions {
 export interface RemoteDriverOptions {
   /** Client for administration calls. Nodes refuse these calls if it has only a client token. */
   readonly admin: ClusterClient;
-  /** The operator's folder, which `init` has written; null if only the URLs of the nodes are known. */
+  /**
+   * The operator's folder, which `init` has written; null if only the URLs of the nodes are known.
+   */
   readonly operatorDir: string | null;
   readonly ownNode?: OwnNode | undefined;
   readonly entryUrls?: readonly string[];
   readonly findReplacedNodes?: () => Promise<ClusterAudit['replacedNodes']>;
   readonly routeOf?: (id: NodeId) => NodeRoute | undefined;
-  /** Resolves with whether the latest attempt to reach a member through another one has connected. */
+  /**
+   * Resolves with whether the latest attempt to reach a member through another one has connected.
+   */
   readonly awaitRelay?: (id: NodeId) => Promise<boolean>;
 }
 
@@ -81,9 +96,15 @@ export interface NativeDriverOptions {
   /** Calls the node at a URL once, with the credentials of `client`. */
   readonly callAt?: (url: string) => Call;
   readonly local: LocalDriverOptions | null;
-  /** Access for administration by URL. Without it, a cluster that has no folder on this machine cannot be administered. */
+  /**
+   * Access for administration by URL. Without it, a cluster that has no folder on this machine
+   * cannot be administered.
+   */
   readonly remote?: RemoteDriverOptions | null;
-  /** True: the driver keeps the status up to date, and reports events. False: only calls such as `refresh` do. */
+  /**
+   * True: the driver keeps the status up to date, and reports events. False: only calls such as
+   * `refresh` do.
+   */
   readonly watch: boolean;
   readonly ownsNodes: boolean;
 }
@@ -116,19 +137,30 @@ export class NativeDriver implements ClusterDriver {
   #hasPolled = false;
   #closing: Promise<void> | null = null;
 
-  constructor({ start, client, callAt, local, remote = null, watch, ownsNodes }: NativeDriverOptions) {
+  constructor({
+    start,
+    client,
+    callAt,
+    local,
+    remote = null,
+    watch,
+    ownsNodes,
+  }: NativeDriverOptions) {
     this.#client = client;
     this.#checks = new LiveChecks({
-      // The checks read every entry of every node, and need no commands, which would triple the size of the rows.
+      // The checks read every entry of every node, and need no commands, which would triple the
+      // size of the rows.
       logRows: (node, from, limit) => this.#client.logRows(node, from, limit, { retry: false }),
       onBreach: (text) => this.#watch.breach(text),
     });
-    const offer = (kv: KvClient): KvClient => limitToReadableKeys(watch ? this.#checks.watched(kv) : kv, start.limitedToken);
+    const offer = (kv: KvClient): KvClient =>
+      limitToReadableKeys(watch ? this.#checks.watched(kv) : kv, start.limitedToken);
     this.kv = offer(client);
     this.kvAt = callAt && ((node) => offer(client.wrap(() => callAt(this.#urlOf(node)))));
     this.checks = watch ? this.#checks : undefined;
     this.detach = local === null ? undefined : () => this.#detach(local);
-    this.saveLastCopies = local === null ? undefined : (nodes, signal) => saveLastCopies(local.dir, { nodes, signal });
+    this.saveLastCopies =
+      local === null ? undefined : (nodes, signal) => saveLastCopies(local.dir, { nodes, signal });
     this.#handlers = local === null ? this.#remoteHandlers(remote) : this.#localHandlers(local);
     this.actionGroups = groupsOf(this.#handlers);
     this.#local = local;
@@ -139,8 +171,18 @@ export class NativeDriver implements ClusterDriver {
     const admin = local?.admin ?? remote?.admin;
     const clients = admin === undefined ? [client] : [client, admin];
     this.#members = new MemberTracker({ clients, statuses: this.#statuses, local });
-    const options = { client, statuses: this.#statuses, members: this.#members, dir: start.dir, checks: this.#checks };
-    this.#watch = new ClusterWatch({ ...options, routeOf: remote?.routeOf, onPoll: () => void this.#endDueFaults() });
+    const options = {
+      client,
+      statuses: this.#statuses,
+      members: this.#members,
+      dir: start.dir,
+      checks: this.#checks,
+    };
+    this.#watch = new ClusterWatch({
+      ...options,
+      routeOf: remote?.routeOf,
+      onPoll: () => void this.#endDueFaults(),
+    });
     if (watch) this.#watch.start();
   }
 
@@ -156,7 +198,10 @@ export class NativeDriver implements ClusterDriver {
 
   readonly poll = (): Promise<void> => this.#watch.poll();
 
-  /** Requests the status of all nodes. Never rejects: a node that does not respond keeps its old status. */
+  /**
+   * Requests the status of all nodes. Never rejects: a node that does not respond keeps its old
+   * status.
+   */
   readonly refresh = async (timeoutMs: number): Promise<void> => {
     await this.#watch.poll();
     await this.#pollAll(timeoutMs);
@@ -172,23 +217,33 @@ export class NativeDriver implements ClusterDriver {
     await this.#watch.awaitAnswers('prompt');
   };
 
-  /** A relay starts only after the direct attempt's head start, so the deadline of a call may pass while it still connects. */
+  /**
+   * A relay starts only after the direct attempt's head start, so the deadline of a call may pass
+   * while it still connects.
+   */
   async #pollLateRelays(timeoutMs: number): Promise<void> {
     const silent = this.#statuses.status.nodes.filter(({ silence }) => silence === NO_ANSWER);
     await Promise.all(
       silent.map(async ({ id }) => {
-        if (await this.#remote?.awaitRelay?.(id)) await this.#pollAll(timeoutMs, (node) => node.id === id);
+        if (await this.#remote?.awaitRelay?.(id))
+          await this.#pollAll(timeoutMs, (node) => node.id === id);
       }),
     );
   }
 
-  async #pollAll(timeoutMs: number, isWanted: (node: ObservedNode) => boolean = () => true): Promise<void> {
+  async #pollAll(
+    timeoutMs: number,
+    isWanted: (node: ObservedNode) => boolean = () => true,
+  ): Promise<void> {
     const sentAt = performance.now();
     await Promise.all(
       this.#statuses.status.nodes.filter(isWanted).map(async ({ id, state }) => {
         if (this.#local !== null && state !== 'up') return;
         try {
-          this.#watch.noteStatus(id, await this.#client.status(id, { deadlineMs: timeoutMs, retry: false }));
+          this.#watch.noteStatus(
+            id,
+            await this.#client.status(id, { deadlineMs: timeoutMs, retry: false }),
+          );
         } catch (error) {
           if ((this.#statuses.node(id)?.seenAt ?? 0) < sentAt) this.#watch.noteFailure(id, error);
         }
@@ -210,17 +265,28 @@ export class NativeDriver implements ClusterDriver {
 
   readonly onStatus = (listener: () => void): (() => void) => this.#statuses.onChange(listener);
 
-  readonly onEvent = (listener: (event: ClusterEvent) => void): (() => void) => this.#watch.onEvent(listener);
+  readonly onEvent = (listener: (event: ClusterEvent) => void): (() => void) =>
+    this.#watch.onEvent(listener);
 
   readonly followMessages = (onChange: () => void): MessageFeed => {
-    this.#traces = new TraceWatch(this.#local?.admin ?? this.#remote?.admin ?? this.#client, this, onChange);
+    this.#traces = new TraceWatch(
+      this.#local?.admin ?? this.#remote?.admin ?? this.#client,
+      this,
+      onChange,
+    );
     return this.#traces;
   };
 
-  readonly tapMessages = (node: NodeId, tap: TraceTap): (() => void) => this.#traces?.tap(node, tap) ?? (() => {});
+  readonly tapMessages = (node: NodeId, tap: TraceTap): (() => void) =>
+    this.#traces?.tap(node, tap) ?? (() => {});
 
-  readonly logRows = async (node: NodeId, from: LogIndex, limit: number): Promise<readonly LogRow[]> => {
-    if (this.#withoutLogCommands.has(node)) return this.#client.logRows(node, from, limit, { retry: false });
+  readonly logRows = async (
+    node: NodeId,
+    from: LogIndex,
+    limit: number,
+  ): Promise<readonly LogRow[]> => {
+    if (this.#withoutLogCommands.has(node))
+      return this.#client.logRows(node, from, limit, { retry: false });
     try {
       const params = { from, limit: Math.min(limit, 256), commands: true };
       return (await this.#client.call('node.log', params, { node, retry: false })).rows;
@@ -232,7 +298,10 @@ export class NativeDriver implements ClusterDriver {
     }
   };
 
-  readonly usage = async (prefix: string, { separators }: UsageOptions = {}): Promise<KeyStorageUsageByPrefix> => {
+  readonly usage = async (
+    prefix: string,
+    { separators }: UsageOptions = {},
+  ): Promise<KeyStorageUsageByPrefix> => {
     const leader = await this.#findLeader();
     return readReadableUsage(this.status().limitedToken, { parent: prefix, separators }, (part) =>
       readUsage(this.#client, this.status(), leader, part, separators),
@@ -246,7 +315,8 @@ export class NativeDriver implements ClusterDriver {
     const known = new Set(this.#statuses.status.nodes.map(({ id }) => id));
     const stranger = nodesNamed(action).find((node) => !known.has(node));
     const mayBeGone = action.type === 'remove-member' && this.hasFolderOf(action.node);
-    if (stranger !== undefined && !mayBeGone) throw new ClusterError(`There is no node ${stranger} in this cluster.`);
+    if (stranger !== undefined && !mayBeGone)
+      throw new ClusterError(`There is no node ${stranger} in this cluster.`);
     const result = await (runHandler(this.#handlers, action, options) ?? this.#refuse(action));
     await this.#watch.poll();
     return result;
@@ -268,23 +338,33 @@ export class NativeDriver implements ClusterDriver {
   }
 
   #localHandlers(local: LocalDriverOptions): ActionHandlers {
-    const faults = (action: FaultAction | RepairAction): Promise<ClusterActionResult> => this.#runFault(local, action);
+    const faults = (action: FaultAction | RepairAction): Promise<ClusterActionResult> =>
+      this.#runFault(local, action);
     return {
       'process-faults': faults,
       'link-faults': faults,
       'client-faults': async (action) => {
         const done = await faults(action);
         const name = isClientFaultAction(action) ? action.client : null;
-        return name === null ? done : { ...done, notes: warnOfUnknownClient(name, await this.clients()) };
+        return name === null
+          ? done
+          : { ...done, notes: warnOfUnknownClient(name, await this.clients()) };
       },
       'node-faults': faults,
       ...(local.file.options.operationLog === true && { 'power-loss': faults }),
       'transfer-leadership': ({ to }, { signal }) => this.#transfer(local.admin, to, signal),
       elections: ({ node }) => this.#campaign(local.admin, node),
-      'member-changes': (action, { signal }) => changeLocalClusterMembers({ ...local, signal }, action),
+      'member-changes': (action, { signal }) =>
+        changeLocalClusterMembers({ ...local, signal }, action),
       refill: ({ node }, { signal }) =>
         refillNodeFromLeader(
-          { ...local, file: this.#members.file ?? local.file, client: this.#client, voters: listVoters(this.status()), signal },
+          {
+            ...local,
+            file: this.#members.file ?? local.file,
+            client: this.#client,
+            voters: listVoters(this.status()),
+            signal,
+          },
           node,
         ),
       trust: ({ nodes }, { signal }) => this.#trust(local.admin, nodes, signal),
@@ -297,22 +377,29 @@ export class NativeDriver implements ClusterDriver {
     if (remote === null) return {};
     const nodes = (): readonly ObservedNode[] => this.#statuses.status.nodes;
     return {
-      'transfer-leadership': ({ to }, { signal }) => this.#transfer(remote.admin, to, signal).catch(askForAdminToken),
+      'transfer-leadership': ({ to }, { signal }) =>
+        this.#transfer(remote.admin, to, signal).catch(askForAdminToken),
       elections: ({ node }) => this.#campaign(remote.admin, node).catch(askForAdminToken),
-      trust: (action, { signal }) => this.#trust(remote.admin, action.nodes, signal).catch(askForAdminToken),
+      trust: (action, { signal }) =>
+        this.#trust(remote.admin, action.nodes, signal).catch(askForAdminToken),
       'member-changes': (action, { signal }) =>
         changeRemoteClusterMembers({ ...remote, nodes, signal }, action).catch(askForAdminToken),
     };
   }
 
   async #refuse(action: ClusterAction): Promise<ClusterActionResult> {
-    if (['compact', 'defragment', 'disarm'].includes(action.type)) throw new ClusterError(NO_DATABASE_FILE);
+    if (['compact', 'defragment', 'disarm'].includes(action.type))
+      throw new ClusterError(NO_DATABASE_FILE);
     // The fault controller refuses this one, and names the node that has no operation log.
-    if (action.type === 'power-loss' && this.#local !== null) return this.#setFault(this.#local, action);
+    if (action.type === 'power-loss' && this.#local !== null)
+      return this.#setFault(this.#local, action);
     throw new ClusterError(NO_LOCAL_NODES);
   }
 
-  #runFault(local: LocalDriverOptions, action: FaultAction | RepairAction): Promise<ClusterActionResult> {
+  #runFault(
+    local: LocalDriverOptions,
+    action: FaultAction | RepairAction,
+  ): Promise<ClusterActionResult> {
     if (isLastingFaultAction(action)) return this.#setFault(local, action);
     if (action.type === 'rot') return this.#rot(local, action);
     if (action.type === 'stall') return this.#stall(local, action.nodes, action.stallMs);
@@ -328,18 +415,24 @@ export class NativeDriver implements ClusterDriver {
     return result;
   }
 
-  async #setFault(local: LocalDriverOptions, action: LastingFaultAction): Promise<ClusterActionResult> {
+  async #setFault(
+    local: LocalDriverOptions,
+    action: LastingFaultAction,
+  ): Promise<ClusterActionResult> {
     await local.guard?.stand();
     const result = await local.faults.set(action);
-    // A fault with a time limit must be healed when it expires. A driver that watches the cluster does that itself; otherwise a
-    // separate guard process does.
+    // A fault with a time limit must be healed when it expires. A driver that watches the cluster
+    // does that itself; otherwise a separate guard process does.
     if (result.fault !== null && action.forMs !== null && !this.#watches) {
       await spawnFaultExpiryGuard(local.dir, result.fault, Date.now() + action.forMs);
     }
     return result;
   }
 
-  async #rot(local: LocalDriverOptions, action: Extract<ClusterAction, { readonly type: 'rot' }>): Promise<ClusterActionResult> {
+  async #rot(
+    local: LocalDriverOptions,
+    action: Extract<ClusterAction, { readonly type: 'rot' }>,
+  ): Promise<ClusterActionResult> {
     await local.guard?.stand();
     if (!action.force) await this.refresh(1_000);
     const result = await local.faults.rot(action, listVoters(this.status()));
@@ -347,15 +440,25 @@ export class NativeDriver implements ClusterDriver {
     return result;
   }
 
-  async #stall(local: LocalDriverOptions, nodes: readonly NodeId[], ms: number): Promise<ClusterActionResult> {
-    await Promise.all(nodes.map((node) => local.admin.admin(node, 'fault.stall', { ms }, { retry: false })));
+  async #stall(
+    local: LocalDriverOptions,
+    nodes: readonly NodeId[],
+    ms: number,
+  ): Promise<ClusterActionResult> {
+    await Promise.all(
+      nodes.map((node) => local.admin.admin(node, 'fault.stall', { ms }, { retry: false })),
+    );
     const label = `stall ${nodes.join(',')} ${formatDuration(ms)}`;
     this.#watch.reportFault('stall', label);
     await local.faults.recordStall(nodes, ms);
     return { text: `stall ${nodes.join(',')} ${ms}ms`, label, fault: null };
   }
 
-  async #transfer(admin: ClusterClient, to: NodeId, signal?: AbortSignal): Promise<ClusterActionResult> {
+  async #transfer(
+    admin: ClusterClient,
+    to: NodeId,
+    signal?: AbortSignal,
+  ): Promise<ClusterActionResult> {
     const leader = await this.#findLeader();
     if (leader === to) throw new ClusterError(`${to} is already the leader.`);
     await this.#requireUp(to, 'become leader');
@@ -370,7 +473,11 @@ export class NativeDriver implements ClusterDriver {
     return { text: `asked ${node} to start an election`, fault: null };
   }
 
-  async #trust(admin: ClusterClient, nodes: readonly NodeId[], signal?: AbortSignal): Promise<ClusterActionResult> {
+  async #trust(
+    admin: ClusterClient,
+    nodes: readonly NodeId[],
+    signal?: AbortSignal,
+  ): Promise<ClusterActionResult> {
     await this.refresh(1_000);
     for (const node of nodes) await this.#requireUp(node, 'trust its disk');
     throwIfInterrupted(signal);
@@ -378,9 +485,16 @@ export class NativeDriver implements ClusterDriver {
   }
 
   async #requireUp(node: NodeId, purpose: string): Promise<void> {
-    const state = (this.#local === null ? this.#statuses.node(node) : await findNodeProcess(this.#local.dir, node))?.state;
+    const state = (
+      this.#local === null
+        ? this.#statuses.node(node)
+        : await findNodeProcess(this.#local.dir, node)
+    )?.state;
     const absence = this.#local === null ? 'not answering' : 'not running';
-    if (state !== 'up') throw new ClusterError(`${node} is ${state === 'paused' ? state : absence}: it cannot ${purpose}.`);
+    if (state !== 'up')
+      throw new ClusterError(
+        `${node} is ${state === 'paused' ? state : absence}: it cannot ${purpose}.`,
+      );
   }
 
   async #findLeader(): Promise<NodeId> {
@@ -390,14 +504,18 @@ export class NativeDriver implements ClusterDriver {
     return leader;
   }
 
-  /** Only a long-lived driver heals expired faults. For a one-shot command, a guard process does. */
+  /**
+   * Only a long-lived driver heals expired faults. For a one-shot command, a guard process does.
+   */
   async #endDueFaults(): Promise<void> {
     if (this.#local === null || this.#closing !== null) return;
     const now = Date.now();
     const { faults } = this.#statuses.status;
     const isOvertaken = faults.some(
       ({ kind, nodes, owner }) =>
-        kind === 'pause' && owner !== 'cli' && nodes.some((id) => this.#statuses.node(id)?.state !== 'paused'),
+        kind === 'pause' &&
+        owner !== 'cli' &&
+        nodes.some((id) => this.#statuses.node(id)?.state !== 'paused'),
     );
     const isDue = faults.some(({ until }) => until !== null && until <= now);
     if (isOvertaken) await this.#local.faults.endOvertakenPauses().catch(() => null);
@@ -415,12 +533,12 @@ export class NativeDriver implements ClusterDriver {
     try {
       if (this.#ownsNodes) await stopAllNodes(local.dir);
       else if (local.owner !== 'cli') await local.faults.endOwner(local.owner);
-      // If stopping the nodes or healing the faults fails, the guard process is not released: it cleans up when this program
-      // ends.
+      // If stopping the nodes or healing the faults fails, the guard process is not released: it
+      // cleans up when this program ends.
       local.guard?.release();
     } catch (error) {
-      // ENOENT while the driver closes: another command has removed the cluster, so there is no node to stop and no fault to
-      // heal.
+      // ENOENT while the driver closes: another command has removed the cluster, so there is no
+      // node to stop and no fault to heal.
       if (systemErrorCodeOf(error) !== 'ENOENT') throw error;
       local.guard?.release();
     } finally {
@@ -437,7 +555,10 @@ function askForAdminToken(error: unknown): never {
 
 async function stop(local: LocalDriverOptions): Promise<ClusterActionResult> {
   const stopped = await stopAllNodes(local.dir);
-  return { text: stopped.length === 0 ? 'no node was running' : `stopped ${stopped.join(', ')}`, fault: null };
+  return {
+    text: stopped.length === 0 ? 'no node was running' : `stopped ${stopped.join(', ')}`,
+    fault: null,
+  };
 }
 
 function nodesNamed(action: ClusterAction): readonly NodeId[] {

@@ -1,4 +1,7 @@
-/** A node refuses a range that reaches beyond a limited token's rules. Commands and the console read the allowed parts instead. */
+/**
+ * A node refuses a range that reaches beyond a limited token's rules. Commands and the console read
+ * the allowed parts instead.
+ */
 import { RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { dispatch } from '../../client/call.ts';
@@ -21,11 +24,14 @@ export function limitToReadableKeys(kv: KvClient, token: NamedRules | undefined)
       dispatch(
         {
           'kv.range': (query, options) =>
-            readParts(query, readablePrefixes(token, query.prefix ?? ''), (part) => call('kv.range', part, options)),
+            readParts(query, readablePrefixes(token, query.prefix ?? ''), (part) =>
+              call('kv.range', part, options),
+            ),
           'view.open': (params, options) => {
             const [prefix, ...others] = readablePrefixes(token, params.prefix ?? '');
             // The caller then reads ranges at one revision.
-            if (others.length > 0) throw new RpcError('METHOD_NOT_FOUND', { detail: 'A view has only one prefix.' });
+            if (others.length > 0)
+              throw new RpcError('METHOD_NOT_FOUND', { detail: 'A view has only one prefix.' });
             return call('view.open', { ...params, prefix }, options);
           },
         },
@@ -35,7 +41,11 @@ export function limitToReadableKeys(kv: KvClient, token: NamedRules | undefined)
   );
 }
 
-async function readParts(query: Query, prefixes: readonly string[], read: (query: Query) => Promise<Page>): Promise<Page> {
+async function readParts(
+  query: Query,
+  prefixes: readonly string[],
+  read: (query: Query) => Promise<Page>,
+): Promise<Page> {
   const wanted = prefixes.filter((prefix) => {
     const { start, end } = resolveKeyRange(rangeQueryOf({ ...query, prefix }));
     return end === null || compareKeys(start, end) < 0;
@@ -47,10 +57,18 @@ async function readParts(query: Query, prefixes: readonly string[], read: (query
   const at = query.consistency === 'stale' ? {} : { revision: page.revision };
   for (const prefix of others) {
     const limit = page.more ? 0 : (query.limit || LIMITS.rangeRows) - page.kvs.length;
-    const next = await read({ ...query, ...at, prefix, limit, countOnly: query.countOnly || limit === 0 });
+    const next = await read({
+      ...query,
+      ...at,
+      prefix,
+      limit,
+      countOnly: query.countOnly || limit === 0,
+    });
     const kvs = [...page.kvs, ...next.kvs];
     const count = page.count + next.count;
-    const aliases = next.leaseAliases && { leaseAliases: { ...page.leaseAliases, ...next.leaseAliases } };
+    const aliases = next.leaseAliases && {
+      leaseAliases: { ...page.leaseAliases, ...next.leaseAliases },
+    };
     page = { ...page, ...aliases, kvs, count, more: !query.countOnly && kvs.length < count };
   }
   return page;
@@ -58,7 +76,10 @@ async function readParts(query: Query, prefixes: readonly string[], read: (query
 
 export async function readReadableUsage(
   token: NamedRules | undefined,
-  { parent, separators = '/:.' }: { readonly parent: string; readonly separators: string | undefined },
+  {
+    parent,
+    separators = '/:.',
+  }: { readonly parent: string; readonly separators: string | undefined },
   read: (prefix: string) => Promise<KeyStorageUsageByPrefix>,
 ): Promise<KeyStorageUsageByPrefix> {
   const [first = parent, ...others] = readablePrefixes(token, parent);
@@ -74,13 +95,29 @@ export async function readReadableUsage(
       parts.flatMap(({ writers }) => writers),
       ({ name, session }) => session ?? name,
     );
-    const writers = [...byWriter.values()].map((all) => ({ session: null, name: null, ...all[0], writes: sum(all, 'writes') }));
-    const totals = { keys: sum(parts, 'keys'), bytes: sum(parts, 'bytes'), writes: sum(parts, 'writes') };
+    const writers = [...byWriter.values()].map((all) => ({
+      session: null,
+      name: null,
+      ...all[0],
+      writes: sum(all, 'writes'),
+    }));
+    const totals = {
+      keys: sum(parts, 'keys'),
+      bytes: sum(parts, 'bytes'),
+      writes: sum(parts, 'writes'),
+    };
     return { prefix, ...totals, writers: writers.sort((a, b) => b.writes - a.writes) };
   });
-  return { ...reports[0], keys: sum(reports, 'keys'), rows: rows.sort((a, b) => b.bytes - a.bytes) };
+  return {
+    ...reports[0],
+    keys: sum(reports, 'keys'),
+    rows: rows.sort((a, b) => b.bytes - a.bytes),
+  };
 }
 
-function sum<Field extends string>(items: readonly Readonly<Record<Field, number | null>>[], field: Field): number {
+function sum<Field extends string>(
+  items: readonly Readonly<Record<Field, number | null>>[],
+  field: Field,
+): number {
   return items.reduce((total, item) => total + (item[field] ?? 0), 0);
 }

@@ -3,7 +3,10 @@ import { joinWithConjunction } from '../../base/text/wording.ts';
 import { isInRange } from '../../store/kv/range.ts';
 import { KeyRights, type NamedRules, prefixRange } from '../../store/net/access/key-rights.ts';
 
-/** The readable prefixes within `prefix`. If all or nothing of it is readable, that is `prefix` itself, and the node decides. */
+/**
+ * The readable prefixes within `prefix`. If all or nothing of it is readable, that is `prefix`
+ * itself, and the node decides.
+ */
 export function readablePrefixes(token: NamedRules | undefined, prefix: string): readonly string[] {
   const prefixes = new KeyRights(token?.rules ?? []).ranges.read.map(({ start }) => start);
   const within = prefixes.filter((each) => isInRange(each, prefixRange(prefix)));

@@ -1,6 +1,7 @@
 /**
- * The settings that belong to a whole cluster. Their home is `settings` in the operator's access.json. A change that was made on
- * all machines instead is taken into it, so that the next node gets it too.
+ * The settings that belong to a whole cluster. Their home is `settings` in the operator's
+ * access.json. A change that was made on all machines instead is taken into it, so that the next
+ * node gets it too.
  */
 
 import { LIMITS } from '../../base/limits.ts';
@@ -23,7 +24,10 @@ const DEFAULTS: Required<ClusterSettings> = {
 
 export const SETTING_NAMES = Object.keys(DEFAULTS) as readonly SettingName[];
 
-/** `electionMs 750`, `no quotaBytes`. Equal texts mean equal settings; the port of etcd's API belongs to each node. */
+/**
+ * `electionMs 750`, `no quotaBytes`. Equal texts mean equal settings; the port of etcd's API
+ * belongs to each node.
+ */
 export function describeSetting(settings: ClusterSettings, name: SettingName): string {
   const value = settings[name] ?? DEFAULTS[name];
   if (value === undefined) return `no ${name}`;
@@ -38,7 +42,10 @@ export interface SlowHeartbeat {
   readonly electionMs: number;
 }
 
-/** Null unless followers time out between two heartbeats. Such settings are allowed, since they make a good experiment. */
+/**
+ * Null unless followers time out between two heartbeats. Such settings are allowed, since they make
+ * a good experiment.
+ */
 export function findSlowHeartbeat(
   settings: Pick<ClusterSettings, 'heartbeatMs' | 'electionMs'>,
   nodeCount: number,
@@ -47,11 +54,17 @@ export function findSlowHeartbeat(
   if (nodeCount < 2 || heartbeatMs < electionMs) return null;
   return {
     text: `heartbeatMs ${heartbeatMs} is not below electionMs ${electionMs}, so followers start elections between two heartbeats.`,
-    electionMs: Math.min((heartbeatMs * LIMITS.electionMs) / LIMITS.heartbeatMs, LIMITS.maxElectionMs),
+    electionMs: Math.min(
+      (heartbeatMs * LIMITS.electionMs) / LIMITS.heartbeatMs,
+      LIMITS.maxElectionMs,
+    ),
   };
 }
 
-/** What the last update of the operator's folder knew. It distinguishes an edit of access.json from a change on the machines. */
+/**
+ * What the last update of the operator's folder knew. It distinguishes an edit of access.json from
+ * a change on the machines.
+ */
 export interface SettingsRecord {
   readonly written: ClusterSettings;
   /** The last values on which all nodes agreed. */
@@ -77,23 +90,35 @@ export interface ResolvedSettings {
   readonly dropped: readonly SettingName[];
 }
 
-export function resolveSettings({ folders, home, record, running }: SettingsSources): ResolvedSettings {
-  const handedOut = pick((name) => (folders.some((folder) => folder[name] !== undefined) ? home : {}));
+export function resolveSettings({
+  folders,
+  home,
+  record,
+  running,
+}: SettingsSources): ResolvedSettings {
+  const handedOut = pick((name) =>
+    folders.some((folder) => folder[name] !== undefined) ? home : {},
+  );
   const last = record ?? { written: handedOut, running: handedOut };
   const live = [...running.values()];
   const sourceOf = (name: SettingName): ClusterSettings => {
     if (!isSame(name, home, last.written)) return home;
     const ofNodes = findAgreed(name, live);
     const ofFolders = findAgreed(name, folders);
-    if (ofNodes !== null && !isSame(name, ofNodes, last.running)) return isSame(name, ofNodes, home) ? home : ofNodes;
-    return home[name] === undefined && ofFolders !== null && !isSame(name, ofFolders, home) ? ofFolders : home;
+    if (ofNodes !== null && !isSame(name, ofNodes, last.running))
+      return isSame(name, ofNodes, home) ? home : ofNodes;
+    return home[name] === undefined && ofFolders !== null && !isSame(name, ofFolders, home)
+      ? ofFolders
+      : home;
   };
   const settings = pick(sourceOf);
   return {
     settings,
     record: { written: settings, running: pick((name) => findAgreed(name, live) ?? last.running) },
     adopted: SETTING_NAMES.filter((name) => !isSame(name, settings, home)),
-    dropped: SETTING_NAMES.filter((name) => last.written[name] !== undefined && settings[name] === undefined),
+    dropped: SETTING_NAMES.filter(
+      (name) => last.written[name] !== undefined && settings[name] === undefined,
+    ),
   };
 }
 
@@ -105,21 +130,30 @@ export function describeResolution(
 ): readonly string[] {
   const differences = SETTING_NAMES.flatMap((name) => {
     const others = [...running].filter(([, own]) => !isSame(name, own, settings));
-    return [...Map.groupBy(others, ([, own]) => describeSetting(own, name))].map(([value, nodes]) => {
-      const run = `${list(nodes.map(([id]) => id).sort())} ${nodes.length === 1 ? 'runs' : 'run'}`;
-      return `access.json has ${describeSetting(settings, name)}, but ${run} with ${value}.`;
-    });
+    return [...Map.groupBy(others, ([, own]) => describeSetting(own, name))].map(
+      ([value, nodes]) => {
+        const run = `${list(nodes.map(([id]) => id).sort())} ${nodes.length === 1 ? 'runs' : 'run'}`;
+        return `access.json has ${describeSetting(settings, name)}, but ${run} with ${value}.`;
+      },
+    );
   });
   const taken = list(adopted.map((name) => describeSetting(settings, name)));
   const doctor = formatLine('argv', 'doctor', [], clusterFlags);
-  const next = differences.length === 0 ? [] : [`To see what to change on those machines, run: ${doctor}`];
-  return [...(adopted.length === 0 ? [] : [`access.json now has ${taken}, as all nodes do.`]), ...differences, ...next];
+  const next =
+    differences.length === 0 ? [] : [`To see what to change on those machines, run: ${doctor}`];
+  return [
+    ...(adopted.length === 0 ? [] : [`access.json now has ${taken}, as all nodes do.`]),
+    ...differences,
+    ...next,
+  ];
 }
 
 const isSame = (name: SettingName, one: ClusterSettings, other: ClusterSettings): boolean =>
   describeSetting(one, name) === describeSetting(other, name);
 
-/** Nodes on one machine get their etcd ports from the lowest one on, so that is the one to record. */
+/**
+ * Nodes on one machine get their etcd ports from the lowest one on, so that is the one to record.
+ */
 function findAgreed(name: SettingName, all: readonly ClusterSettings[]): ClusterSettings | null {
   const [first] = all.toSorted((a, b) => (a.etcdApi?.port ?? 0) - (b.etcdApi?.port ?? 0));
   return first !== undefined && all.every((each) => isSame(name, each, first)) ? first : null;

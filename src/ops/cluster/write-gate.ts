@@ -1,4 +1,7 @@
-/** Write protection: a protected driver checks a gate before every write and action, whatever its database engine. */
+/**
+ * Write protection: a protected driver checks a gate before every write and action, whatever its
+ * database engine.
+ */
 import { ClusterError } from '../../base/cluster-error.ts';
 import { RpcError } from '../../base/errors.ts';
 import { isReadOnly } from '../../client/call.ts';
@@ -7,7 +10,9 @@ import type { ClusterDriver, WriteProtection } from './driver.ts';
 
 const READ_ONLY = 'Read-only: nothing was sent.';
 
-/** `pinned` is the cluster's name if the configuration forbids changes; null if they can be enabled. */
+/**
+ * `pinned` is the cluster's name if the configuration forbids changes; null if they can be enabled.
+ */
 export function createWriteProtection({
   isOpen,
   pinned,
@@ -32,10 +37,14 @@ export function createWriteProtection({
 }
 
 export function assertWritable(gate: WriteProtection | undefined): void {
-  if (gate?.isOpen === false) throw new RpcError('FORBIDDEN', { detail: gate.pinned ?? READ_ONLY, reason: 'read-only' });
+  if (gate?.isOpen === false)
+    throw new RpcError('FORBIDDEN', { detail: gate.pinned ?? READ_ONLY, reason: 'read-only' });
 }
 
-/** Wraps a driver so that writes and actions are refused while `gate` is closed. Closing and detaching are always allowed. */
+/**
+ * Wraps a driver so that writes and actions are refused while `gate` is closed. Closing and
+ * detaching are always allowed.
+ */
 export function withWriteGate(driver: ClusterDriver, gate: WriteProtection): ClusterDriver {
   const gated =
     <Args extends unknown[], Result>(run: (...args: Args) => Promise<Result>) =>
@@ -49,7 +58,10 @@ export function withWriteGate(driver: ClusterDriver, gate: WriteProtection): Clu
         if (!isReadOnly(method)) assertWritable(gate);
         return call(method, params, options);
       },
-      { retryUnknown: gated((options) => kv.retryUnknown(options)), putBatch: kv.putBatch && gated(kv.putBatch) },
+      {
+        retryUnknown: gated((options) => kv.retryUnknown(options)),
+        putBatch: kv.putBatch && gated(kv.putBatch),
+      },
     );
   const { kvAt } = driver;
   return {

@@ -1,7 +1,13 @@
 /** Saves the nodes whose memory may hold the last copy of the data, before an action stops them. */
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
 import { throwIfInterrupted } from '../cluster/action-handlers.ts';
-import type { ActionOptions, ClusterAction, ClusterActionResult, ClusterDriver, LastCopies } from '../cluster/driver.ts';
+import type {
+  ActionOptions,
+  ClusterAction,
+  ClusterActionResult,
+  ClusterDriver,
+  LastCopies,
+} from '../cluster/driver.ts';
 import type { ActionConsequence } from '../explain/consequence.ts';
 
 export interface StopOptions extends ActionOptions {
@@ -10,21 +16,39 @@ export interface StopOptions extends ActionOptions {
 }
 
 export function askAboutUnsaved({ failures, notes }: LastCopies): ActionConsequence {
-  const advice = 'Answer n to leave the nodes running. You can then try again, or save one with backup FILE --from NODE.';
-  return { level: 1, text: 'Stopping may discard the last copy of the keys', details: [...failures, advice, ...notes] };
+  const advice =
+    'Answer n to leave the nodes running. You can then try again, or save one with backup FILE --from NODE.';
+  return {
+    level: 1,
+    text: 'Stopping may discard the last copy of the keys',
+    details: [...failures, advice, ...notes],
+  };
 }
 
-export const warnOfUnsaved = ({ failures }: LastCopies): readonly string[] => failures.map((failure) => `warning: ${failure}`);
+export const warnOfUnsaved = ({ failures }: LastCopies): readonly string[] =>
+  failures.map((failure) => `warning: ${failure}`);
 
 /** `kill` and `power-loss` stand for a crash, which saves nothing. */
-function saveFor(driver: ClusterDriver, action: ClusterAction, signal?: AbortSignal): Promise<LastCopies> | undefined {
+function saveFor(
+  driver: ClusterDriver,
+  action: ClusterAction,
+  signal?: AbortSignal,
+): Promise<LastCopies> | undefined {
   if (action.type === 'stop') return driver.saveLastCopies?.(null, signal);
-  return action.type === 'restart' || action.type === 'rot' ? driver.saveLastCopies?.(action.nodes, signal) : undefined;
+  return action.type === 'restart' || action.type === 'rot'
+    ? driver.saveLastCopies?.(action.nodes, signal)
+    : undefined;
 }
 
-export function saveAndAct(driver: ClusterDriver, action: ClusterAction, options?: StopOptions): Promise<ClusterActionResult> {
+export function saveAndAct(
+  driver: ClusterDriver,
+  action: ClusterAction,
+  options?: StopOptions,
+): Promise<ClusterActionResult> {
   const saving = saveFor(driver, action, options?.signal);
-  return saving === undefined ? driver.act(action, options) : saving.then((copies) => actAfter(copies, driver, action, options));
+  return saving === undefined
+    ? driver.act(action, options)
+    : saving.then((copies) => actAfter(copies, driver, action, options));
 }
 
 async function actAfter(
@@ -35,14 +59,21 @@ async function actAfter(
 ): Promise<ClusterActionResult> {
   try {
     throwIfInterrupted(options?.signal);
-    if (copies.failures.length > 0 && (await options?.confirmUnsaved?.(askAboutUnsaved(copies))) === false)
+    if (
+      copies.failures.length > 0 &&
+      (await options?.confirmUnsaved?.(askAboutUnsaved(copies))) === false
+    )
       throw new ClusterError('No node was stopped.');
   } catch (error) {
     await copies.finish();
     throw error;
   }
 
-  const finish = async (): Promise<readonly string[]> => [...warnOfUnsaved(copies), ...copies.notes, ...(await copies.finish())];
+  const finish = async (): Promise<readonly string[]> => [
+    ...warnOfUnsaved(copies),
+    ...copies.notes,
+    ...(await copies.finish()),
+  ];
   let done: ClusterActionResult;
   try {
     throwIfInterrupted(options?.signal);
@@ -50,7 +81,9 @@ async function actAfter(
   } catch (error) {
     // A node without its files may well fail to start, and then the backup matters most.
     const notes = await finish();
-    throw notes.length === 0 ? error : new ClusterError([errorMessageOf(error), ...notes].join('\n'), { cause: error });
+    throw notes.length === 0
+      ? error
+      : new ClusterError([errorMessageOf(error), ...notes].join('\n'), { cause: error });
   }
   return { ...done, notes: [...(done.notes ?? []), ...(await finish())] };
 }

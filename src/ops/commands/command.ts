@@ -1,8 +1,10 @@
 /**
- * The one description of a command. The command line, the shell, the console, help and completion all read it.
+ * The one description of a command. The command line, the shell, the console, help and completion
+ * all read it.
  *
- * A command is declared with `defineCommand` and listed in registry.ts. Its arguments are parsed by this description, and gate.ts
- * decides from its effect whether it may run. The command itself then only works with the driver and returns its result.
+ * A command is declared with `defineCommand` and listed in registry.ts. Its arguments are parsed by
+ * this description, and gate.ts decides from its effect whether it may run. The command itself then
+ * only works with the driver and returns its result.
  */
 
 import type { NodeId } from '../../base/brand.ts';
@@ -39,7 +41,9 @@ export interface CommandParamSpec {
   readonly kind: ValueKind;
   readonly summary: string;
   readonly required: boolean;
-  /** Flags that can replace this parameter of a command; with one of them the parameter is optional. */
+  /**
+   * Flags that can replace this parameter of a command; with one of them the parameter is optional.
+   */
   readonly replacedBy?: readonly string[];
   readonly rest?: boolean;
   /** Whether this parameter takes all the remaining words of the command line as one text. */
@@ -57,33 +61,54 @@ export interface CommandArgs<F extends Flags = Flags> {
 
 export interface CommandContext {
   readonly driver: ClusterDriver;
-  /** Nodes that the user marked in the full-screen console, for commands on `selected` nodes; empty elsewhere. */
+  /**
+   * Nodes that the user marked in the full-screen console, for commands on `selected` nodes; empty
+   * elsewhere.
+   */
   readonly marked: readonly NodeId[];
   /** The node under the cursor in the full-screen console; null if there is none. */
   readonly cursor: NodeId | null;
   readonly signal: AbortSignal;
-  /** Prints a partial result, and resolves when more can be written. It is absent where partial results are not shown. */
+  /**
+   * Prints a partial result, and resolves when more can be written. It is absent where partial
+   * results are not shown.
+   */
   readonly emit?: (part: PartialCommandResult) => Promise<void> | void;
-  /** Shows `lines` and asks the user whether the command may continue. It is absent without a terminal. */
+  /**
+   * Shows `lines` and asks the user whether the command may continue. It is absent without a
+   * terminal.
+   */
   readonly confirm?: (lines: readonly string[], consequence: ActionConsequence) => Promise<boolean>;
-  /** Asks whether to stop a node whose memory could not be saved. It is absent in a script, and with --yes. */
+  /**
+   * Asks whether to stop a node whose memory could not be saved. It is absent in a script, and with
+   * --yes.
+   */
   readonly confirmUnsaved?: (question: ActionConsequence) => Promise<boolean>;
-  /** Where the command was typed. The default is `shell`, since scripts and scenarios use the shell's lines too. */
+  /**
+   * Where the command was typed. The default is `shell`, since scripts and scenarios use the
+   * shell's lines too.
+   */
   readonly surface?: CommandSurface;
   /** The flags with which the user selected the cluster, for advised lines. */
   readonly clusterFlags?: TypedFlags;
   /** All commands, for advised lines. */
   readonly commands?: readonly CommandSpec[];
-  /** Whether a person reads the results. They may then include advice, and differ from the form that scripts rely on. */
+  /**
+   * Whether a person reads the results. They may then include advice, and differ from the form that
+   * scripts rely on.
+   */
   readonly isInteractive?: boolean;
-  /** The changes that a bare `revert` takes back. The shell or console updates it from each result. */
+  /**
+   * The changes that a bare `revert` takes back. The shell or console updates it from each result.
+   */
   readonly journal?: Journal;
   /** The editor for values. Only an interactive shell has one. */
   readonly editor?: ValueEditor;
   readonly lastFailure?: LastFailure | null;
   /**
-   * Time of the past cluster state that the console displays, in milliseconds since 1970; `driver` then returns that state.
-   * A simulated cluster uses its virtual time here. The field is absent while the console shows the present.
+   * Time of the past cluster state that the console displays, in milliseconds since 1970; `driver`
+   * then returns that state. A simulated cluster uses its virtual time here. The field is absent
+   * while the console shows the present.
    */
   readonly wall?: number;
   /** Why commands must not change the cluster; absent if they may. */
@@ -93,20 +118,28 @@ export interface CommandContext {
   /** The output format of command results, chosen for the session. The default is `simple`. */
   readonly output?: OutputFormatSetting;
   /**
-   * Runs an external program on this terminal with additional environment variables, and ends it when `signal` aborts. Resolves
-   * with its exit code. It is absent where no program can be run.
+   * Runs an external program on this terminal with additional environment variables, and ends it
+   * when `signal` aborts. Resolves with its exit code. It is absent where no program can be run.
    */
-  readonly runExternalProgram?: (command: readonly string[], options: ExternalProgramOptions) => Promise<number>;
+  readonly runExternalProgram?: (
+    command: readonly string[],
+    options: ExternalProgramOptions,
+  ) => Promise<number>;
 }
 
 export interface ExternalProgramOptions {
   readonly env: Readonly<Record<string, string>>;
   readonly signal: AbortSignal;
-  /** Whether the background processes of a program that ends by itself are left running, instead of being waited for. */
+  /**
+   * Whether the background processes of a program that ends by itself are left running, instead of
+   * being waited for.
+   */
   readonly leavesBackground: boolean;
 }
 
-/** Output formats of command results: text as in redis-cli, tables, or one line of JSON per result. */
+/**
+ * Output formats of command results: text as in redis-cli, tables, or one line of JSON per result.
+ */
 export const OUTPUT_FORMATS = ['simple', 'table', 'json'] as const;
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number];
 
@@ -120,7 +153,10 @@ export interface CommandResultTable {
   readonly rows: readonly (readonly string[])[];
 }
 
-/** The themes, in the order in which the theme key cycles through them. `auto` follows the terminal's background. */
+/**
+ * The themes, in the order in which the theme key cycles through them. `auto` follows the
+ * terminal's background.
+ */
 export const THEME_NAMES = ['auto', 'dark', 'light', '16', 'colour-blind', 'mono'] as const;
 export type ThemeName = (typeof THEME_NAMES)[number];
 
@@ -129,26 +165,44 @@ export function isThemeName(name: string): name is ThemeName {
 }
 
 export interface ConsoleControls {
-  /** Resolves with the path of the new file. Without `file`, it gets a generated name in the current folder. */
+  /**
+   * Resolves with the path of the new file. Without `file`, it gets a generated name in the current
+   * folder.
+   */
   saveRecording(file: string | null): Promise<string>;
   setWritable(on: boolean): void;
   setTheme(theme: ThemeName): void;
   isTrafficRunning(): boolean;
-  /** Starts or stops background traffic, or sets its writes per second. Resolves with one line that says what was done. */
+  /**
+   * Starts or stops background traffic, or sets its writes per second. Resolves with one line that
+   * says what was done.
+   */
   setTraffic(setting: 'on' | 'off' | number): Promise<string>;
   previewPlay(kind: 'lesson' | 'scenario', name: string): Promise<string | null>;
-  /** Starts the lesson `name` on this cluster; null ends the current one. Resolves with one line that says what was done. */
+  /**
+   * Starts the lesson `name` on this cluster; null ends the current one. Resolves with one line
+   * that says what was done.
+   */
   openLesson(name: string | null): Promise<string>;
-  /** Plays the scenario `name` on this cluster; null stops the current one. Resolves with one line that says what was done. */
+  /**
+   * Plays the scenario `name` on this cluster; null stops the current one. Resolves with one line
+   * that says what was done.
+   */
   playScenario(name: string | null): Promise<string>;
 }
 
-/** `lines` is for display and not escaped: print it through `escapeForTerminal`. `json` is the same for programs. */
+/**
+ * `lines` is for display and not escaped: print it through `escapeForTerminal`. `json` is the same
+ * for programs.
+ */
 export interface CommandResult extends JournalUpdate {
   readonly lines: readonly string[];
   readonly json: unknown;
   readonly exit: 0 | 1 | 2 | 3 | 4 | 5;
-  /** Exit code of a program that the command has run. On the command line, raftkv-tui exits with it instead of `exit`. */
+  /**
+   * Exit code of a program that the command has run. On the command line, raftkv-tui exits with it
+   * instead of `exit`.
+   */
   readonly programExit?: number;
   /** A short remark below the command's result, for example `rev 1287 T8 4.1 ms`. */
   readonly trailer?: string;
@@ -160,9 +214,17 @@ export interface CommandResult extends JournalUpdate {
   readonly prose?: boolean;
   readonly table?: CommandResultTable;
   /** Asks the console to open its editor. `kv` is null for a new key. */
-  readonly toEdit?: { readonly key: string; readonly kv: KeyValue | null; readonly discardsDraft: boolean };
+  readonly toEdit?: {
+    readonly key: string;
+    readonly kv: KeyValue | null;
+    readonly discardsDraft: boolean;
+  };
   /** Asks the console to show this revert, and to apply it once the user confirms. */
-  readonly toRevert?: { readonly revert: Revert; readonly dropsLeases: boolean; readonly notes: readonly string[] };
+  readonly toRevert?: {
+    readonly revert: Revert;
+    readonly dropsLeases: boolean;
+    readonly notes: readonly string[];
+  };
 }
 
 /** A change to keys that was planned, so that the user can see it first. */
@@ -170,18 +232,26 @@ export interface CommandReview {
   /** The description of what the call would do; null if there is nothing to confirm. */
   readonly text: string | null;
   readonly details: readonly string[];
-  /** Whether the user must confirm the change even on a cluster that does not confirm all changes. */
+  /**
+   * Whether the user must confirm the change even on a cluster that does not confirm all changes.
+   */
   readonly isRisky: boolean;
   /** Applies exactly this plan, in place of the command's `run`. */
   readonly run?: () => Promise<CommandResult>;
 }
 
-export const writtenKey = (key: string, revision: number, exists: boolean): readonly WrittenKeys[] => [
-  { revision, keys: [{ key, exists }] },
-];
+export const writtenKey = (
+  key: string,
+  revision: number,
+  exists: boolean,
+): readonly WrittenKeys[] => [{ revision, keys: [{ key, exists }] }];
 
-/** A part of a result that is printed while the command still runs. With `json` null, it does not appear in JSON output. */
-export type PartialCommandResult = Required<Pick<CommandResult, 'lines' | 'json' | 'raw'>> & Pick<CommandResult, 'notice'>;
+/**
+ * A part of a result that is printed while the command still runs. With `json` null, it does not
+ * appear in JSON output.
+ */
+export type PartialCommandResult = Required<Pick<CommandResult, 'lines' | 'json' | 'raw'>> &
+  Pick<CommandResult, 'notice'>;
 
 export interface CommandSpec<F extends Flags = Flags> {
   readonly name: string;
@@ -191,7 +261,10 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly summary: string;
   readonly params: readonly CommandParamSpec[];
   readonly flags: F;
-  /** Maps a switch to the flags that have no effect together with it. The command line warns of them. */
+  /**
+   * Maps a switch to the flags that have no effect together with it. The command line warns of
+   * them.
+   */
   readonly overrides?: Readonly<Record<string, readonly string[]>>;
   /** Each example is a complete command line, without the name of the program. */
   readonly examples: readonly string[];
@@ -199,13 +272,18 @@ export interface CommandSpec<F extends Flags = Flags> {
   readonly argvExamples?: readonly string[];
   readonly isHidden?: boolean;
   readonly surfaces: readonly CommandSurface[];
-  /** `local`: a cluster on this machine. `folder`: a cluster created by `init`. `any`: also one selected with `--url`. */
+  /**
+   * `local`: a cluster on this machine. `folder`: a cluster created by `init`. `any`: also one
+   * selected with `--url`.
+   */
   readonly cluster: 'none' | 'local' | 'folder' | 'any';
   /** The switch with which a `local` command works on any cluster. */
   readonly remoteFlag?: string;
   /** Whether a `folder` command can reach the folder's nodes through `--url`. */
   readonly acceptsUrl?: boolean;
-  /** The folder or configuration file of a node, if the call acts on that node's cluster instead. */
+  /**
+   * The folder or configuration file of a node, if the call acts on that node's cluster instead.
+   */
   readonly nodePath?: (args: CommandArgs<F>) => string | null;
   readonly needs: DriverCapability | null;
   /** Whether the command needs a driver that follows the cluster's events. */
@@ -215,27 +293,61 @@ export interface CommandSpec<F extends Flags = Flags> {
   /** Whether the command's flag `--deadline` also covers the time in which no node runs. */
   readonly waitsForNodes?: boolean;
   readonly effect: Effect | ((args: CommandArgs<F>) => Effect);
-  /** Says what the call would affect, for the question before it. Resolves with null if it affects nothing. */
+  /**
+   * Says what the call would affect, for the question before it. Resolves with null if it affects
+   * nothing.
+   */
   readonly preview?: (context: CommandContext, args: CommandArgs<F>) => Promise<string | null>;
-  /** Plans the call wherever the user can be asked. Null leaves the question to `effect` and `preview`. */
-  readonly review?: (context: CommandContext, args: CommandArgs<F>) => Promise<CommandReview | null>;
-  /** The call as a cluster action, whose consequence can be predicted. If it is null, `run` handles the call. */
+  /**
+   * Plans the call wherever the user can be asked. Null leaves the question to `effect` and
+   * `preview`.
+   */
+  readonly review?: (
+    context: CommandContext,
+    args: CommandArgs<F>,
+  ) => Promise<CommandReview | null>;
+  /**
+   * The call as a cluster action, whose consequence can be predicted. If it is null, `run` handles
+   * the call.
+   */
   readonly action?: (context: CommandContext, args: CommandArgs<F>) => ClusterAction | null;
-  /** On the command line, waits until the accepted action has taken effect, so that a script can rely on the exit code. */
-  readonly awaitEffect?: (context: CommandContext, action: ClusterAction, accepted: CommandResult) => Promise<CommandResult>;
+  /**
+   * On the command line, waits until the accepted action has taken effect, so that a script can
+   * rely on the exit code.
+   */
+  readonly awaitEffect?: (
+    context: CommandContext,
+    action: ClusterAction,
+    accepted: CommandResult,
+  ) => Promise<CommandResult>;
   /** The result of a call that needs no cluster; null for other calls. */
   readonly withoutCluster?: (args: CommandArgs<F>) => CommandResult | null;
-  /** Executes the call. It is absent if `action` handles every call, and in the commands of program-commands.ts. */
+  /**
+   * Executes the call. It is absent if `action` handles every call, and in the commands of
+   * program-commands.ts.
+   */
   readonly run?: (context: CommandContext, args: CommandArgs<F>) => Promise<CommandResult>;
 }
 
-const DEFAULTS = { aliases: [], params: [], flags: {}, surfaces: ['argv', 'shell'], cluster: 'any', needs: null } as const;
+const DEFAULTS = {
+  aliases: [],
+  params: [],
+  flags: {},
+  surfaces: ['argv', 'shell'],
+  cluster: 'any',
+  needs: null,
+} as const;
 
 export type CommandDefinition<F extends Flags> = Omit<CommandSpec<F>, keyof typeof DEFAULTS> &
   Partial<Pick<CommandSpec, Exclude<keyof typeof DEFAULTS, 'flags'>>> & { readonly flags?: F };
 
-/** Types a command's functions by its flags. The parser builds their arguments from the same flags, which makes the cast safe. */
-export function defineCommand<F extends Flags = Record<never, never>>(definition: CommandDefinition<F>): CommandSpec {
+/**
+ * Types a command's functions by its flags. The parser builds their arguments from the same flags,
+ * which makes the cast safe.
+ */
+export function defineCommand<F extends Flags = Record<never, never>>(
+  definition: CommandDefinition<F>,
+): CommandSpec {
   return { ...DEFAULTS, ...definition } as CommandSpec;
 }
 
@@ -251,5 +363,10 @@ export function effectOf({ effect }: CommandSpec, args: CommandArgs): Effect {
 export const LESSON_LANGUAGES = ['en', 'zh'] as const;
 
 export function injectedFaultId({ json }: CommandResult): number | null {
-  return typeof json === 'object' && json !== null && 'fault' in json && typeof json.fault === 'number' ? json.fault : null;
+  return typeof json === 'object' &&
+    json !== null &&
+    'fault' in json &&
+    typeof json.fault === 'number'
+    ? json.fault
+    : null;
 }

@@ -7,11 +7,10 @@ import type { NodeSelectionContext } from './node-set.ts';
 
 export const CALL_FLAGS = { deadline: flag.duration('time limit (default 5s)') };
 const CONSISTENCY = flag
-  .choice('linearizable checks with a majority; lease skips this while the leader holds a lease; stale reads one node', [
-    'linearizable',
-    'lease',
-    'stale',
-  ])
+  .choice(
+    'linearizable checks with a majority; lease skips this while the leader holds a lease; stale reads one node',
+    ['linearizable', 'lease', 'stale'],
+  )
   .default('linearizable');
 const ETCDCTL_CONSISTENCY = new Map([
   ['l', 'linearizable'],
@@ -49,7 +48,10 @@ interface ReadArgs {
   readonly flags: Partial<FlagValues<typeof READ_FLAGS>>;
 }
 
-export function callOptions({ signal }: CommandContext, { flags: { deadline } }: ReadArgs): CallOptions {
+export function callOptions(
+  { signal }: CommandContext,
+  { flags: { deadline } }: ReadArgs,
+): CallOptions {
   return deadline == null ? { signal } : { signal, deadlineMs: deadline };
 }
 
@@ -67,4 +69,7 @@ export function nodeScope({ driver, marked, cursor }: CommandContext): NodeSelec
   return { status: driver.status(), marked, cursor, random: Math.random };
 }
 
-export const faultScope = (context: CommandContext): NodeSelectionContext => ({ ...nodeScope(context), isForFault: true });
+export const faultScope = (context: CommandContext): NodeSelectionContext => ({
+  ...nodeScope(context),
+  isForFault: true,
+});

@@ -1,6 +1,10 @@
 /** Commands of a console in virtual time. */
 import { UsageError } from '../../base/usage-error.ts';
-import { type ClusterDebugger, DEBUG_SPEEDS, type DebuggerRequest } from '../cluster/trace/debugger.ts';
+import {
+  type ClusterDebugger,
+  DEBUG_SPEEDS,
+  type DebuggerRequest,
+} from '../cluster/trace/debugger.ts';
 import {
   type CommandArgs,
   type CommandContext,
@@ -17,7 +21,12 @@ import type { PreparedCommand } from './gate.ts';
 import { parseSingleNodeId } from './node-set.ts';
 
 const MAX_STEPS = 100_000;
-const COUNT: CommandParamSpec = { name: 'count', kind: 'number', summary: 'how many steps (default 1)', required: false };
+const COUNT: CommandParamSpec = {
+  name: 'count',
+  kind: 'number',
+  summary: 'how many steps (default 1)',
+  required: false,
+};
 const VIRTUAL = { group: 'views', surfaces: ['console'], needs: 'virtual-time' } as const;
 
 const NODE: CommandParamSpec = { name: 'node', kind: 'node', summary: 'the node', required: true };
@@ -29,7 +38,10 @@ function debuggerOf({ driver }: CommandContext): ClusterDebugger {
 }
 
 function defineRequest(
-  definition: Pick<CommandDefinition<Record<never, never>>, 'name' | 'summary' | 'params' | 'examples'>,
+  definition: Pick<
+    CommandDefinition<Record<never, never>>,
+    'name' | 'summary' | 'params' | 'examples'
+  >,
   requestOf: (args: CommandArgs, context: CommandContext) => DebuggerRequest,
 ): CommandSpec {
   return defineCommand({
@@ -44,28 +56,43 @@ function defineRequest(
   });
 }
 
-const countOf = ({ values }: CommandArgs): number => parseIntegerInRange(values.get('count') ?? '1', 'the count', 1, MAX_STEPS);
+const countOf = ({ values }: CommandArgs): number =>
+  parseIntegerInRange(values.get('count') ?? '1', 'the count', 1, MAX_STEPS);
 
 function defineOnNode(name: 'timeout' | 'nominate', summary: string): CommandSpec {
-  return defineRequest({ name, summary, params: [NODE], examples: [`${name} n2`] }, (args, context) => ({
-    type: name,
-    node: parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context)),
-  }));
+  return defineRequest(
+    { name, summary, params: [NODE], examples: [`${name} n2`] },
+    (args, context) => ({
+      type: name,
+      node: parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context)),
+    }),
+  );
 }
 
 export const DEBUG_COMMANDS: readonly CommandSpec[] = [
   defineRequest(
-    { name: 'step', summary: 'Step to the next message or timer.', params: [COUNT], examples: ['step', 'step 100'] },
+    {
+      name: 'step',
+      summary: 'Step to the next message or timer.',
+      params: [COUNT],
+      examples: ['step', 'step 100'],
+    },
     (args) => ({ type: 'go', unit: 'step', count: countOf(args) }),
   ),
   defineRequest(
-    { name: 'back', summary: 'Undo steps and actions.', params: [COUNT], examples: ['back', 'back 100'] },
+    {
+      name: 'back',
+      summary: 'Undo steps and actions.',
+      params: [COUNT],
+      examples: ['back', 'back 100'],
+    },
     (args) => ({ type: 'go', unit: 'step', count: -countOf(args) }),
   ),
   defineRequest(
     {
       name: 'until',
-      summary: 'Run until a condition of the scenario language holds, for at most 20 s of virtual time.',
+      summary:
+        'Run until a condition of the scenario language holds, for at most 20 s of virtual time.',
       params: [
         {
           name: 'condition',
@@ -80,7 +107,11 @@ export const DEBUG_COMMANDS: readonly CommandSpec[] = [
     ({ rest }) => ({ type: 'until', condition: rest.join(' ') }),
   ),
   defineRequest(
-    { name: 'next-change', summary: 'Run to the next change of a role, a term or a commit index.', examples: ['next-change'] },
+    {
+      name: 'next-change',
+      summary: 'Run to the next change of a role, a term or a commit index.',
+      examples: ['next-change'],
+    },
     () => ({ type: 'next-change' }),
   ),
   defineOnNode('timeout', "Make a node's election timeout expire now."),
@@ -100,7 +131,11 @@ export const DEBUG_COMMANDS: readonly CommandSpec[] = [
       ],
       examples: ['propose', 'propose y=5', 'propose y=5 to n1'],
     },
-    ({ rest }) => ({ type: 'propose', node: null, ...(rest.length === 0 ? {} : { write: rest.join(' ') }) }),
+    ({ rest }) => ({
+      type: 'propose',
+      node: null,
+      ...(rest.length === 0 ? {} : { write: rest.join(' ') }),
+    }),
   ),
   defineRequest(
     {
@@ -119,7 +154,13 @@ export const DEBUG_COMMANDS: readonly CommandSpec[] = [
       name: 'speed',
       summary: 'Set how fast virtual time runs; 1 is real time.',
       params: [
-        { name: 'factor', kind: 'choice', summary: DEBUG_SPEEDS.join(', '), required: true, choices: DEBUG_SPEEDS.map(String) },
+        {
+          name: 'factor',
+          kind: 'choice',
+          summary: DEBUG_SPEEDS.join(', '),
+          required: true,
+          choices: DEBUG_SPEEDS.map(String),
+        },
       ],
       examples: ['speed 0.02', 'speed 1'],
     },
@@ -130,7 +171,12 @@ export const DEBUG_COMMANDS: readonly CommandSpec[] = [
       name: 'save-run',
       summary: 'Save the run up to this step as a new scenario file.',
       params: [
-        { name: 'file', kind: 'file', summary: 'a new file (default: a name with the hash, in this folder)', required: false },
+        {
+          name: 'file',
+          kind: 'file',
+          summary: 'a new file (default: a name with the hash, in this folder)',
+          required: false,
+        },
       ],
       examples: ['save-run', 'save-run split-vote.txt'],
     },
@@ -138,14 +184,25 @@ export const DEBUG_COMMANDS: readonly CommandSpec[] = [
   ),
 ];
 
-/** Runs a typed command. In virtual time, one on keys becomes a part of the run, and ends only when time passes. */
-export async function runTypedLine(prepared: PreparedCommand, line: string, context: CommandContext): Promise<CommandResult> {
+/**
+ * Runs a typed command. In virtual time, one on keys becomes a part of the run, and ends only when
+ * time passes.
+ */
+export async function runTypedLine(
+  prepared: PreparedCommand,
+  line: string,
+  context: CommandContext,
+): Promise<CommandResult> {
   const { driver, emit, readOnlyReason, signal } = context;
   const isRefused = readOnlyReason !== undefined && prepared.effect !== 'reads';
   const isOnKeys = prepared.spec?.group === 'keys and values';
   if (driver.debugger === undefined || !isOnKeys || isRefused) return prepared.run();
   try {
-    return await driver.debugger.send(line.trim(), signal, (lines) => void emit?.({ lines, json: null, raw: '' }));
+    return await driver.debugger.send(
+      line.trim(),
+      signal,
+      (lines) => void emit?.({ lines, json: null, raw: '' }),
+    );
   } catch (error) {
     return commandResultFromError(error, false);
   }

@@ -1,7 +1,16 @@
-/** Converts errors to command results: whether the request took effect, what to do next, and the exit code. */
+/**
+ * Converts errors to command results: whether the request took effect, what to do next, and the
+ * exit code.
+ */
 
 import { errorMessageOf } from '../../base/cluster-error.ts';
-import { type ErrorKind, parseUnknownOutcome, RPC_ERRORS, RpcError, type UnknownOutcome } from '../../base/errors.ts';
+import {
+  type ErrorKind,
+  parseUnknownOutcome,
+  RPC_ERRORS,
+  RpcError,
+  type UnknownOutcome,
+} from '../../base/errors.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { LastFailure } from '../explain/explanation-context.ts';
 import type { CommandResult } from './command.ts';
@@ -30,7 +39,9 @@ const ADVICE: Partial<Record<ErrorKind, string>> = {
   UPGRADE_NEEDED: 'member shows the version of each node',
 };
 
-/** Advice by the reason of a failure, which takes precedence over that by its kind; null: no advice. */
+/**
+ * Advice by the reason of a failure, which takes precedence over that by its kind; null: no advice.
+ */
 const ADVICE_BY_REASON: Readonly<Record<string, string | null>> = {
   'over-limit': 'delete keys, or raise the quota or the memory of the nodes; doctor says how',
   'database-quota': 'compact, defragment all, then disarm; doctor says which member is full',
@@ -48,19 +59,30 @@ const ADVICE_BY_REASON: Readonly<Record<string, string | null>> = {
 /** Marks a failure among other output. The command line prints the program's name in its place. */
 export const ERROR_MARK = '(error) ';
 
-/** Advice to the user after a write with unknown outcome. A store without client sessions would apply a repeated write twice. */
+/**
+ * Advice to the user after a write with unknown outcome. A store without client sessions would
+ * apply a repeated write twice.
+ */
 const READ_FIRST = 'read the key before you repeat the write';
 const READ_OR_RETRY = `${READ_FIRST}; in a shell, retry sends it again and never applies it twice`;
 const CHECK_MEMBERS = 'see member ls, and repeat the command';
 
 /**
- * Converts the error of a failed command to its result. `changes`: whether the command could change anything; if not, its outcome
- * is never reported as unknown. `diagnosis` replaces the general advice.
+ * Converts the error of a failed command to its result. `changes`: whether the command could change
+ * anything; if not, its outcome is never reported as unknown. `diagnosis` replaces the general
+ * advice.
  */
-export function commandResultFromError(error: unknown, changes: boolean, diagnosis: string | null = null): CommandResult {
+export function commandResultFromError(
+  error: unknown,
+  changes: boolean,
+  diagnosis: string | null = null,
+): CommandResult {
   if (error instanceof UsageError) {
     const refused = failedResult('USAGE', 'definite', error.message, error.next, 2);
-    return { ...refused, lines: refused.lines.toSpliced(1, 0, ...error.details.map((line) => `  ${line}`)) };
+    return {
+      ...refused,
+      lines: refused.lines.toSpliced(1, 0, ...error.details.map((line) => `  ${line}`)),
+    };
   }
   if (!(error instanceof RpcError)) {
     return failedResult('FAILED', 'definite', errorMessageOf(error), null, 1);
@@ -68,9 +90,12 @@ export function commandResultFromError(error: unknown, changes: boolean, diagnos
   const unknown = parseUnknownOutcome(error);
   if (unknown !== null && changes) return describeUnknownOutcome(error, unknown, diagnosis);
   const outcome = changes ? error.outcome : 'definite';
-  const message = error.kind === 'UNKNOWN_OUTCOME' ? 'No answer in time; nothing was changed.' : errorText(error);
+  const message =
+    error.kind === 'UNKNOWN_OUTCOME' ? 'No answer in time; nothing was changed.' : errorText(error);
   const reason = error.data.reason ?? '';
-  const next = Object.hasOwn(ADVICE_BY_REASON, reason) ? (ADVICE_BY_REASON[reason] ?? null) : (ADVICE[error.kind] ?? null);
+  const next = Object.hasOwn(ADVICE_BY_REASON, reason)
+    ? (ADVICE_BY_REASON[reason] ?? null)
+    : (ADVICE[error.kind] ?? null);
   return failedResult(
     error.kind,
     outcome,
@@ -86,19 +111,31 @@ function describeUnknownOutcome(
   diagnosis: string | null,
 ): CommandResult {
   const text = errorText(error);
-  if (request === 'member-change') return failedResult(error.kind, 'unknown', text, CHECK_MEMBERS, 4);
-  const message = hasWarning ? text : `${text} It may have been applied, or may still be applied later.`;
+  if (request === 'member-change')
+    return failedResult(error.kind, 'unknown', text, CHECK_MEMBERS, 4);
+  const message = hasWarning
+    ? text
+    : `${text} It may have been applied, or may still be applied later.`;
   const advice = request === 'write-with-session' ? READ_OR_RETRY : READ_FIRST;
-  return failedResult(error.kind, 'unknown', message, diagnosis === null ? advice : `${advice}. ${diagnosis}`, 4);
+  return failedResult(
+    error.kind,
+    'unknown',
+    message,
+    diagnosis === null ? advice : `${advice}. ${diagnosis}`,
+    4,
+  );
 }
 
 function exitCodeForErrorKind(kind: ErrorKind): CommandResult['exit'] {
-  if (RPC_ERRORS[kind].outcome === 'unknown' || kind === 'NO_QUORUM' || kind === 'NOT_LEADER') return 4;
+  if (RPC_ERRORS[kind].outcome === 'unknown' || kind === 'NO_QUORUM' || kind === 'NOT_LEADER')
+    return 4;
   if (kind === 'INVALID_PARAMS' || kind === 'TOO_LARGE') return 2;
   return kind === 'LEASE_NOT_FOUND' ? 3 : 1;
 }
 
-/** Text of a failed request: the node's own error text, or the standard sentence of the error kind. */
+/**
+ * Text of a failed request: the node's own error text, or the standard sentence of the error kind.
+ */
 function errorText(error: RpcError): string {
   const { detail } = error.data;
   const general = RPC_ERRORS[error.kind].message;
@@ -115,16 +152,30 @@ export function failedResult(
 ): CommandResult {
   const prefix = outcome === 'unknown' ? '(unknown) ' : ERROR_MARK;
   const json: CommandErrorJson = { error: { kind, outcome, message, next } };
-  // Only errors of this program (`FAILED`) may span several lines. The message of a node stays one line, so that it cannot
-  // imitate other output.
+  // Only errors of this program (`FAILED`) may span several lines. The message of a node stays one
+  // line, so that it cannot imitate other output.
   const [first, ...more] = kind === 'FAILED' ? message.split('\n') : [message];
-  return { lines: [prefix + first, ...more, ...(next === null ? [] : [`  ${next}`])], json, exit, prose: true };
+  return {
+    lines: [prefix + first, ...more, ...(next === null ? [] : [`  ${next}`])],
+    json,
+    exit,
+    prose: true,
+  };
 }
 
-/** Extracts the failed command that `why refused` explains; null if the command did not fail with an error of the cluster. */
-export function toLastFailure(line: string, result: CommandResult, time: number): LastFailure | null {
+/**
+ * Extracts the failed command that `why refused` explains; null if the command did not fail with an
+ * error of the cluster.
+ */
+export function toLastFailure(
+  line: string,
+  result: CommandResult,
+  time: number,
+): LastFailure | null {
   const error = failureOf(result);
-  return error !== null && isErrorKind(error.kind) ? { line, time, kind: error.kind, message: error.message } : null;
+  return error !== null && isErrorKind(error.kind)
+    ? { line, time, kind: error.kind, message: error.message }
+    : null;
 }
 
 function isErrorKind(kind: string): kind is ErrorKind {
@@ -132,7 +183,9 @@ function isErrorKind(kind: string): kind is ErrorKind {
 }
 
 export function failureOf({ json }: CommandResult): CommandErrorJson['error'] | null {
-  return typeof json === 'object' && json !== null && 'error' in json ? (json as CommandErrorJson).error : null;
+  return typeof json === 'object' && json !== null && 'error' in json
+    ? (json as CommandErrorJson).error
+    : null;
 }
 
 export const isFailedCommandResult = (result: CommandResult): boolean => failureOf(result) !== null;

@@ -5,7 +5,17 @@ import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
 /** Names a value in help texts, and selects its completion. */
-export type ValueKind = 'key' | 'value' | 'node' | 'node-set' | 'groups' | 'number' | 'duration' | 'file' | 'text' | 'choice';
+export type ValueKind =
+  | 'key'
+  | 'value'
+  | 'node'
+  | 'node-set'
+  | 'groups'
+  | 'number'
+  | 'duration'
+  | 'file'
+  | 'text'
+  | 'choice';
 
 interface FlagSyntax {
   /** Null for a switch. */
@@ -53,11 +63,19 @@ function custom<T>(syntax: FlagSyntax, parse: (text: string, label: string) => T
 
 export const flag = {
   custom,
-  switch: (summary: string): Flag<boolean> => ({ kind: null, summary, absent: false, parse: () => true }),
-  text: (summary: string, placeholder = 'text'): OptionalFlag<string> => custom({ kind: 'text', summary, placeholder }, String),
+  switch: (summary: string): Flag<boolean> => ({
+    kind: null,
+    summary,
+    absent: false,
+    parse: () => true,
+  }),
+  text: (summary: string, placeholder = 'text'): OptionalFlag<string> =>
+    custom({ kind: 'text', summary, placeholder }, String),
   key: (summary: string): OptionalFlag<string> => custom({ kind: 'key', summary }, String),
-  prefix: (summary: string): OptionalFlag<string> => custom({ kind: 'key', summary, selectsKeys: true }, String),
-  file: (summary: string, placeholder = 'file'): OptionalFlag<string> => custom({ kind: 'file', summary, placeholder }, String),
+  prefix: (summary: string): OptionalFlag<string> =>
+    custom({ kind: 'key', summary, selectsKeys: true }, String),
+  file: (summary: string, placeholder = 'file'): OptionalFlag<string> =>
+    custom({ kind: 'file', summary, placeholder }, String),
   /** May be repeated. */
   list: (summary: string, placeholder: string): Flag<readonly string[]> => ({
     kind: 'text',
@@ -67,14 +85,21 @@ export const flag = {
     parse: (text, _, previous) => [...previous, text],
   }),
   choice: <const T extends string>(summary: string, choices: readonly T[]): OptionalFlag<T> =>
-    custom({ kind: 'choice', summary, choices }, (text, label) => parseChoice(text, label, choices)),
+    custom({ kind: 'choice', summary, choices }, (text, label) =>
+      parseChoice(text, label, choices),
+    ),
   integer: (summary: string, min = 0, max = Number.MAX_SAFE_INTEGER): OptionalFlag<number> =>
-    custom({ kind: 'number', summary, range: [min, max] }, (text, label) => parseIntegerInRange(text, label, min, max)),
-  probability: (summary: string): OptionalFlag<number> => custom({ kind: 'number', summary }, parseProbability),
+    custom({ kind: 'number', summary, range: [min, max] }, (text, label) =>
+      parseIntegerInRange(text, label, min, max),
+    ),
+  probability: (summary: string): OptionalFlag<number> =>
+    custom({ kind: 'number', summary }, parseProbability),
   /** In milliseconds. */
-  duration: (summary: string): OptionalFlag<number> => custom({ kind: 'duration', summary }, (text) => parseDuration(text)),
+  duration: (summary: string): OptionalFlag<number> =>
+    custom({ kind: 'duration', summary }, (text) => parseDuration(text)),
   /** In bytes. */
-  size: (summary: string): OptionalFlag<number> => custom({ kind: 'text', summary, placeholder: 'size' }, parseByteSize),
+  size: (summary: string): OptionalFlag<number> =>
+    custom({ kind: 'text', summary, placeholder: 'size' }, parseByteSize),
 };
 
 export interface NamedFlag extends Flag {
@@ -84,14 +109,19 @@ export interface NamedFlag extends Flag {
 }
 
 export function listFlags(flags: Flags): readonly NamedFlag[] {
-  return Object.entries(flags).map(([key, each]) => ({ ...each, key, name: key.replace(/[A-Z]/g, '-$&').toLowerCase() }));
+  return Object.entries(flags).map(([key, each]) => ({
+    ...each,
+    key,
+    name: key.replace(/[A-Z]/g, '-$&').toLowerCase(),
+  }));
 }
 
 export function flagValuePlaceholder({ choices, placeholder, kind }: Flag): string {
   return choices?.join('|') ?? (placeholder ?? kind ?? '').toUpperCase();
 }
 
-export const formatFlag = (flag: NamedFlag): string => `--${flag.name} ${flagValuePlaceholder(flag)}`.trimEnd();
+export const formatFlag = (flag: NamedFlag): string =>
+  `--${flag.name} ${flagValuePlaceholder(flag)}`.trimEnd();
 
 export interface GivenFlag {
   readonly key: string;
@@ -104,7 +134,10 @@ export function parseFlags<F extends Flags>(flags: F, given: readonly GivenFlag[
     key,
     given
       .filter((each) => each.key === key)
-      .reduce((value, { text, column = null }) => atColumn(column, () => parse(text, `--${name}`, value)), absent),
+      .reduce(
+        (value, { text, column = null }) => atColumn(column, () => parse(text, `--${name}`, value)),
+        absent,
+      ),
   ]);
   return Object.fromEntries(entries);
 }
@@ -114,11 +147,17 @@ export function atColumn<T>(column: number | null, parse: () => T): T {
   try {
     return parse();
   } catch (error) {
-    throw error instanceof UsageError ? new UsageError(error.message, { column, next: error.next }) : error;
+    throw error instanceof UsageError
+      ? new UsageError(error.message, { column, next: error.next })
+      : error;
   }
 }
 
-export function parseChoice<T extends string>(text: string, label: string, choices: readonly T[]): T {
+export function parseChoice<T extends string>(
+  text: string,
+  label: string,
+  choices: readonly T[],
+): T {
   const choice = choices.find((each) => each === text);
   if (choice !== undefined) return choice;
   throw new UsageError(`${label} cannot be "${text}"`, {
@@ -129,7 +168,9 @@ export function parseChoice<T extends string>(text: string, label: string, choic
 export function parseIntegerInRange(text: string, label: string, min: number, max: number): number {
   const value = Number(text);
   if (/^\d+$/.test(text) && value >= min && value <= max) return value;
-  throw new UsageError(`${label} cannot be "${text}"`, { next: `write a whole number from ${min} to ${max}` });
+  throw new UsageError(`${label} cannot be "${text}"`, {
+    next: `write a whole number from ${min} to ${max}`,
+  });
 }
 
 function parseProbability(text: string, label: string): number {

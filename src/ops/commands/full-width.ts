@@ -1,7 +1,8 @@
 /**
- * Explains a command that failed because an input method typed full-width characters for its syntax. Nothing is converted, since
- * the same characters are ordinary text in a key or a value. Only the lines for people get the advice: JSON and the lines that
- * scenarios compare stay as they are.
+ * Explains a command that failed because an input method typed full-width characters for its
+ * syntax. Nothing is converted, since the same characters are ordinary text in a key or a value.
+ * Only the lines for people get the advice: JSON and the lines that scenarios compare stay as they
+ * are.
  */
 
 import { splitCommandLine } from '../../base/text/command-line-words.ts';
@@ -22,19 +23,38 @@ const toAscii = (text: string): string =>
     [...run].map((c) => ASCII[LOOK_ALIKES.indexOf(c)] ?? c.normalize('NFKC')).join(''),
   );
 
-const CLOSING: Readonly<Record<string, string>> = { '“': '”', '‘': '’', '＂': '＂', '＇': '＇', '｛': '｝', '［': '］' };
+const CLOSING: Readonly<Record<string, string>> = {
+  '“': '”',
+  '‘': '’',
+  '＂': '＂',
+  '＇': '＇',
+  '｛': '｝',
+  '［': '］',
+};
 const PATH_SYNTAX = /^～|[／＼]|[。．](?=[a-z]+$)/gu;
 const STATEMENT_SYNTAX = /！(?=[=＝])|[（）＝＜＞《》“”]/gu;
 
 /** `typed` is the line of a prompt, or the arguments of the program. */
-export function withFullWidthAdvice(result: CommandResult, typed: string | readonly string[]): CommandResult {
+export function withFullWidthAdvice(
+  result: CommandResult,
+  typed: string | readonly string[],
+): CommandResult {
   const failure = failureOf(result);
-  if (failure === null || result.raw !== undefined || !FULL_WIDTH.test(String(typed))) return result;
+  if (failure === null || result.raw !== undefined || !FULL_WIDTH.test(String(typed)))
+    return result;
   const { kind, message } = failure;
   if (kind !== 'USAGE' && kind !== 'FAILED') return result;
-  const words = typeof typed === 'string' ? splitWords(typed) : typed.map((text) => ({ text, quoted: /\s/.test(text) }));
-  const advice = words === null ? adviseOnUnclosed(String(typed)) : adviseOnWords(words, message, kind === 'USAGE');
-  return advice === null ? result : { ...result, lines: result.lines.toSpliced(1, 0, `  ${advice}`) };
+  const words =
+    typeof typed === 'string'
+      ? splitWords(typed)
+      : typed.map((text) => ({ text, quoted: /\s/.test(text) }));
+  const advice =
+    words === null
+      ? adviseOnUnclosed(String(typed))
+      : adviseOnWords(words, message, kind === 'USAGE');
+  return advice === null
+    ? result
+    : { ...result, lines: result.lines.toSpliced(1, 0, `  ${advice}`) };
 }
 
 /** `quoted` says whether the word began with an ASCII quote. */
@@ -42,7 +62,10 @@ type Words = readonly { readonly text: string; readonly quoted: boolean }[];
 
 function splitWords(line: string): Words | null {
   try {
-    return splitCommandLine(line).map(({ text, start }) => ({ text, quoted: /["']/.test(line.charAt(start)) }));
+    return splitCommandLine(line).map(({ text, start }) => ({
+      text,
+      quoted: /["']/.test(line.charAt(start)),
+    }));
   } catch {
     return null;
   }
@@ -55,16 +78,23 @@ const adviseOnUnclosed = (line: string): string | null =>
 function adviseOnWords(words: Words, message: string, isUsage: boolean): string | null {
   const texts = words.map(({ text }) => text);
   const kinds = findArgumentKinds(texts);
-  const isData = (text: string): boolean => ['key', 'value', 'surplus'].includes(kinds.get(text) ?? '');
-  const path = texts.find((text) => !isData(text) && text.search(PATH_SYNTAX) >= 0 && message.includes(text.replace(/^～/, '')));
+  const isData = (text: string): boolean =>
+    ['key', 'value', 'surplus'].includes(kinds.get(text) ?? '');
+  const path = texts.find(
+    (text) =>
+      !isData(text) && text.search(PATH_SYNTAX) >= 0 && message.includes(text.replace(/^～/, '')),
+  );
   const onPath = path === undefined ? null : adviseOnCharacters(path.match(PATH_SYNTAX));
-  // An error quotes the text that it refuses. Other failures may also quote text that was not typed.
+  // An error quotes the text that it refuses. Other failures may also quote text that was not
+  // typed.
   const refused = [...message.matchAll(/"([^"]+)"|'([^']+)'/g)]
     .map(([, double, single = '']) => double ?? single)
     .filter((text) => isUsage || texts.includes(text));
   const advice = [
     ...words.map(({ text, quoted }) => (quoted || !isUsage ? null : adviseOnSyntax(text))),
-    ...refused.map((text) => (isData(text) || kinds.get(text) === 'file' ? null : adviseOnArgument(text))),
+    ...refused.map((text) =>
+      isData(text) || kinds.get(text) === 'file' ? null : adviseOnArgument(text),
+    ),
   ];
   return advice.find((each) => each !== null) ?? onPath;
 }
@@ -75,9 +105,13 @@ function findArgumentKinds(words: readonly string[]): ReadonlyMap<string, string
   const at = specs.findIndex((each) => each !== null);
   const spec = specs[at];
   if (spec == null) return new Map();
-  const switches = listFlags(spec.flags).flatMap(({ name, kind }) => (kind === null ? `--${name}` : []));
+  const switches = listFlags(spec.flags).flatMap(({ name, kind }) =>
+    kind === null ? `--${name}` : [],
+  );
   const takesValue = (word = ''): boolean => /^--[^=]+$/.test(word) && !switches.includes(word);
-  const positional = words.filter((word, i) => i > at && !word.startsWith('--') && !takesValue(words[i - 1]));
+  const positional = words.filter(
+    (word, i) => i > at && !word.startsWith('--') && !takesValue(words[i - 1]),
+  );
   return new Map(positional.map((word, i) => [word, paramAt(spec, i)?.kind ?? 'surplus']));
 }
 
@@ -85,24 +119,31 @@ function findArgumentKinds(words: readonly string[]): ReadonlyMap<string, string
 function adviseOnSyntax(word: string): string | null {
   const opening = word.charAt(0);
   const closing = CLOSING[word.charAt(0)];
-  if (closing !== undefined) return word.includes(closing, 1) ? null : adviseOnCharacters([opening, closing]);
+  if (closing !== undefined)
+    return word.includes(closing, 1) ? null : adviseOnCharacters([opening, closing]);
   // What follows an ASCII `=` is the flag's value.
   const [name = ''] = /^[^=＝]*＝?/u.exec(word) ?? [];
   return /^--[a-z]/.test(toAscii(name)) ? adviseOnArgument(name) : null;
 }
 
-/** Chinese words belong to a key or a value within a statement, and so may the punctuation between them. */
+/**
+ * Chinese words belong to a key or a value within a statement, and so may the punctuation between
+ * them.
+ */
 function adviseOnArgument(text: string): string | null {
   const runs = text.match(new RegExp(FULL_WIDTH, 'gu'));
   const meant = toAscii(text.replace(/(?<=\w)[。；！？]+$/u, ''));
-  return /^[ -~]*$/.test(meant) ? advise(runs, meant) : adviseOnCharacters(text.match(STATEMENT_SYNTAX));
+  return /^[ -~]*$/.test(meant)
+    ? advise(runs, meant)
+    : adviseOnCharacters(text.match(STATEMENT_SYNTAX));
 }
 
 const adviseOnCharacters = (found: readonly string[] | null): string | null =>
   advise(found, listCharacters([...new Set(found?.map(toAscii))]));
 
 /** Commas between punctuation marks would read as more of them. */
-const listCharacters = (all: readonly string[]): string => all.join(all.length === 2 ? ' and ' : ' ');
+const listCharacters = (all: readonly string[]): string =>
+  all.join(all.length === 2 ? ' and ' : ' ');
 
 function advise(found: readonly string[] | null, replacement: string): string | null {
   const distinct = [...new Set(found)];

@@ -1,8 +1,9 @@
 /**
- * The gate that every command passes, from the command line, the shell, the console, a scenario or a lesson.
- * `prepareCommand` decides from the command's effect and action whether it is refused as read-only, needs `--force`, or must be
- * confirmed. A console key with an action calls only `runAction`, which checks `--force`. Its read-only check and confirmation
- * are in console/actions/commands.ts.
+ * The gate that every command passes, from the command line, the shell, the console, a scenario or
+ * a lesson. `prepareCommand` decides from the command's effect and action whether it is refused as
+ * read-only, needs `--force`, or must be confirmed. A console key with an action calls only
+ * `runAction`, which checks `--force`. Its read-only check and confirmation are in
+ * console/actions/commands.ts.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -13,7 +14,12 @@ import { UsageError, withNextStep } from '../../base/usage-error.ts';
 import { cutCommandOf, formatFaultLabel, nameLayout } from '../../store/fault/fault-label.ts';
 import { formatGroups } from '../../store/fault/link-faults.ts';
 import { throwIfInterrupted } from '../cluster/action-handlers.ts';
-import { type ClusterAction, type ClusterActionResult, type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
+import {
+  type ClusterAction,
+  type ClusterActionResult,
+  type ClusterDriver,
+  isMembershipChangeAction,
+} from '../cluster/driver.ts';
 import { assertWritable } from '../cluster/write-gate.ts';
 import { type ActionConsequence, predictActionConsequence } from '../explain/consequence.ts';
 import { predictMemberChange } from '../explain/member-consequence.ts';
@@ -33,7 +39,10 @@ import { commandResultFromError } from './failure.ts';
 import { isCompacted } from './keys/change/selection.ts';
 import { diagnoseFailure } from './remedy.ts';
 
-/** A command that is ready to run. Its targets are chosen: a `random` node is the same in the question and in the run. */
+/**
+ * A command that is ready to run. Its targets are chosen: a `random` node is the same in the
+ * question and in the run.
+ */
 export interface PreparedCommand {
   readonly spec: CommandSpec | null;
   readonly effect: Effect;
@@ -41,8 +50,8 @@ export interface PreparedCommand {
   /** The predicted result of `action`. */
   readonly consequence: ActionConsequence | null;
   /**
-   * What the user must confirm before `run`; null if nothing. Only a prompt asks about every irreversible command: a script
-   * that is started in a terminal must not stop at one.
+   * What the user must confirm before `run`; null if nothing. Only a prompt asks about every
+   * irreversible command: a script that is started in a terminal must not stop at one.
    */
   readonly question: (where: 'prompt' | 'argv') => Promise<ActionConsequence | null>;
   /** Never rejects. */
@@ -50,7 +59,11 @@ export interface PreparedCommand {
 }
 
 /** Throws a UsageError for invalid arguments. */
-export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: CommandContext): PreparedCommand {
+export function prepareCommand(
+  spec: CommandSpec,
+  args: CommandArgs,
+  context: CommandContext,
+): PreparedCommand {
   const { driver, readOnlyReason } = context;
   const effect = effectOf(spec, args);
   const action = spec.action?.(context, args) ?? null;
@@ -63,7 +76,10 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
     return { ...fixedResult(commandResultFromError(error, false)), spec, effect };
   }
   const consequence = action === null ? null : predictActionConsequence(driver.status(), action);
-  const help = context.surface === 'argv' ? `see raftkv-tui ${argvName(spec)} --help` : `see help ${spec.name}`;
+  const help =
+    context.surface === 'argv'
+      ? `see raftkv-tui ${argvName(spec)} --help`
+      : `see help ${spec.name}`;
   let reviewed: CommandReview['run'];
 
   const question: PreparedCommand['question'] = async (where) => {
@@ -75,7 +91,10 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
       reviewed = review?.run;
       if (review) return askAboutReview(rule, review);
       if (!rule.isFinal && !rule.confirmsAll) return null;
-      return askAboutPreview(rule, consequence?.text ?? (await spec.preview?.(context, args)) ?? null);
+      return askAboutPreview(
+        rule,
+        consequence?.text ?? (await spec.preview?.(context, args)) ?? null,
+      );
     } catch (error) {
       const isRefusal = error instanceof UsageError || isCompacted(error) || context.signal.aborted;
       if (!isRefusal) return ask(rule, `what it affects cannot be read (${errorMessageOf(error)})`);
@@ -89,16 +108,27 @@ export function prepareCommand(spec: CommandSpec, args: CommandArgs, context: Co
       const planned = reviewed;
       reviewed = undefined;
       if (planned !== undefined) return await planned();
-      const onProgress = (notice: string): void => void context.emit?.({ lines: [notice], json: null, raw: '', notice });
+      const onProgress = (notice: string): void =>
+        void context.emit?.({ lines: [notice], json: null, raw: '', notice });
       if (action !== null) {
         const { confirmUnsaved, signal } = context;
-        const result = await runAction(driver, action, context, { confirmUnsaved, signal, onProgress });
-        return context.surface === 'argv' && spec.awaitEffect ? await spec.awaitEffect(context, action, result) : result;
+        const result = await runAction(driver, action, context, {
+          confirmUnsaved,
+          signal,
+          onProgress,
+        });
+        return context.surface === 'argv' && spec.awaitEffect
+          ? await spec.awaitEffect(context, action, result)
+          : result;
       }
       assert(spec.run !== undefined, 'a command has an action or runs');
       return await spec.run(context, args);
     } catch (error) {
-      return commandResultFromError(withNextStep(error, help), effect !== 'reads', await diagnoseFailure(error, context));
+      return commandResultFromError(
+        withNextStep(error, help),
+        effect !== 'reads',
+        await diagnoseFailure(error, context),
+      );
     }
   };
   return { spec, effect, action, consequence, question, run };
@@ -123,7 +153,10 @@ function confirmationRule(
   return { confirmsAll, isFinal: effect === 'irreversible' && where === 'prompt' };
 }
 
-function askAboutReview(rule: ConfirmationRule, { details, isRisky, text }: CommandReview): ActionConsequence | null {
+function askAboutReview(
+  rule: ConfirmationRule,
+  { details, isRisky, text }: CommandReview,
+): ActionConsequence | null {
   return text !== null && (isRisky || rule.confirmsAll) ? { ...ask(rule, text), details } : null;
 }
 
@@ -137,8 +170,9 @@ function ask({ isFinal }: ConfirmationRule, text: string): ActionConsequence {
 }
 
 /**
- * Admits a command of program-commands.ts that changes its cluster. Such a command opens the cluster itself, so it gets an `open`
- * that refuses a read-only one. `readOnlyReason` is for the cluster whose files it changes without a driver.
+ * Admits a command of program-commands.ts that changes its cluster. Such a command opens the
+ * cluster itself, so it gets an `open` that refuses a read-only one. `readOnlyReason` is for the
+ * cluster whose files it changes without a driver.
  */
 export function admitProgram<Args extends unknown[]>(
   open: (...args: Args) => Promise<ClusterDriver>,
@@ -159,13 +193,21 @@ function assertMayChange(readOnlyReason: string | undefined, driver?: ClusterDri
 }
 
 export function fixedResult(result: CommandResult): PreparedCommand {
-  return { spec: null, effect: 'reads', action: null, consequence: null, question: async () => null, run: async () => result };
+  return {
+    spec: null,
+    effect: 'reads',
+    action: null,
+    consequence: null,
+    question: async () => null,
+    run: async () => result,
+  };
 }
 
 /**
- * Refuses a member change that would stop writes, unless it is forced. The check runs if the driver asks for it (`confirmsChanges`),
- * or if the cluster has a leader and the driver controls its processes. Otherwise the leader alone decides, since a node that is
- * unreachable from here may still be running.
+ * Refuses a member change that would stop writes, unless it is forced. The check runs if the driver
+ * asks for it (`confirmsChanges`), or if the cluster has a leader and the driver controls its
+ * processes. Otherwise the leader alone decides, since a node that is unreachable from here may
+ * still be running.
  */
 function assertForced(driver: ClusterDriver, action: ClusterAction): void {
   if (!isMembershipChangeAction(action) || action.force) return;
@@ -173,10 +215,16 @@ function assertForced(driver: ClusterDriver, action: ClusterAction): void {
   const seesAll = driver.actionGroups?.includes('process-faults') && status.leader !== null;
   if (!seesAll && !driver.confirmsChanges) return;
   const { stopsWrites, text } = predictMemberChange(status, action);
-  if (stopsWrites) throw new RpcError('MEMBERSHIP_REFUSED', { detail: `${text}: refused without --force. Nothing was sent.` });
+  if (stopsWrites)
+    throw new RpcError('MEMBERSHIP_REFUSED', {
+      detail: `${text}: refused without --force. Nothing was sent.`,
+    });
 }
 
-/** Runs a cluster action, such as a fault or a member change. The result says in a line what was done. */
+/**
+ * Runs a cluster action, such as a fault or a member change. The result says in a line what was
+ * done.
+ */
 export async function runAction(
   driver: ClusterDriver,
   action: ClusterAction,
@@ -189,7 +237,9 @@ export async function runAction(
   const { notes = [] } = done;
   const changed = action.type === 'link' && action.instead === true;
   const heal = formatCommand(target, `heal ${done.fault}`);
-  const atPrompt = changed ? `To restore the link: undo. To end the fault: ${heal}` : `To end it: undo, or ${heal}`;
+  const atPrompt = changed
+    ? `To restore the link: undo. To end the fault: ${heal}`
+    : `To end it: undo, or ${heal}`;
   const end = target.surface === 'argv' ? `To end it: ${heal}` : atPrompt;
   const id = done.fault === null || action.type === 'undo' ? '' : `: fault ${done.fault}. ${end}`;
   return {
@@ -199,13 +249,20 @@ export async function runAction(
   };
 }
 
-/** Describes the result for the screen. `--json` keeps the driver's `text`, which for a link fault is only its command. */
-function describeDone(action: ClusterAction, { label, text, unreached }: ClusterActionResult): string {
+/**
+ * Describes the result for the screen. `--json` keeps the driver's `text`, which for a link fault
+ * is only its command.
+ */
+function describeDone(
+  action: ClusterAction,
+  { label, text, unreached }: ClusterActionResult,
+): string {
   const remark = unreached === undefined ? '' : ` (${unreached})`;
   if (action.type === 'isolate') return `isolated ${action.nodes.join(',')}${remark}`;
   if (action.type === 'partition')
     return `partitioned ${nameLayout(action.groups) === 'ring' ? 'into a ring' : formatGroups(action.groups)}${remark}`;
-  if (action.type === 'link' || action.type === 'clock') return `${formatFaultLabel(action)}${remark}`;
+  if (action.type === 'link' || action.type === 'clock')
+    return `${formatFaultLabel(action)}${remark}`;
   if (action.type === 'campaign') return `${text}; nodes that still hear a leader will refuse`;
   return label ?? text;
 }

@@ -5,21 +5,31 @@ import type { StartClusterOptions } from '../cluster/launch/lifecycle.ts';
 import { type FlagValues, flag } from './flag.ts';
 
 export const NODE_FLAGS = {
-  heartbeatMs: flag.integer('heartbeat interval of a new cluster (default 50)', LIMITS.minHeartbeatMs, LIMITS.maxHeartbeatMs),
+  heartbeatMs: flag.integer(
+    'heartbeat interval of a new cluster (default 50)',
+    LIMITS.minHeartbeatMs,
+    LIMITS.maxHeartbeatMs,
+  ),
   electionMs: flag.integer(
     'election timeout of a new cluster (default 500); raise it for distant machines',
     LIMITS.minElectionMs,
     LIMITS.maxElectionMs,
   ),
-  quota: flag.size('data size limit of a new cluster, such as 512MiB; writes beyond it are refused'),
-  leaseReads: flag.switch('allow lease reads in a new cluster (--consistency lease); failover takes longer'),
+  quota: flag.size(
+    'data size limit of a new cluster, such as 512MiB; writes beyond it are refused',
+  ),
+  leaseReads: flag.switch(
+    'allow lease reads in a new cluster (--consistency lease); failover takes longer',
+  ),
   etcdApi: flag.switch("also serve etcd's v3 API, on a second port of each node"),
   etcdPort: flag.integer(
     'the port for --etcd-api; nodes on one machine use consecutive ports (default: free ports, or 2379 with --node)',
     1,
     65_526,
   ),
-  etcdNoLogin: flag.switch('with --etcd-api: give every program on this machine full access without a login'),
+  etcdNoLogin: flag.switch(
+    'with --etcd-api: give every program on this machine full access without a login',
+  ),
 };
 
 export const HOST_NAME_FLAG = flag.list(
@@ -46,6 +56,11 @@ export function nodeSettings({
     ...(electionMs !== null && { electionMs }),
     ...(quota !== null && { quotaBytes: quota }),
     ...(leaseReads && { leaseReads }),
-    ...(etcdApi && { etcdApi: { ...(etcdPort !== null && { port: etcdPort }), ...(etcdNoLogin && { noLogin: true }) } }),
+    ...(etcdApi && {
+      etcdApi: {
+        ...(etcdPort !== null && { port: etcdPort }),
+        ...(etcdNoLogin && { noLogin: true }),
+      },
+    }),
   };
 }

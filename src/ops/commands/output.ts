@@ -32,10 +32,17 @@ export function createOutputFormatSetting({
   };
 }
 
-/** Converts a command's result to the output format. In `table` format, results without columns stay unchanged. */
-export async function applyOutputFormat(result: CommandResult, format: OutputFormat): Promise<CommandResult> {
+/**
+ * Converts a command's result to the output format. In `table` format, results without columns stay
+ * unchanged.
+ */
+export async function applyOutputFormat(
+  result: CommandResult,
+  format: OutputFormat,
+): Promise<CommandResult> {
   if (format === 'json') return asJsonLine(result);
-  if (format !== 'table' || result.table === undefined || isFailedCommandResult(result)) return result;
+  if (format !== 'table' || result.table === undefined || isFailedCommandResult(result))
+    return result;
   const { formatResultTable } = await import('./table.ts');
   return asText(result, formatResultTable(result.table));
 }
@@ -47,10 +54,15 @@ export function asJsonLine(result: CommandResult): CommandResult {
 /** Keeps the trailer only below a table, since programs parse a single line of JSON as it is. */
 function asText({ trailer, ...result }: CommandResult, lines: readonly string[]): CommandResult {
   const shown = { ...result, prose: false, lines, raw: lines.map((line) => `${line}\n`).join('') };
-  return result.table === undefined || lines.length < 2 || trailer === undefined ? shown : { ...shown, trailer };
+  return result.table === undefined || lines.length < 2 || trailer === undefined
+    ? shown
+    : { ...shown, trailer };
 }
 
-export function createResultEmitter(emit: CommandContext['emit'], format: OutputFormat): CommandContext['emit'] {
+export function createResultEmitter(
+  emit: CommandContext['emit'],
+  format: OutputFormat,
+): CommandContext['emit'] {
   if (emit === undefined || format !== 'json') return emit;
   return (part) => {
     const lines = part.json === null ? [] : [stringifyTerminalSafeJson(part.json)];
@@ -61,15 +73,26 @@ export function createResultEmitter(emit: CommandContext['emit'], format: Output
 export const OUTPUT_FORMAT_COMMAND = defineCommand({
   name: 'output',
   group: 'shell',
-  summary: 'Set the output format: simple text, tables or JSON; -w FORM after a command applies to it alone.',
-  params: [{ name: 'form', kind: 'choice', summary: OUTPUT_FORMATS.join(', '), required: false, choices: [...OUTPUT_FORMATS] }],
+  summary:
+    'Set the output format: simple text, tables or JSON; -w FORM after a command applies to it alone.',
+  params: [
+    {
+      name: 'form',
+      kind: 'choice',
+      summary: OUTPUT_FORMATS.join(', '),
+      required: false,
+      choices: [...OUTPUT_FORMATS],
+    },
+  ],
   examples: ['output table', 'output json', 'output simple'],
   surfaces: ['shell'],
   effect: 'reads',
   run: async ({ output }, args) => {
     const format = args.values.get('form');
     if (output === undefined)
-      throw new UsageError('the output format cannot be set here', { next: 'write -w FORM after the command' });
+      throw new UsageError('the output format cannot be set here', {
+        next: 'write -w FORM after the command',
+      });
     if (isOutputFormat(format)) output.set(format);
     return { lines: [output.format()], json: { output: output.format() }, exit: 0 };
   },

@@ -5,13 +5,24 @@ import type { CommandLineWord } from '../../base/text/command-line-words.ts';
 import { didYouMean } from '../../base/text/suggest.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { CommandArgs, CommandParamSpec, CommandSpec } from './command.ts';
-import { atColumn, type Flags, formatFlag, type GivenFlag, listFlags, parseChoice, parseFlags } from './flag.ts';
+import {
+  atColumn,
+  type Flags,
+  formatFlag,
+  type GivenFlag,
+  listFlags,
+  parseChoice,
+  parseFlags,
+} from './flag.ts';
 import { settleFlagValues } from './flag-values.ts';
 
 export type CommandSyntax<F extends Flags = Flags> = Pick<CommandSpec, 'name' | 'params'> &
   Partial<Pick<CommandSpec, 'summary' | 'examples'>> & { readonly flags: F };
 
-/** Formats how a command is typed, for help and error texts, for example `put KEY VALUE [--deadline DURATION]`. */
+/**
+ * Formats how a command is typed, for help and error texts, for example
+ * `put KEY VALUE [--deadline DURATION]`.
+ */
 export function formatCommandUsage(spec: CommandSyntax): string {
   const params = spec.params.map((param) => {
     const name = param.rest === true ? `${param.name.toUpperCase()}...` : param.name.toUpperCase();
@@ -21,7 +32,10 @@ export function formatCommandUsage(spec: CommandSyntax): string {
   return [spec.name, ...params, ...flags].join(' ');
 }
 
-/** Gives the arguments columns, as if they were typed on one line, so that errors can point to a word. */
+/**
+ * Gives the arguments columns, as if they were typed on one line, so that errors can point to a
+ * word.
+ */
 export function commandLineWordsFromArgv(texts: readonly string[]): readonly CommandLineWord[] {
   let start = 0;
   return texts.map((text) => {
@@ -31,7 +45,9 @@ export function commandLineWordsFromArgv(texts: readonly string[]): readonly Com
   });
 }
 
-/** Parses the words after a command's name. Throws a UsageError with the column of the invalid word. */
+/**
+ * Parses the words after a command's name. Throws a UsageError with the column of the invalid word.
+ */
 export function parseCommandArguments<F extends Flags>(
   spec: CommandSyntax<F>,
   words: readonly CommandLineWord[],
@@ -57,12 +73,20 @@ export function splitArguments(
       const param = paramAt(spec, positional.length);
       if (param === undefined) throw tooMany(spec, word);
       const { name, choices } = param;
-      positional.push(choices === undefined ? word.text : atColumn(word.start, () => parseChoice(word.text, name, choices)));
+      positional.push(
+        choices === undefined
+          ? word.text
+          : atColumn(word.start, () => parseChoice(word.text, name, choices)),
+      );
     }
   }
   const missing = findMissingArgument(spec, positional, given);
   if (missing !== null)
-    throw new UsageError(missing, { column: words.at(-1)?.end ?? null, details: describeUse(spec), next: hintOf(spec) });
+    throw new UsageError(missing, {
+      column: words.at(-1)?.end ?? null,
+      details: describeUse(spec),
+      next: hintOf(spec),
+    });
   return { positional, given };
 }
 
@@ -84,18 +108,33 @@ export function findMissingArgument(
 ): string | null {
   const missing = spec.params
     .slice(positional.length)
-    .find(({ required, replacedBy = [] }) => required && !given.some(({ key }) => replacedBy.includes(key)));
-  return missing === undefined ? null : `${spec.name} needs ${missing.name.toUpperCase()}: ${missing.summary}`;
+    .find(
+      ({ required, replacedBy = [] }) =>
+        required && !given.some(({ key }) => replacedBy.includes(key)),
+    );
+  return missing === undefined
+    ? null
+    : `${spec.name} needs ${missing.name.toUpperCase()}: ${missing.summary}`;
 }
 
 /** The summary and the examples of a command, for a line with a wrong number of arguments. */
-export function describeUse({ summary, examples = [] }: Pick<CommandSyntax, 'summary' | 'examples'>): readonly string[] {
-  return summary === undefined ? [] : [summary, 'Examples:', ...examples.map((example) => `  ${example}`)];
+export function describeUse({
+  summary,
+  examples = [],
+}: Pick<CommandSyntax, 'summary' | 'examples'>): readonly string[] {
+  return summary === undefined
+    ? []
+    : [summary, 'Examples:', ...examples.map((example) => `  ${example}`)];
 }
 
-/** Advice for a flag that other commands have, but that this one takes as an argument: `keys --prefix user:`. */
+/**
+ * Advice for a flag that other commands have, but that this one takes as an argument:
+ * `keys --prefix user:`.
+ */
 export function adviseOnArgumentAsFlag({ params }: CommandSyntax, name: string): string | null {
-  return params.some((param) => param.name === name) ? `leave out --${name}, and write only its value` : null;
+  return params.some((param) => param.name === name)
+    ? `leave out --${name}, and write only its value`
+    : null;
 }
 
 export function bindArguments<F extends Flags>(
@@ -105,14 +144,17 @@ export function bindArguments<F extends Flags>(
 ): CommandArgs<F> {
   const values = new Map<string, string>();
   for (const [i, { name, rest, isPhrase }] of spec.params.slice(0, positional.length).entries()) {
-    if (rest !== true) values.set(name, positional.slice(i, isPhrase === true ? undefined : i + 1).join(' '));
+    if (rest !== true)
+      values.set(name, positional.slice(i, isPhrase === true ? undefined : i + 1).join(' '));
   }
   const rest = spec.params.at(-1)?.rest === true ? positional.slice(spec.params.length - 1) : [];
   return { values, rest, flags: parseFlags(spec.flags, given) };
 }
 
 export function paramAt({ params }: CommandSyntax, position: number): CommandParamSpec | undefined {
-  return params[position] ?? params.find(({ rest, isPhrase }) => rest === true || isPhrase === true);
+  return (
+    params[position] ?? params.find(({ rest, isPhrase }) => rest === true || isPhrase === true)
+  );
 }
 
 /** For flags that every command has on the command line, but none at a prompt. */
@@ -122,7 +164,11 @@ const ARGV_FLAG_ADVICE: ReadonlyMap<string, string> = new Map([
   ['cluster', 'a shell stays with its cluster; for another one: raftkv-tui sh --cluster NAME'],
 ]);
 
-function takeFlag(spec: CommandSyntax, word: CommandLineWord, takeNext: () => CommandLineWord | undefined): GivenFlag {
+function takeFlag(
+  spec: CommandSyntax,
+  word: CommandLineWord,
+  takeNext: () => CommandLineWord | undefined,
+): GivenFlag {
   const equals = word.text.indexOf('=');
   const name = word.text.slice(2, equals < 0 ? undefined : equals);
   const flags = listFlags(spec.flags);
@@ -131,11 +177,19 @@ function takeFlag(spec: CommandSyntax, word: CommandLineWord, takeNext: () => Co
     const names = flags.map((each) => each.name);
     throw new UsageError(`${spec.name} has no flag --${name}`, {
       column: word.start,
-      next: ARGV_FLAG_ADVICE.get(name) ?? adviseOnArgumentAsFlag(spec, name) ?? didYouMean(name, names, '--') ?? hintOf(spec),
+      next:
+        ARGV_FLAG_ADVICE.get(name) ??
+        adviseOnArgumentAsFlag(spec, name) ??
+        didYouMean(name, names, '--') ??
+        hintOf(spec),
     });
   }
   if (flag.kind === null) {
-    if (equals >= 0) throw new UsageError(`--${name} takes no value`, { column: word.start, next: `write --${name} alone` });
+    if (equals >= 0)
+      throw new UsageError(`--${name} takes no value`, {
+        column: word.start,
+        next: `write --${name} alone`,
+      });
     return { key: flag.key, text: '' };
   }
   const value = equals >= 0 ? { ...word, text: word.text.slice(equals + 1) } : takeNext();
@@ -146,7 +200,11 @@ function takeFlag(spec: CommandSyntax, word: CommandLineWord, takeNext: () => Co
 function tooMany(spec: CommandSyntax, word: CommandLineWord): UsageError {
   const quoting = spec.params.some((param) => param.kind === 'value' || param.kind === 'key');
   const next = quoting ? `quote text that has spaces; ${hintOf(spec)}` : hintOf(spec);
-  return new UsageError(`unexpected argument "${word.text}"`, { column: word.start, details: describeUse(spec), next });
+  return new UsageError(`unexpected argument "${word.text}"`, {
+    column: word.start,
+    details: describeUse(spec),
+    next,
+  });
 }
 
 function hintOf(spec: CommandSyntax): string {

@@ -1,4 +1,7 @@
-/** Commands that need their own process: its streams, its signals, or no running cluster. cli/loaders.ts loads their code. */
+/**
+ * Commands that need their own process: its streams, its signals, or no running cluster.
+ * cli/loaders.ts loads their code.
+ */
 
 import type { FlagValues } from './flag.ts';
 import { CLUSTER_PROGRAMS } from './programs/clusters.ts';
@@ -16,4 +19,6 @@ export const PROGRAM_COMMANDS = [
 ] as const;
 
 type ProgramCommand = (typeof PROGRAM_COMMANDS)[number];
-export type ProgramFlags = { readonly [Command in ProgramCommand as Command['name']]: FlagValues<Command['flags']> };
+export type ProgramFlags = {
+  readonly [Command in ProgramCommand as Command['name']]: FlagValues<Command['flags']>;
+};

@@ -51,7 +51,8 @@ export function listAvailableCommands(
 ): readonly CommandSpec[] {
   return COMMAND_REGISTRY.filter(
     (spec) =>
-      (spec.surfaces.includes(surface) || (surface === 'console' && spec.surfaces.includes('shell'))) &&
+      (spec.surfaces.includes(surface) ||
+        (surface === 'console' && spec.surfaces.includes('shell'))) &&
       (capabilities === null || spec.needs === null || capabilities.has(spec.needs)),
   );
 }
@@ -75,11 +76,16 @@ export function unknownCommandError(
   column: number | null = null,
   others: readonly string[] = [],
 ): UsageError {
-  const next = didYouMean(name, [...commandNamesAndAliases(specs), ...others, 'help', 'fault']) ?? 'help lists all commands';
+  const next =
+    didYouMean(name, [...commandNamesAndAliases(specs), ...others, 'help', 'fault']) ??
+    'help lists all commands';
   return new UsageError(`there is no command "${name}"`, { column, next });
 }
 
-/** For a name that a surface does not know: throws a UsageError that says where the line works, if it does anywhere. */
+/**
+ * For a name that a surface does not know: throws a UsageError that says where the line works, if
+ * it does anywhere.
+ */
 export function rejectCliOnlyCommand(
   target: AdviceTarget,
   name: string,
@@ -89,12 +95,19 @@ export function rejectCliOnlyCommand(
   const spec = findCommand(name, COMMAND_REGISTRY);
   if (spec === null || spec.isHidden === true) return;
   const format = (words: CommandWords, rest: readonly string[] = []): string =>
-    formatCommand({ surface: 'argv', commands: COMMAND_REGISTRY, clusterFlags: clusterFlagsOf(target) }, words, rest);
+    formatCommand(
+      { surface: 'argv', commands: COMMAND_REGISTRY, clusterFlags: clusterFlagsOf(target) },
+      words,
+      rest,
+    );
   const line = formatLine('prompt', command, args);
   const [place, next] = {
     argv: ['on the command line', format(command, args)],
     shell: ['in the shell and in the console', `open ${format('sh')}, then type: ${line}`],
-    console: ['in the console', `open ${format(spec.needs === 'virtual-time' ? 'debug' : 'attach')}, then type :${line}`],
+    console: [
+      'in the console',
+      `open ${format(spec.needs === 'virtual-time' ? 'debug' : 'attach')}, then type :${line}`,
+    ],
   }[spec.surfaces[0] ?? 'argv'];
   throw new UsageError(`${spec.name} works ${place}, not here`, { next: next ?? null });
 }

@@ -1,4 +1,7 @@
-/** Formats the cluster status as rows, for `status` in the shell, in the console and on the command line. */
+/**
+ * Formats the cluster status as rows, for `status` in the shell, in the console and on the command
+ * line.
+ */
 
 import { alignTextColumns } from '../../base/text/columns.ts';
 import { whyNotServing } from '../../store/replica/status.ts';
@@ -30,7 +33,13 @@ export function clusterStatusJson(status: ClusterStatus): Readonly<Record<string
       ...(node.route !== undefined && !node.route.isUnsupported && { via: node.route.via }),
       ...nodeCounters(node),
     })),
-    faults: status.faults.map(({ id, command, since, until, owner }) => ({ id, command, since, until, owner })),
+    faults: status.faults.map(({ id, command, since, until, owner }) => ({
+      id,
+      command,
+      since,
+      until,
+      owner,
+    })),
     troubles: listProblems(status).map(({ evidence, kind, nodes, severity, text }) => ({
       id: kind,
       severity,
@@ -41,7 +50,10 @@ export function clusterStatusJson(status: ClusterStatus): Readonly<Record<string
   };
 }
 
-/** Why the node's state, or at least its role and figures, are not known; null if they are, or if it is down. */
+/**
+ * Why the node's state, or at least its role and figures, are not known; null if they are, or if it
+ * is down.
+ */
 export function describeUnknown({ silence, state, unknown }: ObservedNode): string | null {
   return unknown ?? (state === 'up' ? silence : undefined) ?? null;
 }
@@ -71,28 +83,45 @@ function roleWord({ silence, state, status, unknown }: ObservedNode, isLocal: bo
   return status === null ? 'starting' : (whyNotServing(status) ?? status.role);
 }
 
-/** Exit code of `status`: 4 if the cluster does not serve although it was not stopped on purpose; 1 if it shows only a part of etcd. */
+/**
+ * Exit code of `status`: 4 if the cluster does not serve although it was not stopped on purpose; 1
+ * if it shows only a part of etcd.
+ */
 export function clusterStatusExitCode(status: ClusterStatus): 0 | 1 | 4 {
   if (!isStopped(status) && listProblems(status).some(isOutage)) return 4;
-  return foreignEngineOf(status) !== null && status.nodes.some(({ unknown }) => unknown !== undefined) ? 1 : 0;
+  return foreignEngineOf(status) !== null &&
+    status.nodes.some(({ unknown }) => unknown !== undefined)
+    ? 1
+    : 0;
 }
 
-export const isStopped = ({ nodes }: ClusterStatus): boolean => nodes.every((node) => node.isStopped === true);
+export const isStopped = ({ nodes }: ClusterStatus): boolean =>
+  nodes.every((node) => node.isStopped === true);
 
-/** The findings that `status` shows. Advice, which needs the cluster's events, is left to `doctor`. */
+/**
+ * The findings that `status` shows. Advice, which needs the cluster's events, is left to `doctor`.
+ */
 function listProblems(status: ClusterStatus): readonly Finding[] {
   const findings = listFindings({ status, events: [], wall: Date.now(), now: performance.now() });
   return findings.filter((finding) => finding.severity !== 'info' && !isAdvice(finding));
 }
 
-/** Describes the versions of the running nodes: for the first line if all have the same, otherwise as its own line. */
-function describeVersions({ nodes }: ClusterStatus): { readonly suffix: string; readonly lines: readonly string[] } {
+/**
+ * Describes the versions of the running nodes: for the first line if all have the same, otherwise
+ * as its own line.
+ */
+function describeVersions({ nodes }: ClusterStatus): {
+  readonly suffix: string;
+  readonly lines: readonly string[];
+} {
   const running = nodes.filter(({ state, status }) => state === 'up' && status !== null);
   const byVersion = Map.groupBy(running, ({ status }) => status?.version);
   const [first] = byVersion.keys();
-  if (byVersion.size <= 1) return { suffix: first === undefined ? '' : `  version ${first}`, lines: [] };
+  if (byVersion.size <= 1)
+    return { suffix: first === undefined ? '' : `  version ${first}`, lines: [] };
   const groups = [...byVersion].map(
-    ([version = 'an older release', group]) => `${version} on ${group.map(({ id }) => id).join(', ')}`,
+    ([version = 'an older release', group]) =>
+      `${version} on ${group.map(({ id }) => id).join(', ')}`,
   );
   return { suffix: '', lines: [`versions: ${groups.join('; ')}`] };
 }

@@ -6,11 +6,15 @@ import { alignTextColumns, measureColumns } from '../../base/text/columns.ts';
 import { truncateGraphemes } from '../../base/text/graphemes.ts';
 import type { CommandResultTable } from './command.ts';
 
-/** Maximum width of a table cell in terminal cells. Longer text is cut, with a mark that shows it. */
+/**
+ * Maximum width of a table cell in terminal cells. Longer text is cut, with a mark that shows it.
+ */
 const MAX_CELLS = 60;
 
 export function formatResultTable({ columns, rows }: CommandResultTable): readonly string[] {
-  const all = [columns, ...rows].map((row) => row.map((text) => truncateGraphemes(escapeForTerminal(text), MAX_CELLS, '…')));
+  const all = [columns, ...rows].map((row) =>
+    row.map((text) => truncateGraphemes(escapeForTerminal(text), MAX_CELLS, '…')),
+  );
   const numeric = [...columns.keys()].filter((column) => isNumber(rows, column));
   const rule = measureColumns(all, stringWidth).map((width) => '-'.repeat(width));
   return alignTextColumns(all, numeric, stringWidth).toSpliced(1, 0, rule.join('  '));

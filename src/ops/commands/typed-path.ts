@@ -18,6 +18,8 @@ const WRITE_PROBLEMS: Readonly<Record<string, string>> = {
   ENAMETOOLONG: 'its name is too long',
 };
 
-/** Says why a file cannot be written. The system's own message may name a temporary file instead. */
+/**
+ * Says why a file cannot be written. The system's own message may name a temporary file instead.
+ */
 export const describeWriteError = (error: unknown): string =>
   WRITE_PROBLEMS[systemErrorCodeOf(error) ?? ''] ?? errorMessageOf(error);

@@ -1,4 +1,7 @@
-/** Sends calls to the user's endpoints, and tries the next one as long as no write can be applied twice. */
+/**
+ * Sends calls to the user's endpoints, and tries the next one as long as no write can be applied
+ * twice.
+ */
 import type { NodeId } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
 import { LONGEST_TIMER_MS } from '../../base/wait.ts';
@@ -11,7 +14,9 @@ import type { Request } from './transport/channel.ts';
 import type { Address, EtcdTransport } from './transport/transport.ts';
 
 export interface EtcdCallOptions {
-  /** True for a write. It is repeated only if the member cannot have received it, or has refused it. */
+  /**
+   * True for a write. It is repeated only if the member cannot have received it, or has refused it.
+   */
   readonly changes?: boolean;
   /** A member without a leader refuses the call at once. */
   readonly needsLeader?: boolean;
@@ -48,13 +53,19 @@ export class EtcdCaller {
     if (this.#preferred === url) this.#preferred = null;
   }
 
-  /** The endpoints in the order to try: first the one that answered last; at the end recent failures, and learners. */
+  /**
+   * The endpoints in the order to try: first the one that answered last; at the end recent
+   * failures, and learners.
+   */
   endpoints(): readonly Address[] {
     const rank = (url: string): number => {
-      if (this.members.some((member) => member.url === url && member.isLearner)) return Number.MAX_SAFE_INTEGER;
+      if (this.members.some((member) => member.url === url && member.isLearner))
+        return Number.MAX_SAFE_INTEGER;
       return url === this.#preferred ? -1 : (this.#failedAt.get(url) ?? 0);
     };
-    return this.transport.endpoints.toSorted((one, other) => rank(one) - rank(other)).map((url) => ({ url }));
+    return this.transport.endpoints
+      .toSorted((one, other) => rank(one) - rank(other))
+      .map((url) => ({ url }));
   }
 
   /** The member that answers at `url`, or the URL if that is not known. */
@@ -63,7 +74,11 @@ export class EtcdCaller {
   }
 
   /** Throws an RpcError that says whether the outcome is known. */
-  async call<M extends MethodName>(method: M, request: Request<M>, options: EtcdCallOptions = {}): Promise<ResponseOf<M>> {
+  async call<M extends MethodName>(
+    method: M,
+    request: Request<M>,
+    options: EtcdCallOptions = {},
+  ): Promise<ResponseOf<M>> {
     const { changes = false, deadlineMs = ETCD_DEADLINE_MS, needsLeader, node, signal } = options;
     const deadline = new ClientDeadline(deadlineMs, signal);
     const retries = new ClientDeadline(options.retryForMs ?? deadlineMs, signal);
@@ -74,9 +89,17 @@ export class EtcdCaller {
       for (const [index, address] of candidates.entries()) {
         const leftMs = deadline.remainingMs;
         if (leftMs <= 0) throw finalError(last, deadline);
-        const timeoutMs = Math.min(LONGEST_TIMER_MS, attemptTimeoutMs(leftMs, index === candidates.length - 1));
+        const timeoutMs = Math.min(
+          LONGEST_TIMER_MS,
+          attemptTimeoutMs(leftMs, index === candidates.length - 1),
+        );
         try {
-          const response = await this.transport.call(address, method, request, { changes, needsLeader, signal, timeoutMs });
+          const response = await this.transport.call(address, method, request, {
+            changes,
+            needsLeader,
+            signal,
+            timeoutMs,
+          });
           this.noteAnswer(address.url);
           if (node === undefined) this.#preferred = address.url;
           return response;
@@ -92,10 +115,18 @@ export class EtcdCaller {
     throw finalError(last, deadline);
   }
 
-  /** Notes a failed attempt. Returns the failure if another endpoint may be tried, and otherwise throws its error. */
-  #failOver({ url }: Address, thrown: unknown, { changes = false, node }: EtcdCallOptions): EtcdCallFailure {
+  /**
+   * Notes a failed attempt. Returns the failure if another endpoint may be tried, and otherwise
+   * throws its error.
+   */
+  #failOver(
+    { url }: Address,
+    thrown: unknown,
+    { changes = false, node }: EtcdCallOptions,
+  ): EtcdCallFailure {
     const failure = classifyEtcdFailure(thrown, changes);
-    const error = node === undefined && !isRefusal(thrown) ? this.#withAdvice(failure.error) : failure.error;
+    const error =
+      node === undefined && !isRefusal(thrown) ? this.#withAdvice(failure.error) : failure.error;
     const isOfMember = error.kind === 'NO_QUORUM' || error.kind === 'OVERLOADED';
     if (isOfMember || error.outcome === 'unknown') this.noteFailure(url);
     if (!isOfMember) throw error;
@@ -105,13 +136,17 @@ export class EtcdCaller {
   #withAdvice(error: RpcError): RpcError {
     const hasOthers = this.members.some(({ url }) => !this.transport.endpoints.includes(url));
     if (error.kind !== 'NO_QUORUM' || !hasOthers) return error;
-    return new RpcError(error.kind, { detail: `${error.message}; to use other members, add them to --endpoints` });
+    return new RpcError(error.kind, {
+      detail: `${error.message}; to use other members, add them to --endpoints`,
+    });
   }
 
   #addressOf(node: NodeId): Address {
     const member = this.members.find(({ id }) => id === node);
     if (member !== undefined && member.url !== '') return member;
-    throw new RpcError('NO_QUORUM', { detail: `${node} cannot be asked: ${member?.unusable ?? 'it is not a member'}` });
+    throw new RpcError('NO_QUORUM', {
+      detail: `${node} cannot be asked: ${member?.unusable ?? 'it is not a member'}`,
+    });
   }
 }
 
@@ -122,5 +157,9 @@ function attemptTimeoutMs(leftMs: number, isLastEndpoint: boolean): number {
 
 /** A call that its caller has cancelled says nothing about the members. */
 function finalError(last: RpcError, { cancelled }: ClientDeadline): RpcError {
-  return cancelled ? toAbortError(new RpcError(last.kind, { detail: 'the call was cancelled, and has changed nothing' })) : last;
+  return cancelled
+    ? toAbortError(
+        new RpcError(last.kind, { detail: 'the call was cancelled, and has changed nothing' }),
+      )
+    : last;
 }

@@ -1,6 +1,6 @@
 /**
- * Derives events from two statuses of an etcd cluster, since etcd reports none: changed roles, lost members, alarms, and the
- * cause of an election.
+ * Derives events from two statuses of an etcd cluster, since etcd reports none: changed roles, lost
+ * members, alarms, and the cause of an election.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { RaftEvent } from '../../store/raft/messages.ts';
@@ -10,11 +10,16 @@ import { EventFormatter } from '../cluster/watch/event-formatter.ts';
 
 export type UnnumberedClusterEvent = Omit<ClusterEvent, 'seq' | 'time'>;
 
-/** A slower sync of the former leader is reported as an election's cause. etcd's default timeout is 1,000 ms. */
+/**
+ * A slower sync of the former leader is reported as an election's cause. etcd's default timeout is
+ * 1,000 ms.
+ */
 const SLOW_SYNC_MS = 250;
 /** Share of etcd's database quota above which the database is reported as nearly full. */
 export const ETCD_QUOTA_WARNING_RATIO = 0.8;
-/** The longest wait for the former leader's status. Then the election is reported without a cause. */
+/**
+ * The longest wait for the former leader's status. Then the election is reported without a cause.
+ */
 const CAUSE_TIMEOUT_MS = 3_000;
 /** An older restart of the former leader is not reported as an election's cause. */
 const YOUNG_MS = 60_000;
@@ -35,13 +40,23 @@ export class EtcdClusterEvents {
   #pending: PendingElection | null = null;
   #transferredTo: NodeId | null = null;
 
-  /** Notes that this program transfers the leadership of etcd, which is then reported as the cause of the next election. */
+  /**
+   * Notes that this program transfers the leadership of etcd, which is then reported as the cause
+   * of the next election.
+   */
   noteTransfer(to: NodeId): void {
     this.#transferredTo = to;
   }
 
-  /** The events that explain the differences between two statuses. `now` is monotonic, like the times in them. */
-  compare(before: ClusterStatus, after: ClusterStatus, now: number): readonly UnnumberedClusterEvent[] {
+  /**
+   * The events that explain the differences between two statuses. `now` is monotonic, like the
+   * times in them.
+   */
+  compare(
+    before: ClusterStatus,
+    after: ClusterStatus,
+    now: number,
+  ): readonly UnnumberedClusterEvent[] {
     const events: UnnumberedClusterEvent[] = [];
     for (const node of after.nodes) {
       const old = before.nodes.find(({ id }) => id === node.id);
@@ -55,32 +70,53 @@ export class EtcdClusterEvents {
         );
     }
     for (const { id } of before.nodes) {
-      if (!after.nodes.some((node) => node.id === id)) events.push(note(null, 'warn', `${id} is no longer a member`));
+      if (!after.nodes.some((node) => node.id === id))
+        events.push(note(null, 'warn', `${id} is no longer a member`));
     }
     return [...events, ...this.#elections(after, now)];
   }
 
   #elections(after: ClusterStatus, now: number): readonly UnnumberedClusterEvent[] {
     if (after.leader !== null && after.leader !== this.#leader) {
-      this.#pending = { leader: after.leader, former: this.#leader, since: now, formerSince: this.#leaderSince };
+      this.#pending = {
+        leader: after.leader,
+        former: this.#leader,
+        since: now,
+        formerSince: this.#leaderSince,
+      };
       this.#leaderSince = now;
       this.#leader = after.leader;
     }
     const pending = this.#pending;
     if (pending === null) return [];
     const former = after.nodes.find(({ id }) => id === pending.former);
-    const isKnown = former === undefined || former.state !== 'up' || (former.seenAt ?? 0) > pending.since;
-    if (!isKnown && now - pending.since < CAUSE_TIMEOUT_MS && this.#transferredTo !== pending.leader) return [];
+    const isKnown =
+      former === undefined || former.state !== 'up' || (former.seenAt ?? 0) > pending.since;
+    if (
+      !isKnown &&
+      now - pending.since < CAUSE_TIMEOUT_MS &&
+      this.#transferredTo !== pending.leader
+    )
+      return [];
     this.#pending = null;
     const node = after.nodes.find(({ id }) => id === pending.leader);
     if (node === undefined) return [];
     // A leader that cannot be asked is known from its followers.
     const status = { role: 'leader', leader: node.id, term: after.term } as const;
-    // etcd elected the first leader before this driver connected, so the time of that election is unknown.
-    return this.#describe(node, status, pending.former === null ? null : this.#causeOf(pending, former, after.term));
+    // etcd elected the first leader before this driver connected, so the time of that election is
+    // unknown.
+    return this.#describe(
+      node,
+      status,
+      pending.former === null ? null : this.#causeOf(pending, former, after.term),
+    );
   }
 
-  #causeOf({ former, formerSince, leader, since }: PendingElection, node: ObservedNode | undefined, term: number): string {
+  #causeOf(
+    { former, formerSince, leader, since }: PendingElection,
+    node: ObservedNode | undefined,
+    term: number,
+  ): string {
     const isTransfer = this.#transferredTo === leader;
     this.#transferredTo = null;
     if (isTransfer) return 'the leadership was transferred to it';
@@ -89,10 +125,12 @@ export class EtcdClusterEvents {
     if (node.unknown !== undefined) return `the previous leader ${former} cannot be queried`;
     if (node.state !== 'up') return `${former} does not answer`;
     const syncMs = node.status?.sync.p99Ms ?? 0;
-    if (syncMs > SLOW_SYNC_MS) return `${former} led, and its disk takes ${Math.round(syncMs)} ms for a sync`;
+    if (syncMs > SLOW_SYNC_MS)
+      return `${former} led, and its disk takes ${Math.round(syncMs)} ms for a sync`;
     const uptimeMs = node.status?.uptimeMs ?? 0;
     const startedAt = (node.seenAt ?? 0) - uptimeMs;
-    if (uptimeMs > 0 && uptimeMs < YOUNG_MS && startedAt > formerSince) return `${former} was started again`;
+    if (uptimeMs > 0 && uptimeMs < YOUNG_MS && startedAt > formerSince)
+      return `${former} was started again`;
     const hasMissedElection = (node.seenAt ?? 0) > since && (node.status?.term ?? term) < term;
     if (hasMissedElection) return `the previous leader ${former} seems to be cut off`;
     return `the previous leader ${former} still runs, so its messages were lost or late, or it transferred leadership`;
@@ -103,11 +141,15 @@ export class EtcdClusterEvents {
     const after = now.status;
     if (now.state === 'down') this.#words.forget(now.id);
     if (after === null || now.state !== 'up' || after.role === 'leader') return [];
-    const isSame = before?.role === after.role && before.term === after.term && before.leader === after.leader;
+    const isSame =
+      before?.role === after.role && before.term === after.term && before.leader === after.leader;
     return isSame ? [] : this.#describe(now, after, before === null ? null : '');
   }
 
-  /** `reason` is null for a role that is older than this program's connection. That is not reported as a Raft event. */
+  /**
+   * `reason` is null for a role that is older than this program's connection. That is not reported
+   * as a Raft event.
+   */
   #describe(
     { id }: ObservedNode,
     { leader, role, term }: Pick<MemberStatus, 'leader' | 'role' | 'term'>,
@@ -117,18 +159,33 @@ export class EtcdClusterEvents {
     const base = this.#words.describe(id, 0, raft, null);
     if (base === null) return [];
     const because = role === 'leader' && raft.reason !== '' ? ` (${raft.reason})` : '';
-    const event = { node: id, kind: base.kind, severity: base.severity, text: `${base.text}${because}`, fault: null };
+    const event = {
+      node: id,
+      kind: base.kind,
+      severity: base.severity,
+      text: `${base.text}${because}`,
+      fault: null,
+    };
     return [reason === null ? event : { ...event, raft }];
   }
 }
 
-function note(node: NodeId | null, severity: ClusterEvent['severity'], text: string): UnnumberedClusterEvent {
+function note(
+  node: NodeId | null,
+  severity: ClusterEvent['severity'],
+  text: string,
+): UnnumberedClusterEvent {
   return { node, kind: 'note', severity, text, fault: null };
 }
 
 function presenceEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {
   // An etcd member that has not responded yet is unknown, not lost, so no event is reported.
-  if (old.state === now.state || (old.seenAt === null && now.state === 'up') || now.unknown !== undefined) return [];
+  if (
+    old.state === now.state ||
+    (old.seenAt === null && now.state === 'up') ||
+    now.unknown !== undefined
+  )
+    return [];
   const base = { node: now.id, kind: 'process', fault: null } as const;
   if (now.state === 'up') return [{ ...base, severity: 'info', text: 'answers again' }];
   return [
@@ -150,16 +207,23 @@ function alarmEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedC
       note(
         now.id,
         'error',
-        alarm === 'no-space' ? 'alarm NOSPACE: the cluster refuses writes' : 'alarm CORRUPT: its data differ',
+        alarm === 'no-space'
+          ? 'alarm NOSPACE: the cluster refuses writes'
+          : 'alarm CORRUPT: its data differ',
       ),
     ),
-    ...ended.map((alarm) => note(now.id, 'info', `alarm ${alarm === 'no-space' ? 'NOSPACE' : 'CORRUPT'} disarmed`)),
+    ...ended.map((alarm) =>
+      note(now.id, 'info', `alarm ${alarm === 'no-space' ? 'NOSPACE' : 'CORRUPT'} disarmed`),
+    ),
   ];
 }
 
 function databaseEvents(old: ObservedNode, now: ObservedNode): readonly UnnumberedClusterEvent[] {
   const isNear = ({ database }: ObservedNode): boolean =>
-    database?.quotaBytes != null && database.allocatedBytes > ETCD_QUOTA_WARNING_RATIO * database.quotaBytes;
+    database?.quotaBytes != null &&
+    database.allocatedBytes > ETCD_QUOTA_WARNING_RATIO * database.quotaBytes;
   if (old.database === undefined || !isNear(now) || isNear(old)) return [];
-  return [note(now.id, 'warn', `its database is over ${ETCD_QUOTA_WARNING_RATIO * 100} % of its quota`)];
+  return [
+    note(now.id, 'warn', `its database is over ${ETCD_QUOTA_WARNING_RATIO * 100} % of its quota`),
+  ];
 }

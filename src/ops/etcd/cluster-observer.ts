@@ -1,11 +1,20 @@
-/** Polls the members of an etcd cluster, keeps the cluster status up to date, and reports changes as events. */
+/**
+ * Polls the members of an etcd cluster, keeps the cluster status up to date, and reports changes as
+ * events.
+ */
 
 import { isDeepStrictEqual } from 'node:util';
 import type { NodeId } from '../../base/brand.ts';
 import { joinWithConjunction } from '../../base/text/wording.ts';
 import type { Member, StatusResponse } from '../../store/etcd-proto/generated/messages.ts';
 import { describeTcpReachability, parseUrlHostAndPort } from '../cluster/connection-steps.ts';
-import type { ClusterEvent, ClusterStatus, EtcdAlarm, NodeProcessState, ObservedNode } from '../cluster/driver.ts';
+import type {
+  ClusterEvent,
+  ClusterStatus,
+  EtcdAlarm,
+  NodeProcessState,
+  ObservedNode,
+} from '../cluster/driver.ts';
 import { ClusterStatusStore } from '../cluster/watch/status-store.ts';
 import { alarmsInStatus, listAlarms } from './alarms.ts';
 import type { EtcdCaller } from './caller.ts';
@@ -29,7 +38,9 @@ import { EtcdCallError, nullIfRefused, reasonOf } from './transport/call-error.t
 import { type EtcdTransport, toHex } from './transport/transport.ts';
 
 const REMEMBERED_EVENTS = 512;
-/** Polling interval in milliseconds for the member list of an etcd cluster, which rarely changes. */
+/**
+ * Polling interval in milliseconds for the member list of an etcd cluster, which rarely changes.
+ */
 const MEMBERS_EVERY_MS = 10_000;
 const FIRST_MEMBERS_MS = 2_000;
 const RATE_EVERY_MS = 2_000;
@@ -38,8 +49,13 @@ const TCP_CHECK_MS = 300;
 const FIRST_CONNECTION_MS = 2_000;
 const NOT_POLLED = 'it has not been asked yet';
 
-/** Finds the local process of an etcd member; null if the member was not started on this machine by this program. */
-export type EtcdMemberProcessFinder = (node: NodeId) => Promise<Pick<ObservedNode, 'state' | 'pid' | 'exitReason'> | null>;
+/**
+ * Finds the local process of an etcd member; null if the member was not started on this machine by
+ * this program.
+ */
+export type EtcdMemberProcessFinder = (
+  node: NodeId,
+) => Promise<Pick<ObservedNode, 'state' | 'pid' | 'exitReason'> | null>;
 
 export interface EtcdClusterObserverOptions {
   readonly name: string;
@@ -55,8 +71,13 @@ interface Silence {
   readonly reason: string;
 }
 
-export function describeListedMembers(transport: EtcdTransport, listed: readonly Member[]): Promise<readonly EtcdMember[]> {
-  const endpoints = new Map(transport.endpoints.map((url) => [url, transport.describe(url)?.memberId ?? null]));
+export function describeListedMembers(
+  transport: EtcdTransport,
+  listed: readonly Member[],
+): Promise<readonly EtcdMember[]> {
+  const endpoints = new Map(
+    transport.endpoints.map((url) => [url, transport.describe(url)?.memberId ?? null]),
+  );
   return describeMembers(listed, { endpoints, hasLogin: transport.hasLogin });
 }
 
@@ -86,7 +107,8 @@ export class EtcdClusterObserver {
     this.store = new ClusterStatusStore({ name, dir, electionMs, nodes: caller.members });
     this.store.updatePolling({ requestsPerSecond: 0, isSlowedDown: false });
     if (!caller.transport.tls.rejectUnauthorized) this.store.markUnverified();
-    if (options.findProcess === null) for (const { id } of caller.members) this.store.updateNode(id, { unknown: NOT_POLLED });
+    if (options.findProcess === null)
+      for (const { id } of caller.members) this.store.updateNode(id, { unknown: NOT_POLLED });
     this.#showMembers();
     this.#compared = this.store.status;
     this.store.onChange(() => this.#compare());
@@ -94,7 +116,8 @@ export class EtcdClusterObserver {
 
   start(): void {
     this.#watches = true;
-    // etcd members refer to each other by id. While their ids are unknown, the list of members is read before polling starts.
+    // etcd members refer to each other by id. While their ids are unknown, the list of members is
+    // read before polling starts.
     const isNamed = this.#options.caller.members.every(({ memberId }) => memberId !== '');
     if (isNamed) this.#followMembers();
     else void this.readMembers(FIRST_MEMBERS_MS).catch(() => this.#followMembers());
@@ -196,30 +219,48 @@ export class EtcdClusterObserver {
     if (member.url === '') throw new EtcdCallError(member.unusable ?? '', { wasSent: false });
     const { caller } = this.#options;
     if (caller.transport.describe(member.url) === null)
-      await caller.transport.connect(member, { timeoutMs: Math.max(timeoutMs, FIRST_CONNECTION_MS) });
+      await caller.transport.connect(member, {
+        timeoutMs: Math.max(timeoutMs, FIRST_CONNECTION_MS),
+      });
     const response = await this.#query(member, question, timeoutMs);
     const certificateEndsAt = caller.transport.describe(member.url)?.certificateEndsAt ?? null;
-    this.#reports.set(id, { ...NO_ETCD_MEMBER_REPLIES, ...this.#reports.get(id), ...response, certificateEndsAt });
+    this.#reports.set(id, {
+      ...NO_ETCD_MEMBER_REPLIES,
+      ...this.#reports.get(id),
+      ...response,
+      certificateEndsAt,
+    });
     caller.noteAnswer(member.url);
     await this.#update(member);
   }
 
-  async #query(member: EtcdMember, question: EtcdMemberPollKind, timeoutMs: number): Promise<Partial<EtcdMemberNewestReplies>> {
+  async #query(
+    member: EtcdMember,
+    question: EtcdMemberPollKind,
+    timeoutMs: number,
+  ): Promise<Partial<EtcdMemberNewestReplies>> {
     const { transport } = this.#options.caller;
     const old = this.#reports.get(member.id);
     if (question === 'metrics') {
       // A busy member may be slow with this large page. Its status then shows whether it answers.
       const page = await transport.read(member, '/metrics', { timeoutMs }).catch(() => null);
-      if (page !== null) return { metrics: parseEtcdMetrics(page), earlierMetrics: old?.metrics ?? null };
+      if (page !== null)
+        return { metrics: parseEtcdMetrics(page), earlierMetrics: old?.metrics ?? null };
     }
     // Where the page is missing, the status replaces it until the member has been away.
     if (question === 'raft' && (old?.raft !== null || this.#silences.has(member.id))) {
-      const raft = parseRaftPage((await transport.read(member, '/debug/vars', { timeoutMs })) ?? '');
+      const raft = parseRaftPage(
+        (await transport.read(member, '/debug/vars', { timeoutMs })) ?? '',
+      );
       if (raft?.id === member.memberId) return { raft };
     }
     // Some releases report their status only to administrators.
     const status = await transport.call(member, 'Status', {}, { timeoutMs }).catch(nullIfRefused);
-    if (status?.header !== undefined && member.memberId !== '' && toHex(status.header.member_id) !== member.memberId)
+    if (
+      status?.header !== undefined &&
+      member.memberId !== '' &&
+      toHex(status.header.member_id) !== member.memberId
+    )
       throw new EtcdCallError('another member answers there', { wasSent: false });
     return { status, ...(question === 'raft' && { raft: null }) };
   }
@@ -228,7 +269,10 @@ export class EtcdClusterObserver {
     const { caller, findProcess, name } = this.#options;
     const found = (await findProcess?.(member.id)) ?? { pid: null };
     const report = this.#reports.get(member.id) ?? NO_ETCD_MEMBER_REPLIES;
-    const status = convertEtcdMemberStatus(member, caller.members, report, { cluster: name, wall: Date.now() });
+    const status = convertEtcdMemberStatus(member, caller.members, report, {
+      cluster: name,
+      wall: Date.now(),
+    });
     this.#silences.delete(member.id);
     this.store.updateNode(member.id, {
       ...found,
@@ -240,18 +284,26 @@ export class EtcdClusterObserver {
       database: getEtcdMemberDatabaseSize(report),
     });
     // Each member reports the alarms of all. The report with the highest index counts.
-    const [newest] = this.#statuses().sort((one, other) => Number(other.raftIndex) - Number(one.raftIndex));
+    const [newest] = this.#statuses().sort(
+      (one, other) => Number(other.raftIndex) - Number(one.raftIndex),
+    );
     if (newest !== undefined) this.#alarms = alarmsInStatus(newest);
     this.#showMembers();
   }
 
   #statuses(): StatusResponse[] {
-    return [...this.#reports].flatMap(([id, { status }]) => (status === null || this.#silences.has(id) ? [] : [status]));
+    return [...this.#reports].flatMap(([id, { status }]) =>
+      status === null || this.#silences.has(id) ? [] : [status],
+    );
   }
 
-  /** Lists the alarms if no member reports its status. Otherwise it is avoided, since it adds an entry to the log. */
+  /**
+   * Lists the alarms if no member reports its status. Otherwise it is avoided, since it adds an
+   * entry to the log.
+   */
   async #readHiddenAlarms(deadlineMs: number): Promise<void> {
-    if (this.#statuses().length > 0 || this.store.status.nodes.every(({ state }) => state !== 'up')) return;
+    if (this.#statuses().length > 0 || this.store.status.nodes.every(({ state }) => state !== 'up'))
+      return;
     this.#alarms = await listAlarms(this.#options.caller, deadlineMs).catch(() => this.#alarms);
     this.#showMembers();
   }
@@ -262,23 +314,37 @@ export class EtcdClusterObserver {
     this.#options.caller.noteFailure(member.url);
     const seenAt = this.store.node(id)?.seenAt;
     const found = (await this.#options.findProcess?.(id)) ?? null;
-    const silence = found === null ? await explainSilence(member.url, error) : { ...found, reason: '' };
+    const silence =
+      found === null ? await explainSilence(member.url, error) : { ...found, reason: '' };
     if (this.store.node(id)?.seenAt !== seenAt) return;
     this.#silences.set(id, silence);
     if (found !== null) this.store.updateNode(id, { ...found, unknown: undefined });
     else this.store.updateNode(id, this.#silentState(member, silence));
   }
 
-  /** Silence at an address that has never answered says nothing about the member: the address may not work from here. */
-  #silentState({ id, memberId, name, url }: EtcdMember, { state, reason }: Silence): Partial<ObservedNode> {
-    const wasReached = this.#options.caller.transport.endpoints.includes(url) || this.store.node(id)?.seenAt != null;
+  /**
+   * Silence at an address that has never answered says nothing about the member: the address may
+   * not work from here.
+   */
+  #silentState(
+    { id, memberId, name, url }: EtcdMember,
+    { state, reason }: Silence,
+  ): Partial<ObservedNode> {
+    const wasReached =
+      this.#options.caller.transport.endpoints.includes(url) || this.store.node(id)?.seenAt != null;
     if (wasReached || name === '') return { state, silence: reason, unknown: undefined };
     const links = [...this.#reports].flatMap(([other, { metrics }]) =>
-      metrics?.activePeers == null || this.#silences.has(other) ? [] : [{ other, isActive: metrics.activePeers.has(memberId) }],
+      metrics?.activePeers == null || this.#silences.has(other)
+        ? []
+        : [{ other, isActive: metrics.activePeers.has(memberId) }],
     );
     if (links.length === 0 || links.some(({ isActive }) => isActive)) {
       const what = state === 'paused' ? 'connections are accepted, but nothing answers' : reason;
-      return { state: 'down', silence: undefined, unknown: url === '' ? what : `at ${url}, ${what}` };
+      return {
+        state: 'down',
+        silence: undefined,
+        unknown: url === '' ? what : `at ${url}, ${what}`,
+      };
     }
     if (state === 'paused') return { state, silence: reason, unknown: undefined };
     const witnesses = joinWithConjunction(links.map(({ other }) => other));
@@ -291,7 +357,9 @@ export class EtcdClusterObserver {
     for (const member of members) {
       const node = this.store.node(member.id);
       const silence = this.#silences.get(member.id);
-      const alarms = this.#alarms.filter(({ memberId }) => memberId === member.memberId).map(({ alarm }) => alarm);
+      const alarms = this.#alarms
+        .filter(({ memberId }) => memberId === member.memberId)
+        .map(({ alarm }) => alarm);
       const names = namesOf(member);
       this.store.updateNode(member.id, {
         ...(!isDeepStrictEqual(alarms, node?.alarms) && { alarms }),
@@ -299,7 +367,9 @@ export class EtcdClusterObserver {
         ...(silence !== undefined && silence.reason !== '' && this.#silentState(member, silence)),
       });
     }
-    const formerAlarms = this.#alarms.filter((alarm) => !members.some(({ memberId }) => memberId === alarm.memberId));
+    const formerAlarms = this.#alarms.filter(
+      (alarm) => !members.some(({ memberId }) => memberId === alarm.memberId),
+    );
     this.store.updateDatabases({ formerAlarms });
   }
 
@@ -310,22 +380,32 @@ export class EtcdClusterObserver {
   #updateLoad(): void {
     const { members, transport } = this.#options.caller;
     const rates = members.map(({ url }) => transport.meter.perSecond(url, performance.now()));
-    const isSlowedDown = [...this.#monitors].some(([id, monitor]) => monitor.isSlowedDown && this.store.node(id)?.state === 'up');
-    this.store.updatePolling({ requestsPerSecond: Math.round(10 * Math.max(0, ...rates)) / 10, isSlowedDown });
+    const isSlowedDown = [...this.#monitors].some(
+      ([id, monitor]) => monitor.isSlowedDown && this.store.node(id)?.state === 'up',
+    );
+    this.store.updatePolling({
+      requestsPerSecond: Math.round(10 * Math.max(0, ...rates)) / 10,
+      isSlowedDown,
+    });
   }
 
   #compare(): void {
     const before = this.#compared;
     this.#compared = this.store.status;
-    for (const event of this.events.compare(before, this.#compared, performance.now())) this.emit(event);
+    for (const event of this.events.compare(before, this.#compared, performance.now()))
+      this.emit(event);
   }
 }
 
 async function explainSilence(url: string, error: unknown): Promise<Silence> {
   const reason = reasonOf(error, url);
-  if (!(error instanceof EtcdCallError) || error.problem !== 'timeout') return { state: 'down', reason };
+  if (!(error instanceof EtcdCallError) || error.problem !== 'timeout')
+    return { state: 'down', reason };
   return describeTcpReachability(parseUrlHostAndPort(url, TCP_CHECK_MS)).then(
-    () => ({ state: 'paused', reason: 'it accepts connections, so its process is paused, or its disk hangs' }),
+    () => ({
+      state: 'paused',
+      reason: 'it accepts connections, so its process is paused, or its disk hangs',
+    }),
     () => ({ state: 'down', reason: 'connections time out' }),
   );
 }

@@ -1,4 +1,7 @@
-/** The driver for etcd clusters. The console and the commands use it like the driver of this program's own clusters. */
+/**
+ * The driver for etcd clusters. The console and the commands use it like the driver of this
+ * program's own clusters.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import { ClusterError, errorMessageOf } from '../../base/cluster-error.ts';
@@ -38,7 +41,10 @@ const POLL_MS = 500;
 export interface LocalEtcdMemberController {
   readonly handlers: ActionHandlers;
   readonly ownsNodes: boolean;
-  /** Stops a member that etcd has removed, and takes it out of the cluster's folder. Resolves with notes for the user. */
+  /**
+   * Stops a member that etcd has removed, and takes it out of the cluster's folder. Resolves with
+   * notes for the user.
+   */
   retire(node: NodeId): Promise<readonly string[]>;
   /** Starts the proxy between the members again if it is missing. Resolves with whether it was. */
   reviveProxy(): Promise<boolean>;
@@ -79,11 +85,18 @@ export class EtcdDriver implements ClusterDriver {
     const { caller, local, watch } = options;
     this.#options = options;
     this.#observer = new EtcdClusterObserver(options);
-    this.#handlers = { ...maintenanceHandlers({ caller, observer: this.#observer }), ...local?.handlers };
+    this.#handlers = {
+      ...maintenanceHandlers({ caller, observer: this.#observer }),
+      ...local?.handlers,
+    };
     this.actionGroups = groupsOf(this.#handlers);
     this.faultLimits = local === null ? undefined : ETCD_FAULT_LIMITS;
     this.detach = local === null ? undefined : () => local.detach();
-    this.snapshots = { engineName: 'etcd', backupNote: BACKUP_NOTE, stream: (signal) => streamSnapshot(caller, signal) };
+    this.snapshots = {
+      engineName: 'etcd',
+      backupNote: BACKUP_NOTE,
+      stream: (signal) => streamSnapshot(caller, signal),
+    };
     const onBreach = (text: string): void =>
       this.#observer.emit({ node: null, kind: 'note', severity: 'error', text, fault: null });
     // etcd shows no log, so only the linearizability of this program's calls is checked.
@@ -96,7 +109,8 @@ export class EtcdDriver implements ClusterDriver {
     const kv = etcdClient(caller);
     this.kv = checks?.watched(kv, false) ?? kv;
     if (watch) this.#observer.start();
-    if (watch && local !== null) this.#polling = setInterval(() => void this.poll().catch(() => undefined), POLL_MS);
+    if (watch && local !== null)
+      this.#polling = setInterval(() => void this.poll().catch(() => undefined), POLL_MS);
   }
 
   readonly poll = async (): Promise<void> => {
@@ -105,7 +119,8 @@ export class EtcdDriver implements ClusterDriver {
     const revived = (wasMissing: boolean): string | null =>
       wasMissing ? 'the proxy between the members had ended, and was started again' : null;
     const text = await local.reviveProxy().then(revived, errorMessageOf);
-    if (text !== null) this.#observer.emit({ node: null, kind: 'note', severity: 'warn', text, fault: null });
+    if (text !== null)
+      this.#observer.emit({ node: null, kind: 'note', severity: 'warn', text, fault: null });
     const { store } = this.#observer;
     const [{ faults, endedFaults }, ...found] = await Promise.all([
       local.poll(),
@@ -124,14 +139,22 @@ export class EtcdDriver implements ClusterDriver {
     await this.#observer.refresh(timeoutMs);
   };
 
-  readonly onStatus = (listener: () => void): (() => void) => this.#observer.store.onChange(listener);
+  readonly onStatus = (listener: () => void): (() => void) =>
+    this.#observer.store.onChange(listener);
 
-  readonly onEvent = (listener: (event: ClusterEvent) => void): (() => void) => this.#observer.onEvent(listener);
+  readonly onEvent = (listener: (event: ClusterEvent) => void): (() => void) =>
+    this.#observer.onEvent(listener);
 
-  readonly usage = (prefix: string, { needsBytes, signal }: UsageOptions = {}): Promise<KeyStorageUsageByPrefix> =>
-    needsBytes === true ? measureEtcdKeyTreeLevel(this.kv, prefix, signal) : readEtcdKeyTreeLevel(this.kv, prefix);
+  readonly usage = (
+    prefix: string,
+    { needsBytes, signal }: UsageOptions = {},
+  ): Promise<KeyStorageUsageByPrefix> =>
+    needsBytes === true
+      ? measureEtcdKeyTreeLevel(this.kv, prefix, signal)
+      : readEtcdKeyTreeLevel(this.kv, prefix);
 
-  readonly replay: Replay = (query, options, onChange) => replayEtcdChanges(this.#options.caller, query, options, onChange);
+  readonly replay: Replay = (query, options, onChange) =>
+    replayEtcdChanges(this.#options.caller, query, options, onChange);
 
   readonly compareData = async (signal: AbortSignal): Promise<void> => {
     const { store } = this.#observer;
@@ -139,11 +162,16 @@ export class EtcdDriver implements ClusterDriver {
     // etcd's learners serve neither hashes nor linearizable reads.
     const voters = caller.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
     const down = voters.filter((id) => store.node(id)?.state !== 'up');
-    const silent = new Map(down.map((id) => [id, `${id} cannot be asked (${this.#observer.describeSilence(id)})`]));
+    const silent = new Map(
+      down.map((id) => [id, `${id} cannot be asked (${this.#observer.describeSilence(id)})`]),
+    );
     store.updateDatabases({ comparison: await compareMembers(caller, voters, silent, signal) });
   };
 
-  readonly act = async (action: ClusterAction, options: ActionOptions = {}): Promise<ClusterActionResult> => {
+  readonly act = async (
+    action: ClusterAction,
+    options: ActionOptions = {},
+  ): Promise<ClusterActionResult> => {
     this.#refuseStrangers(action);
     const refusal = this.faultLimits?.explainAction(action) ?? null;
     if (refusal !== null) throw new ClusterError(`${refusal}.`);
@@ -152,7 +180,10 @@ export class EtcdDriver implements ClusterDriver {
       const command = action.type === 'campaign' ? 'elect' : action.type;
       throw new ClusterError(explainMissingCapability(command, groupOf(action)));
     }
-    const notes = action.type === 'remove-member' ? ((await this.#options.local?.retire(action.node)) ?? []) : [];
+    const notes =
+      action.type === 'remove-member'
+        ? ((await this.#options.local?.retire(action.node)) ?? [])
+        : [];
     await this.poll();
     return notes.length === 0 ? result : { ...result, notes };
   };
@@ -166,7 +197,8 @@ export class EtcdDriver implements ClusterDriver {
     const named = listNamedMembers(action);
     const known = new Set(this.#observer.store.status.nodes.map(({ id }) => id));
     const stranger = named.find((node) => !known.has(node));
-    if (stranger !== undefined) throw new ClusterError(`There is no member ${stranger} in this cluster.`);
+    if (stranger !== undefined)
+      throw new ClusterError(`There is no member ${stranger} in this cluster.`);
   }
 
   async #close(): Promise<void> {

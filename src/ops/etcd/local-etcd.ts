@@ -58,10 +58,14 @@ export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
   createMembers: async (count, { basePort, peerBasePort }) => {
     // Each member needs a port for clients and one for its peers.
     const ports = await choosePorts(2 * count, basePort);
-    const peerPorts = peerBasePort === undefined ? ports.slice(count) : await choosePorts(count, peerBasePort);
-    return ports
-      .slice(0, count)
-      .map((port, index) => ({ id: `n${index + 1}`, url: `http://127.0.0.1:${port}`, port, peerPort: peerPorts[index] }));
+    const peerPorts =
+      peerBasePort === undefined ? ports.slice(count) : await choosePorts(count, peerBasePort);
+    return ports.slice(0, count).map((port, index) => ({
+      id: `n${index + 1}`,
+      url: `http://127.0.0.1:${port}`,
+      port,
+      peerPort: peerPorts[index],
+    }));
   },
   writeConfigs: writeEtcdConfigs,
   waitForLeader: async (dir, file, { launched, problems: unlaunched, signal }) => {
@@ -75,7 +79,9 @@ export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
       for (;;) {
         signal?.throwIfAborted();
         for (const { id, url } of file.nodes) {
-          const status = await transport.call({ url }, 'Status', {}, { timeoutMs: STATUS_MS, signal }).catch(() => null);
+          const status = await transport
+            .call({ url }, 'Status', {}, { timeoutMs: STATUS_MS, signal })
+            .catch(() => null);
           if (status !== null && status.leader === status.header?.member_id)
             return { leader: id, term: Number(status.raftTerm), problems };
         }
@@ -83,7 +89,9 @@ export const LOCAL_ETCD_CLUSTER_ENGINE: LocalClusterEngine = {
         if (ended.length > 0 && 2 * (file.nodes.length - ended.length) <= file.nodes.length)
           throw new ClusterError(ended.map(({ node, reason }) => `${node} ${reason}`).join('\n'));
         if (performance.now() > deadline)
-          throw new ClusterError(`No member of '${file.name}' leads after ${START_MS / 1_000} s: see node.log in ${dir}`);
+          throw new ClusterError(
+            `No member of '${file.name}' leads after ${START_MS / 1_000} s: see node.log in ${dir}`,
+          );
         await sleep(POLL_MS);
       }
     } finally {
@@ -129,13 +137,32 @@ export async function openLocalEtcdCluster(
   if (kept === undefined) kept = console === 'cli' ? null : new LazyClusterCleanupGuard(spawnGuard);
   const caller = new EtcdCaller(transportTo(file), listLocalMembers(file));
   const own = new Set(file.nodes.map(({ id }) => id));
-  const local = new LocalEtcdMembers({ dir, file, own, caller, owner: console, guard: kept, ownsNodes });
+  const local = new LocalEtcdMembers({
+    dir,
+    file,
+    own,
+    caller,
+    owner: console,
+    guard: kept,
+    ownsNodes,
+  });
   const findProcess: EtcdMemberProcessFinder = async (id) => {
     if (!own.has(id)) return null;
     const found = await findNodeProcess(dir, id);
-    return { ...found, exitReason: found.state === 'down' ? await findEtcdExitReason(dir, id) : undefined };
+    return {
+      ...found,
+      exitReason: found.state === 'down' ? await findEtcdExitReason(dir, id) : undefined,
+    };
   };
-  const driver = new EtcdDriver({ name: file.name, dir, electionMs: file.options.electionMs, caller, findProcess, local, watch });
+  const driver = new EtcdDriver({
+    name: file.name,
+    dir,
+    electionMs: file.options.electionMs,
+    caller,
+    findProcess,
+    local,
+    watch,
+  });
   await driver.poll();
   return driver;
 }
@@ -185,8 +212,12 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
         `Link faults need a proxy in front of each member, and an older release started ${direct.join(', ')} without one. Restart with: ${restart}`,
       );
     }
-    const ownUrls = listLocalMembers(file).flatMap(({ id, peerUrls }) => (own.has(id) ? peerUrls : []));
-    const foreign = caller.members.find(({ peerUrls }) => peerUrls.some((url) => !ownUrls.includes(url)));
+    const ownUrls = listLocalMembers(file).flatMap(({ id, peerUrls }) =>
+      own.has(id) ? peerUrls : [],
+    );
+    const foreign = caller.members.find(({ peerUrls }) =>
+      peerUrls.some((url) => !ownUrls.includes(url)),
+    );
     if (foreign === undefined) return;
     const remove = cliCommandForCluster(dir, `member remove ${foreign.id}`);
     throw new ClusterError(
@@ -195,18 +226,25 @@ class LocalEtcdMembers implements LocalEtcdMemberController {
   }
 
   async #runFault(action: FaultAction | RepairAction): Promise<ClusterActionResult> {
-    assert(action.type !== 'rot' && action.type !== 'stall', 'the driver refuses the faults that etcd cannot have');
+    assert(
+      action.type !== 'rot' && action.type !== 'stall',
+      'the driver refuses the faults that etcd cannot have',
+    );
     if (!isLastingFaultAction(action)) return this.#faults.repair(action);
     const { dir, guard } = this.#options;
     await guard?.stand();
     const result = await this.#faults.set(action);
-    if (result.fault !== null && action.forMs !== null) await spawnFaultExpiryGuard(dir, result.fault, Date.now() + action.forMs);
+    if (result.fault !== null && action.forMs !== null)
+      await spawnFaultExpiryGuard(dir, result.fault, Date.now() + action.forMs);
     return result;
   }
 
   async #stop(): Promise<ClusterActionResult> {
     const stopped = await stopAllNodes(this.#options.dir);
-    return { text: stopped.length === 0 ? 'no member was running' : `stopped ${stopped.join(', ')}`, fault: null };
+    return {
+      text: stopped.length === 0 ? 'no member was running' : `stopped ${stopped.join(', ')}`,
+      fault: null,
+    };
   }
 
   async retire(node: NodeId): Promise<readonly string[]> {

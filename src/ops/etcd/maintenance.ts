@@ -1,4 +1,7 @@
-/** Maintenance of an etcd cluster over the network: compaction, defragmentation, alarms, leadership and members. */
+/**
+ * Maintenance of an etcd cluster over the network: compaction, defragmentation, alarms, leadership
+ * and members.
+ */
 
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,7 +12,11 @@ import { formatByteSize } from '../../base/text/byte-size.ts';
 import { ClientDeadline } from '../../client/deadline.ts';
 import type { MethodName, ResponseOf } from '../../store/etcd-proto/services.ts';
 import type { ActionHandlers } from '../cluster/action-handlers.ts';
-import type { ActionOptions, ClusterActionResult, MembershipChangeAction } from '../cluster/driver.ts';
+import type {
+  ActionOptions,
+  ClusterActionResult,
+  MembershipChangeAction,
+} from '../cluster/driver.ts';
 import { formatHostAndPort } from '../cluster/files/machine-address.ts';
 import { findFreePorts } from '../cluster/files/ports.ts';
 import { listAlarms } from './alarms.ts';
@@ -19,7 +26,10 @@ import type { EtcdMember } from './members.ts';
 import type { Request } from './transport/channel.ts';
 import { fromHex, toHex } from './transport/transport.ts';
 
-/** The member rewrites its whole database and answers nothing meanwhile: 15 s for 4 GB were reported. */
+/**
+ * The member rewrites its whole database and answers nothing meanwhile: 15 s for 4 GB were
+ * reported.
+ */
 const SLOW_CALL = { deadlineMs: 600_000, retryForMs: ETCD_DEADLINE_MS };
 const PROGRESS_MS = 5_000;
 const CHECK_MS = 3_000;
@@ -36,10 +46,15 @@ export interface MaintenanceContext extends ActionOptions {
 export function maintenanceHandlers(cluster: MaintenanceContext): ActionHandlers {
   const done = (text: string): ClusterActionResult => ({ text, fault: null });
   return {
-    'transfer-leadership': ({ to }, options) => moveLeader({ ...cluster, ...options }, to).then(done),
-    'member-changes': async (action, options) => ({ ...(await changeMembers({ ...cluster, ...options }, action)), fault: null }),
+    'transfer-leadership': ({ to }, options) =>
+      moveLeader({ ...cluster, ...options }, to).then(done),
+    'member-changes': async (action, options) => ({
+      ...(await changeMembers({ ...cluster, ...options }, action)),
+      fault: null,
+    }),
     compaction: ({ revision }, options) => compact({ ...cluster, ...options }, revision).then(done),
-    defragmentation: ({ nodes }, options) => defragment({ ...cluster, ...options }, nodes).then(done),
+    defragmentation: ({ nodes }, options) =>
+      defragment({ ...cluster, ...options }, nodes).then(done),
     alarms: (_, options) => disarm({ ...cluster, ...options }).then(done),
   };
 }
@@ -50,17 +65,32 @@ function change<M extends MethodName>(
   request: Request<M>,
   options: EtcdCallOptions = {},
 ): Promise<ResponseOf<M>> {
-  return caller.call(method, request, { changes: true, needsLeader: true, deadlineMs: CHANGE_MS, signal, ...options });
+  return caller.call(method, request, {
+    changes: true,
+    needsLeader: true,
+    deadlineMs: CHANGE_MS,
+    signal,
+    ...options,
+  });
 }
 
-/** Disarms all alarms of an etcd cluster one by one, since etcd has no call that disarms all of them. */
+/**
+ * Disarms all alarms of an etcd cluster one by one, since etcd has no call that disarms all of
+ * them.
+ */
 async function disarm(context: MaintenanceContext): Promise<string> {
   const { caller, observer } = context;
   const done: string[] = [];
   for (const { alarm, memberId } of await listAlarms(caller, CHANGE_MS)) {
     const type = alarm === 'no-space' ? 'NOSPACE' : 'CORRUPT';
-    await change(context, 'Alarm', { action: 'DEACTIVATE', memberID: fromHex(memberId), alarm: type });
-    done.push(`${type} of ${caller.members.find((member) => member.memberId === memberId)?.id ?? memberId}`);
+    await change(context, 'Alarm', {
+      action: 'DEACTIVATE',
+      memberID: fromHex(memberId),
+      alarm: type,
+    });
+    done.push(
+      `${type} of ${caller.members.find((member) => member.memberId === memberId)?.id ?? memberId}`,
+    );
   }
   await observer.refresh(LEADER_MS);
   return done.length === 0 ? 'there is no alarm' : `disarmed ${done.join(', ')}`;
@@ -90,28 +120,43 @@ async function findLeader({ observer }: MaintenanceContext): Promise<NodeId> {
 }
 
 async function compact(context: MaintenanceContext, revision: number | null): Promise<string> {
-  const below = revision ?? (await context.caller.call('Range', ANY_READ, { signal: context.signal })).header?.revision;
-  await waitFor(context, 'the compaction', change(context, 'Compact', { revision: below, physical: true }, SLOW_CALL));
+  const below =
+    revision ??
+    (await context.caller.call('Range', ANY_READ, { signal: context.signal })).header?.revision;
+  await waitFor(
+    context,
+    'the compaction',
+    change(context, 'Compact', { revision: below, physical: true }, SLOW_CALL),
+  );
   return `compacted: revisions below ${below} are deleted; run defragment to free their space`;
 }
 
 /** Waits for a call that may take minutes, and reports meanwhile that it still waits. */
-function waitFor<T>({ onProgress }: MaintenanceContext, what: string, call: Promise<T>): Promise<T> {
+function waitFor<T>(
+  { onProgress }: MaintenanceContext,
+  what: string,
+  call: Promise<T>,
+): Promise<T> {
   const start = performance.now();
-  const report = (): void => onProgress?.(`still waiting for ${what} after ${Math.round((performance.now() - start) / 1_000)} s`);
+  const report = (): void =>
+    onProgress?.(
+      `still waiting for ${what} after ${Math.round((performance.now() - start) / 1_000)} s`,
+    );
   const timer = setInterval(report, PROGRESS_MS);
   return call.finally(() => clearInterval(timer));
 }
 
 /**
- * Defragments the followers first and the leader last. Skips members that do not answer, and stops at the first other failure
- * or at an interrupt. Unless all members were defragmented, it throws an error that names those that were.
+ * Defragments the followers first and the leader last. Skips members that do not answer, and stops
+ * at the first other failure or at an interrupt. Unless all members were defragmented, it throws an
+ * error that names those that were.
  */
 async function defragment(context: MaintenanceContext, nodes: readonly NodeId[]): Promise<string> {
   const { observer, onProgress, signal } = context;
   const interruptible = new ClientDeadline(Number.POSITIVE_INFINITY, signal);
   const answers = async (node: NodeId): Promise<boolean> =>
-    !interruptible.cancelled && (await interruptible.within(observer.refreshMember(node, CHECK_MS))) === true;
+    !interruptible.cancelled &&
+    (await interruptible.within(observer.refreshMember(node, CHECK_MS))) === true;
   if (observer.store.status.leader === null) await interruptible.within(observer.refresh(CHECK_MS));
   const { leader } = observer.store.status;
   const order = nodes.toSorted((one, other) => Number(one === leader) - Number(other === leader));
@@ -133,24 +178,40 @@ async function defragment(context: MaintenanceContext, nodes: readonly NodeId[])
     const before = formatByteSize(databaseBytes(context, node));
     onProgress?.(`defragmenting ${node} (${at + 1} of ${order.length})`);
     try {
-      await waitFor(context, node, change(context, 'Defragment', {}, { ...SLOW_CALL, node, needsLeader: false }));
+      await waitFor(
+        context,
+        node,
+        change(context, 'Defragment', {}, { ...SLOW_CALL, node, needsLeader: false }),
+      );
     } catch (error) {
       const cause = interruptible.cancelled ? '' : `: ${errorMessageOf(error)}`;
       const isUnknown = error instanceof RpcError && error.outcome === 'unknown';
       const detail = summary(
         `${node} ${isUnknown ? 'received the request, and may still run it' : 'was not defragmented'}${cause}`,
       );
-      const lacksQuorum = leader === null && error instanceof RpcError && error.kind === 'NO_QUORUM';
+      const lacksQuorum =
+        leader === null && error instanceof RpcError && error.kind === 'NO_QUORUM';
       throw lacksQuorum ? new RpcError('NO_QUORUM', { detail }) : new ClusterError(detail);
     }
-    done.push((await answers(node)) ? `${node} ${before} to ${formatByteSize(databaseBytes(context, node))}` : node);
-    // The next member starts only when this one serves again, so that only one is missing at a time.
+    done.push(
+      (await answers(node))
+        ? `${node} ${before} to ${formatByteSize(databaseBytes(context, node))}`
+        : node,
+    );
+    // The next member starts only when this one serves again, so that only one is missing at a
+    // time.
     if (!order.slice(at + 1).some((next) => observer.store.node(next)?.state === 'up')) continue;
-    await waitFor(context, `${node} to serve again`, waitUntilServing(context, node)).catch((error: unknown) => {
-      if (interruptible.cancelled) return;
-      const detail = summary(`${node} serves no reads, so the others were not asked: ${errorMessageOf(error)}`);
-      throw error instanceof RpcError ? new RpcError(error.kind, { ...error.data, detail }) : error;
-    });
+    await waitFor(context, `${node} to serve again`, waitUntilServing(context, node)).catch(
+      (error: unknown) => {
+        if (interruptible.cancelled) return;
+        const detail = summary(
+          `${node} serves no reads, so the others were not asked: ${errorMessageOf(error)}`,
+        );
+        throw error instanceof RpcError
+          ? new RpcError(error.kind, { ...error.data, detail })
+          : error;
+      },
+    );
   }
   if (problems.length > 0) throw new ClusterError(summary());
   return `defragmented ${done.join(', ')}`;
@@ -160,10 +221,17 @@ function databaseBytes({ observer }: MaintenanceContext, id: NodeId): number {
   return observer.store.node(id)?.database?.allocatedBytes ?? 0;
 }
 
-async function waitUntilServing({ caller, signal }: MaintenanceContext, node: NodeId): Promise<void> {
+async function waitUntilServing(
+  { caller, signal }: MaintenanceContext,
+  node: NodeId,
+): Promise<void> {
   // Learners answer no linearizable read.
   const serializable = caller.members.some(({ id, isLearner }) => id === node && isLearner);
-  await caller.call('Range', { ...ANY_READ, serializable }, { node, deadlineMs: CHANGE_MS, signal });
+  await caller.call(
+    'Range',
+    { ...ANY_READ, serializable },
+    { node, deadlineMs: CHANGE_MS, signal },
+  );
   await sleep(100);
 }
 
@@ -175,7 +243,10 @@ function memberNamed({ caller }: MaintenanceContext, node: NodeId): EtcdMember {
 
 type MemberChangeResult = Pick<ClusterActionResult, 'text' | 'notes'>;
 
-async function changeMembers(context: MaintenanceContext, action: MembershipChangeAction): Promise<MemberChangeResult> {
+async function changeMembers(
+  context: MaintenanceContext,
+  action: MembershipChangeAction,
+): Promise<MemberChangeResult> {
   const result = await applyMemberChange(context, action).catch((error: unknown) => {
     if (error instanceof RpcError && error.kind === 'INVALID_PARAMS')
       throw new RpcError('MEMBERSHIP_REFUSED', { detail: error.message });
@@ -188,24 +259,32 @@ async function changeMembers(context: MaintenanceContext, action: MembershipChan
   return result;
 }
 
-async function applyMemberChange(context: MaintenanceContext, action: MembershipChangeAction): Promise<MemberChangeResult> {
+async function applyMemberChange(
+  context: MaintenanceContext,
+  action: MembershipChangeAction,
+): Promise<MemberChangeResult> {
   switch (action.type) {
     case 'add-member':
       return addMember(context, action);
     case 'remove-member': {
       const { memberId, url } = memberNamed(context, action.node);
-      // A member may stop before it answers the call that removes it, so the others are tried first.
+      // A member may stop before it answers the call that removes it, so the others are tried
+      // first.
       context.caller.noteFailure(url);
       await change(context, 'MemberRemove', { ID: fromHex(memberId) });
       return { text: `removed ${action.node}` };
     }
     case 'promote-member':
-      await change(context, 'MemberPromote', { ID: fromHex(memberNamed(context, action.node).memberId) });
+      await change(context, 'MemberPromote', {
+        ID: fromHex(memberNamed(context, action.node).memberId),
+      });
       return { text: `${action.node} votes now` };
     case 'update-member': {
       const { memberId } = memberNamed(context, action.node);
       if (action.address === null)
-        throw new ClusterError(`On etcd, give the new peer address: member update ${action.node}=HOST:2380`);
+        throw new ClusterError(
+          `On etcd, give the new peer address: member update ${action.node}=HOST:2380`,
+        );
       const url = peerUrl(context, action.address);
       await change(context, 'MemberUpdate', { ID: fromHex(memberId), peerURLs: [url] });
       return { text: `${action.node} is expected at ${url}` };
@@ -213,7 +292,10 @@ async function applyMemberChange(context: MaintenanceContext, action: Membership
   }
 }
 
-/** Adds a member to an etcd cluster as a learner: a voter that has not started could cost the quorum. */
+/**
+ * Adds a member to an etcd cluster as a learner: a voter that has not started could cost the
+ * quorum.
+ */
 async function addMember(
   context: MaintenanceContext,
   action: MembershipChangeAction & { readonly type: 'add-member' },
@@ -222,7 +304,9 @@ async function addMember(
   if (address === null) throw new ClusterError(await askForAddress(context, action.node));
   const url = peerUrl(context, address);
   const name = action.node ?? 'NAME';
-  const peers = context.caller.members.flatMap((each) => each.peerUrls.map((peer) => `${each.name || each.id}=${peer}`));
+  const peers = context.caller.members.flatMap((each) =>
+    each.peerUrls.map((peer) => `${each.name || each.id}=${peer}`),
+  );
   // etcd refuses to listen on a host name.
   const canListen = isIP(address.host) !== 0 || address.host === 'localhost';
   const start = [
@@ -237,7 +321,9 @@ async function addMember(
     text: `added a learner (${id}). Start it with: ${start}; then: member promote ${name}`,
     notes: [
       `Until it has started, it is listed by its id. To take it out again: member remove ${id}`,
-      ...(isLocal(context) ? ['Link faults are refused while it is a member, because it has no proxy.'] : []),
+      ...(isLocal(context)
+        ? ['Link faults are refused while it is a member, because it has no proxy.']
+        : []),
     ],
   };
 }
@@ -251,14 +337,22 @@ async function localClientFlags(peerPort: number): Promise<string> {
 }
 
 async function askForAddress(context: MaintenanceContext, node: NodeId | null): Promise<string> {
-  const last = Math.max(0, ...context.caller.members.map(({ id }) => Number(/^n(\d+)$/.exec(id)?.[1] ?? 0)));
+  const last = Math.max(
+    0,
+    ...context.caller.members.map(({ id }) => Number(/^n(\d+)$/.exec(id)?.[1] ?? 0)),
+  );
   const example = isLocal(context)
     ? `${node ?? `n${last + 1}`}=127.0.0.1:${(await findFreePorts(1))[0]}`
     : `${node ?? 'NAME'}=HOST:2380`;
   return `On etcd, you start the new member yourself, so it needs a name and a peer address: member add ${example}`;
 }
 
-function peerUrl({ caller }: MaintenanceContext, address: { readonly host: string; readonly port: number }): string {
-  const isSecure = caller.members.some(({ peerUrls }) => peerUrls.some((url) => url.startsWith('https:')));
+function peerUrl(
+  { caller }: MaintenanceContext,
+  address: { readonly host: string; readonly port: number },
+): string {
+  const isSecure = caller.members.some(({ peerUrls }) =>
+    peerUrls.some((url) => url.startsWith('https:')),
+  );
   return `${isSecure ? 'https' : 'http'}://${formatHostAndPort(address)}`;
 }

@@ -3,11 +3,19 @@
 import { asLogIndex, asMillis, asRevision, asTerm, type NodeId } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
 import type { StatusResponse } from '../../store/etcd-proto/generated/messages.ts';
-import type { PeerReplicationMode, PeerReplicationStatus, RaftRole } from '../../store/raft/messages.ts';
+import type {
+  PeerReplicationMode,
+  PeerReplicationStatus,
+  RaftRole,
+} from '../../store/raft/messages.ts';
 import type { MemberStatus, PeerConnectionStatus } from '../../store/replica/status.ts';
 import type { DatabaseSize } from '../cluster/driver.ts';
 import type { EtcdMember } from './members.ts';
-import { type EtcdMetrics, estimateHistogramQuantileMs, subtractHistogram } from './metrics-page.ts';
+import {
+  type EtcdMetrics,
+  estimateHistogramQuantileMs,
+  subtractHistogram,
+} from './metrics-page.ts';
 import type { EtcdRaftStatus } from './raft-page.ts';
 import { toHex } from './transport/transport.ts';
 
@@ -39,12 +47,23 @@ const PEER_STATES: Readonly<Record<string, PeerReplicationMode>> = {
   StateReplicate: 'replicate',
   StateSnapshot: 'snapshot',
 };
-/** With fewer syncs between two metrics pages, the times since the member's start are used instead. */
+/**
+ * With fewer syncs between two metrics pages, the times since the member's start are used instead.
+ */
 const MIN_SYNCS = 20;
 
 type RaftPart = Pick<
   MemberStatus,
-  'role' | 'term' | 'votedFor' | 'leader' | 'commitIndex' | 'appliedIndex' | 'lastIndex' | 'durableIndex' | 'peers' | 'transferTo'
+  | 'role'
+  | 'term'
+  | 'votedFor'
+  | 'leader'
+  | 'commitIndex'
+  | 'appliedIndex'
+  | 'lastIndex'
+  | 'durableIndex'
+  | 'peers'
+  | 'transferTo'
 >;
 
 /** Null before the first reply. `wall` is the wall-clock time of the newest reply. */
@@ -88,7 +107,9 @@ export function convertEtcdMemberStatus(
   };
 }
 
-/** `/debug/vars` has more details; `maintenance/status` is the fallback if a proxy hides that page. */
+/**
+ * `/debug/vars` has more details; `maintenance/status` is the fallback if a proxy hides that page.
+ */
 function raftPartOf(
   member: EtcdMember,
   members: readonly EtcdMember[],
@@ -100,8 +121,10 @@ function raftPartOf(
     const own = raft.progress[raft.id];
     const sent = Object.values(raft.progress).map(({ next }) => next - 1);
     const isLeading = raft.raftState === 'StateLeader';
-    // Raft counts an entry as applied once it is queued for the database. Only the status shows how long that queue is.
-    const backlog = status === null ? 0 : Number(status.raftIndex) - Number(status.raftAppliedIndex);
+    // Raft counts an entry as applied once it is queued for the database. Only the status shows how
+    // long that queue is.
+    const backlog =
+      status === null ? 0 : Number(status.raftIndex) - Number(status.raftAppliedIndex);
     return {
       role: ROLES[raft.raftState] ?? 'follower',
       term: asTerm(raft.term),
@@ -131,7 +154,10 @@ function raftPartOf(
   };
 }
 
-function peersOf({ id: self, progress }: EtcdRaftStatus, names: ReadonlyMap<string, NodeId>): readonly PeerReplicationStatus[] {
+function peersOf(
+  { id: self, progress }: EtcdRaftStatus,
+  names: ReadonlyMap<string, NodeId>,
+): readonly PeerReplicationStatus[] {
   return Object.entries(progress).flatMap(([hex, { match, next, state }]) => {
     const id = names.get(hex);
     if (id === undefined || hex === self) return [];
@@ -159,7 +185,12 @@ function linksOf(
     .filter(({ memberId }) => memberId !== member.memberId)
     .map(({ id, memberId }) => {
       const rttMs = metrics.roundTripMs.get(memberId) ?? null;
-      return { peer: id, connected: metrics.activePeers?.has(memberId) ?? true, rttMs, queuedBytes: 0 };
+      return {
+        peer: id,
+        connected: metrics.activePeers?.has(memberId) ?? true,
+        rttMs,
+        queuedBytes: 0,
+      };
     });
 }
 
@@ -168,14 +199,30 @@ function syncOf({ earlierMetrics, metrics }: EtcdMemberNewestReplies): MemberSta
   const isSameProcess = earlierMetrics?.startedAt === metrics.startedAt;
   const recent = isSameProcess ? subtractHistogram(metrics.fsync, earlierMetrics.fsync) : null;
   const judged = recent !== null && recent.count >= MIN_SYNCS ? recent : metrics.fsync;
-  const [p50Ms, p99Ms, maxMs] = [0.5, 0.99, 1].map((share) => estimateHistogramQuantileMs(judged, share));
+  const [p50Ms, p99Ms, maxMs] = [0.5, 0.99, 1].map((share) =>
+    estimateHistogramQuantileMs(judged, share),
+  );
   return { p50Ms: p50Ms ?? 0, p99Ms: p99Ms ?? 0, maxMs: maxMs ?? 0, count: judged.count };
 }
 
-export function getEtcdMemberDatabaseSize({ metrics, status }: EtcdMemberNewestReplies): DatabaseSize | undefined {
-  // The status has the quota from etcd 3.6 on. A value of 0 or less means that there is none, or that it is not reported.
-  const quotaBytes = [Number(status?.dbSizeQuota), Number(metrics?.quotaBytes)].find((bytes) => bytes > 0) ?? null;
-  if (status !== null) return { usedBytes: Number(status.dbSizeInUse), allocatedBytes: Number(status.dbSize), quotaBytes };
+export function getEtcdMemberDatabaseSize({
+  metrics,
+  status,
+}: EtcdMemberNewestReplies): DatabaseSize | undefined {
+  // The status has the quota from etcd 3.6 on. A value of 0 or less means that there is none, or
+  // that it is not reported.
+  const quotaBytes =
+    [Number(status?.dbSizeQuota), Number(metrics?.quotaBytes)].find((bytes) => bytes > 0) ?? null;
+  if (status !== null)
+    return {
+      usedBytes: Number(status.dbSizeInUse),
+      allocatedBytes: Number(status.dbSize),
+      quotaBytes,
+    };
   if (metrics === null) return undefined;
-  return { usedBytes: metrics.databaseUsedBytes, allocatedBytes: metrics.databaseBytes, quotaBytes };
+  return {
+    usedBytes: metrics.databaseUsedBytes,
+    allocatedBytes: metrics.databaseBytes,
+    quotaBytes,
+  };
 }

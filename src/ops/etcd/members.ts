@@ -30,10 +30,16 @@ export interface Attachment {
 
 const MAX_ID_LENGTH = 32;
 
-export async function describeMembers(listed: readonly Member[], attachment: Attachment): Promise<readonly EtcdMember[]> {
+export async function describeMembers(
+  listed: readonly Member[],
+  attachment: Attachment,
+): Promise<readonly EtcdMember[]> {
   const ids = shortNames(listed);
   const { endpoints, isLoopback = resolvesToLoopback } = attachment;
-  const urls = [...endpoints.keys(), ...listed.flatMap(({ clientURLs, peerURLs }) => [...clientURLs, ...peerURLs])];
+  const urls = [
+    ...endpoints.keys(),
+    ...listed.flatMap(({ clientURLs, peerURLs }) => [...clientURLs, ...peerURLs]),
+  ];
   const hosts = [...new Set(urls.map(hostOf))];
   const verdicts = await Promise.all(hosts.map(isLoopback));
   const isLocal = (url: string): boolean => verdicts[hosts.indexOf(hostOf(url))] === true;
@@ -50,23 +56,35 @@ export async function describeMembers(listed: readonly Member[], attachment: Att
   return members.sort((one, other) => one.id.localeCompare(other.id, 'en', { numeric: true }));
 }
 
-/** The names that commands accept for a member: its name in etcd, its id, its host, and the name that release 0.2.0 showed. */
+/**
+ * The names that commands accept for a member: its name in etcd, its id, its host, and the name
+ * that release 0.2.0 showed.
+ */
 export function namesOf({ name, memberId }: EtcdMember): readonly string[] {
   return [name, memberId, hostPart(name), plainName(name).slice(0, MAX_ID_LENGTH)];
 }
 
-const plainName = (name: string): string => name.replace(/[^A-Za-z0-9_-]+/g, '-').replace(/^[-_]+/, '');
+const plainName = (name: string): string =>
+  name.replace(/[^A-Za-z0-9_-]+/g, '-').replace(/^[-_]+/, '');
 
-const hostPart = (name: string): string => (/^[\d.]+$/.test(name) ? name : (name.split('.')[0] ?? ''));
+const hostPart = (name: string): string =>
+  /^[\d.]+$/.test(name) ? name : (name.split('.')[0] ?? '');
 
-/** Host names lose their domain if that leaves them distinct. Of a name that is too long, the last or first words remain. */
+/**
+ * Host names lose their domain if that leaves them distinct. Of a name that is too long, the last
+ * or first words remain.
+ */
 function shortNames(listed: readonly Member[]): readonly string[] {
   const whole = listed.map(({ ID, name }) => {
-    const isDistinct = listed.every((other) => other.ID === ID || hostPart(other.name) !== hostPart(name));
+    const isDistinct = listed.every(
+      (other) => other.ID === ID || hostPart(other.name) !== hostPart(name),
+    );
     return plainName(isDistinct ? hostPart(name) : name) || toHex(ID);
   });
-  const lastWords = (length: number) => (name: string) => name.slice(-length - 1).replace(/^(?:.*?[-_]+(?=[^-_])|.)/, '');
-  const firstWords = (name: string): string => name.slice(0, MAX_ID_LENGTH).replace(/[-_][^-_]*$/, '');
+  const lastWords = (length: number) => (name: string) =>
+    name.slice(-length - 1).replace(/^(?:.*?[-_]+(?=[^-_])|.)/, '');
+  const firstWords = (name: string): string =>
+    name.slice(0, MAX_ID_LENGTH).replace(/[-_][^-_]*$/, '');
   const attempts = [lastWords(MAX_ID_LENGTH / 2), lastWords(MAX_ID_LENGTH), firstWords].map((cut) =>
     whole.map((name) => (name.length <= MAX_ID_LENGTH ? name : cut(name))),
   );
@@ -86,32 +104,53 @@ function addressOf(
 ): Pick<EtcdMember, 'url' | 'unusable'> {
   const given = [...endpoints.keys()];
   const isSame = (one: string, other: string): boolean =>
-    isLocal(one) && isLocal(other) ? portOf(one) === portOf(other) : originOf(one) === originOf(other);
+    isLocal(one) && isLocal(other)
+      ? portOf(one) === portOf(other)
+      : originOf(one) === originOf(other);
   const endpoint =
     given.find((url) => endpoints.get(url) === toHex(member.ID)) ??
-    given.find((url) => endpoints.get(url) === null && member.clientURLs.some((own) => isSame(own, url)));
+    given.find(
+      (url) => endpoints.get(url) === null && member.clientURLs.some((own) => isSame(own, url)),
+    );
   if (endpoint !== undefined) return { url: endpoint };
 
-  // A loopback address is ours only if the member shares a machine with one that we reach at its own loopback address.
+  // A loopback address is ours only if the member shares a machine with one that we reach at its
+  // own loopback address.
   const isOnThisMachine = listed.some(
     ({ ID, clientURLs, peerURLs }) =>
-      given.some((url) => endpoints.get(url) === toHex(ID) && isLocal(url) && clientURLs.some((own) => isSame(own, url))) &&
-      peerURLs.some((one) => member.peerURLs.some((other) => hostOf(one) === hostOf(other) || (isLocal(one) && isLocal(other)))),
+      given.some(
+        (url) =>
+          endpoints.get(url) === toHex(ID) &&
+          isLocal(url) &&
+          clientURLs.some((own) => isSame(own, url)),
+      ) &&
+      peerURLs.some((one) =>
+        member.peerURLs.some(
+          (other) => hostOf(one) === hostOf(other) || (isLocal(one) && isLocal(other)),
+        ),
+      ),
   );
   const problemOf = (url: string): string | null => {
-    if (!/^https?:\/\//.test(url) || !URL.canParse(url)) return `it advertises ${url}, which is not a TCP address`;
-    if (given.some((each) => isSame(each, url))) return `it advertises ${url}, where another member answers`;
-    if (isLocal(url) && !isOnThisMachine) return `it advertises ${url}, which may be another machine's loopback address`;
+    if (!/^https?:\/\//.test(url) || !URL.canParse(url))
+      return `it advertises ${url}, which is not a TCP address`;
+    if (given.some((each) => isSame(each, url)))
+      return `it advertises ${url}, where another member answers`;
+    if (isLocal(url) && !isOnThisMachine)
+      return `it advertises ${url}, which may be another machine's loopback address`;
     if (url.startsWith('https:')) return null;
     const leavesTunnel = hasLogin && !isLocal(url) && given.every(isLocal);
-    return leavesTunnel || given.some((each) => each.startsWith('https:')) ? `it advertises ${url}, without TLS` : null;
+    return leavesTunnel || given.some((each) => each.startsWith('https:'))
+      ? `it advertises ${url}, without TLS`
+      : null;
   };
   const usable = member.clientURLs.find((url) => problemOf(url) === null);
   if (usable !== undefined) return { url: originOf(usable) };
   const [first] = member.clientURLs;
   return {
     url: '',
-    unusable: (first === undefined ? null : problemOf(first)) ?? 'it was added to the cluster and has not started',
+    unusable:
+      (first === undefined ? null : problemOf(first)) ??
+      'it was added to the cluster and has not started',
   };
 }
 

@@ -19,7 +19,10 @@ export interface EtcdMetrics {
   readonly fsync: EtcdDurationHistogram;
   /** The mean since the member's start, by the other member's hexadecimal id. */
   readonly roundTripMs: ReadonlyMap<string, number>;
-  /** The etcd members that are connected to this one; null if this release of etcd does not report them. */
+  /**
+   * The etcd members that are connected to this one; null if this release of etcd does not report
+   * them.
+   */
   readonly activePeers: ReadonlySet<string> | null;
 }
 
@@ -37,16 +40,22 @@ export function parseEtcdMetrics(page: string): EtcdMetrics {
     const [, name, labels = '', text = ''] = SAMPLE.exec(line) ?? [];
     if (name === undefined) continue;
     const value = Number(text);
-    const label = (key: string): string => new RegExp(`(?:^|,)${key}="([^"]*)"`).exec(labels)?.[1] ?? '';
+    const label = (key: string): string =>
+      new RegExp(`(?:^|,)${key}="([^"]*)"`).exec(labels)?.[1] ?? '';
     if (name === `${FSYNC}_bucket`)
-      buckets.push([label('le') === '+Inf' ? Number.POSITIVE_INFINITY : Number(label('le')), value]);
+      buckets.push([
+        label('le') === '+Inf' ? Number.POSITIVE_INFINITY : Number(label('le')),
+        value,
+      ]);
     else if (name === `${ROUND_TRIP}_sum`) sums.set(label('To'), value);
     else if (name === `${ROUND_TRIP}_count`) counts.set(label('To'), value);
     else if (name === 'etcd_network_active_peers' && value > 0) active.add(label('Remote'));
     else if (labels === '') single.set(name, value);
   }
   const number = (name: string): number => single.get(name) ?? 0;
-  const means = [...sums].map(([to, sum]) => [to, (1_000 * sum) / Math.max(1, counts.get(to) ?? 0)] as const);
+  const means = [...sums].map(
+    ([to, sum]) => [to, (1_000 * sum) / Math.max(1, counts.get(to) ?? 0)] as const,
+  );
   return {
     keys: number('etcd_debugging_mvcc_keys_total'),
     revision: number('etcd_debugging_mvcc_current_revision'),
@@ -62,8 +71,14 @@ export function parseEtcdMetrics(page: string): EtcdMetrics {
   };
 }
 
-/** Subtracts an earlier histogram of the same process, which leaves the durations recorded since then. */
-export function subtractHistogram(now: EtcdDurationHistogram, before: EtcdDurationHistogram): EtcdDurationHistogram {
+/**
+ * Subtracts an earlier histogram of the same process, which leaves the durations recorded since
+ * then.
+ */
+export function subtractHistogram(
+  now: EtcdDurationHistogram,
+  before: EtcdDurationHistogram,
+): EtcdDurationHistogram {
   const old = new Map(before.buckets);
   return {
     count: now.count - before.count,
@@ -72,7 +87,10 @@ export function subtractHistogram(now: EtcdDurationHistogram, before: EtcdDurati
 }
 
 /** As in Prometheus, values count as spread evenly within a bucket. 0 without values. */
-export function estimateHistogramQuantileMs({ buckets, count }: EtcdDurationHistogram, share: number): number {
+export function estimateHistogramQuantileMs(
+  { buckets, count }: EtcdDurationHistogram,
+  share: number,
+): number {
   const wanted = count * share;
   let from = 0;
   let below = 0;

@@ -7,11 +7,18 @@ import type { Int64, MemberListResponse } from '../../store/etcd-proto/generated
 import { EtcdCaller } from './caller.ts';
 import { describeListedMembers } from './cluster-observer.ts';
 import { EtcdDriver } from './etcd-driver.ts';
-import { classifyEtcdFailure, EtcdCallError, isRefusal, lacksLeader, reasonOf } from './transport/call-error.ts';
+import {
+  classifyEtcdFailure,
+  EtcdCallError,
+  isRefusal,
+  lacksLeader,
+  reasonOf,
+} from './transport/call-error.ts';
 import { type EtcdCredentials, EtcdTransport, toHex } from './transport/transport.ts';
 
 const CONNECT_MS = 5_000;
-const ADVICE = 'Add other members to --endpoints; raftkv-tui attach ENDPOINT --diagnose says which step fails.';
+const ADVICE =
+  'Add other members to --endpoints; raftkv-tui attach ENDPOINT --diagnose says which step fails.';
 /** How long the other endpoints are awaited after the first one has answered. */
 const LATE_MS = 300;
 const RETRY_MS = 200;
@@ -22,8 +29,14 @@ export interface OpenEtcdOptions {
 }
 
 /** Rejects if no endpoint answers. */
-export async function openEtcdCluster(urls: readonly string[], { credentials, watch }: OpenEtcdOptions): Promise<EtcdDriver> {
-  const transport = new EtcdTransport([...new Set(urls.map((url) => url.replace(/\/+$/, '')))], credentials);
+export async function openEtcdCluster(
+  urls: readonly string[],
+  { credentials, watch }: OpenEtcdOptions,
+): Promise<EtcdDriver> {
+  const transport = new EtcdTransport(
+    [...new Set(urls.map((url) => url.replace(/\/+$/, '')))],
+    credentials,
+  );
   try {
     const { header, members } = await listMembers(transport);
     const caller = new EtcdCaller(transport, await describeListedMembers(transport, members));
@@ -36,7 +49,8 @@ export async function openEtcdCluster(urls: readonly string[], { credentials, wa
 }
 
 /** etcd clusters have no name. This one is the same through every member. */
-export const deriveEtcdClusterName = (clusterId: Int64): string => `etcd-${toHex(clusterId).padStart(16, '0').slice(0, 8)}`;
+export const deriveEtcdClusterName = (clusterId: Int64): string =>
+  `etcd-${toHex(clusterId).padStart(16, '0').slice(0, 8)}`;
 
 async function listMembers(transport: EtcdTransport): Promise<MemberListResponse> {
   const { endpoints } = transport;
@@ -44,31 +58,45 @@ async function listMembers(transport: EtcdTransport): Promise<MemberListResponse
   const done = new AbortController();
   const election = new ClientDeadline(CONNECT_MS, done.signal);
   const calls = endpoints.map((url) => queryEndpoint(transport, url, election));
-  const all = Promise.all(calls.map((call, at) => call.catch((error: unknown) => failures.set(endpoints[at] ?? '', error))));
+  const all = Promise.all(
+    calls.map((call, at) =>
+      call.catch((error: unknown) => failures.set(endpoints[at] ?? '', error)),
+    ),
+  );
   const first = await Promise.any(calls).catch(() => null);
   await new ClientDeadline(LATE_MS).within(all);
   done.abort();
   const reasons = [...failures].map(([url, error]) => `${url}: ${reasonOf(error, url)}`);
   const mixed = reasons[[...failures.values()].findIndex(isOtherCluster)];
-  if (mixed !== undefined) throw new ClusterError(`The endpoints belong to different clusters. ${mixed}.`);
+  if (mixed !== undefined)
+    throw new ClusterError(`The endpoints belong to different clusters. ${mixed}.`);
   if (first !== null) return first;
-  const refusal = [...failures.values()].filter(isRefusal).map((error) => classifyEtcdFailure(error, false).error);
+  const refusal = [...failures.values()]
+    .filter(isRefusal)
+    .map((error) => classifyEtcdFailure(error, false).error);
   const denial = refusal.find(({ kind }) => kind === 'UNAUTHENTICATED');
   if (denial !== undefined) throw denial;
-  if ([...failures.values()].some(lacksLeader)) throw new RpcError('NO_QUORUM', { detail: reasons.join('; ') });
+  if ([...failures.values()].some(lacksLeader))
+    throw new RpcError('NO_QUORUM', { detail: reasons.join('; ') });
   throw new NoAnswerError(`No etcd member answers: ${reasons.join('; ')}. ${ADVICE}`);
 }
 
-const isOtherCluster = (error: unknown): boolean => error instanceof EtcdCallError && error.problem === 'other-cluster';
+const isOtherCluster = (error: unknown): boolean =>
+  error instanceof EtcdCallError && error.problem === 'other-cluster';
 
 /** If the list needs a login, this waits for a leader until `election` ends. */
-async function queryEndpoint(transport: EtcdTransport, url: string, election: ClientDeadline): Promise<MemberListResponse> {
+async function queryEndpoint(
+  transport: EtcdTransport,
+  url: string,
+  election: ClientDeadline,
+): Promise<MemberListResponse> {
   const timing = { timeoutMs: CONNECT_MS };
   try {
     const response = await transport.call({ url }, 'MemberList', {}, timing);
     // Some releases report their cluster only now, after the login.
     await transport.connect({ url }, timing);
-    // A wrong password fails here. Without a quorum, the cluster opens and shows what needs no login.
+    // A wrong password fails here. Without a quorum, the cluster opens and shows what needs no
+    // login.
     await transport.logIn({ url }, timing).catch((error: unknown) => {
       if (classifyEtcdFailure(error, false).error.kind !== 'NO_QUORUM') throw error;
     });

@@ -9,7 +9,9 @@ const raftStatusSchema = z.object({
   lead: z.string(),
   raftState: z.string(),
   applied: z.number(),
-  progress: z.record(z.string(), z.object({ match: z.number(), next: z.number(), state: z.string() })).default({}),
+  progress: z
+    .record(z.string(), z.object({ match: z.number(), next: z.number(), state: z.string() }))
+    .default({}),
   leadtransferee: z.string().default('0'),
 });
 export type EtcdRaftStatus = z.infer<typeof raftStatusSchema>;

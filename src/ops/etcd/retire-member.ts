@@ -1,4 +1,7 @@
-/** Takes a member that etcd has removed out of the folder of a local cluster, so that no command starts or lists it again. */
+/**
+ * Takes a member that etcd has removed out of the folder of a local cluster, so that no command
+ * starts or lists it again.
+ */
 
 import { existsSync } from 'node:fs';
 import type { NodeId } from '../../base/brand.ts';
@@ -6,14 +9,24 @@ import { rename } from '../../base/file-system.ts';
 import { poll } from '../../base/wait.ts';
 import { readLedger, removeNodesFromLedger, writeLedger } from '../cluster/faults/ledger.ts';
 import { withClusterFolderLock } from '../cluster/files/control-lock.ts';
-import { clusterFilePaths, readClusterConfig, writeClusterConfig } from '../cluster/files/directory.ts';
+import {
+  clusterFilePaths,
+  readClusterConfig,
+  writeClusterConfig,
+} from '../cluster/files/directory.ts';
 import { findNodeProcess, stopNode } from '../cluster/processes/processes.ts';
 import { syncProxy } from '../cluster/proxy/proxy-control.ts';
 
-/** A removed leader runs for another second, so that its followers learn that the removal is committed. */
+/**
+ * A removed leader runs for another second, so that its followers learn that the removal is
+ * committed.
+ */
 const EXIT_MS = 3_000;
 
-/** Resolves with the folder that keeps the member's data; null for the last member, since cluster.json must list one. */
+/**
+ * Resolves with the folder that keeps the member's data; null for the last member, since
+ * cluster.json must list one.
+ */
 export async function retireMember(dir: string, node: NodeId): Promise<string | null> {
   await poll(async () => (await findNodeProcess(dir, node)).state !== 'up', { timeoutMs: EXIT_MS });
   return withClusterFolderLock(dir, async () => {
@@ -24,7 +37,8 @@ export async function retireMember(dir: string, node: NodeId): Promise<string | 
     await stopNode(dir, node);
     await writeClusterConfig(dir, { ...file, nodes });
     const movedTo = `${clusterFilePaths.node(dir, node)}-removed`;
-    if (existsSync(clusterFilePaths.node(dir, node))) await rename(clusterFilePaths.node(dir, node), movedTo);
+    if (existsSync(clusterFilePaths.node(dir, node)))
+      await rename(clusterFilePaths.node(dir, node), movedTo);
     await syncProxy(dir);
     return movedTo;
   });

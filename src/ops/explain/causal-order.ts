@@ -1,7 +1,8 @@
 /**
- * Each node stamps its events with its own clock, so by time a follower may know its leader before that node has won. This file
- * puts every event after its causes, as Lamport's clocks do: the loss of a leader, the candidacies, the votes, the victory and the
- * followers. Events that do not depend on each other stay in the order of time.
+ * Each node stamps its events with its own clock, so by time a follower may know its leader before
+ * that node has won. This file puts every event after its causes, as Lamport's clocks do: the loss
+ * of a leader, the candidacies, the votes, the victory and the followers. Events that do not depend
+ * on each other stay in the order of time.
  */
 
 import type { NodeId } from '../../base/brand.ts';
@@ -16,13 +17,21 @@ export interface TimedEvent {
   readonly time: number;
 }
 
-/** Events that are this close may have happened in either order, because of two clocks or a late report. */
+/**
+ * Events that are this close may have happened in either order, because of two clocks or a late
+ * report.
+ */
 export const CLOCK_TOLERANCE_MS = 1_500;
 /** A restored cluster repeats terms, so an event that is this much later is not a cause. */
 const MAX_CAUSE_DELAY_MS = 60_000;
 
-/** `entries` are sorted by the times of their events. In the result, no entry has an earlier `time` than its causes. */
-export function orderByCause<Entry extends TimedEvent>(entries: readonly Entry[]): readonly Entry[] {
+/**
+ * `entries` are sorted by the times of their events. In the result, no entry has an earlier `time`
+ * than its causes.
+ */
+export function orderByCause<Entry extends TimedEvent>(
+  entries: readonly Entry[],
+): readonly Entry[] {
   const index = indexEvents(entries.map(({ event }) => event));
   const waiting = new Map(entries.map((entry) => [entry.event, entry]));
   const placed = new Map<ClusterEvent, Entry>();
@@ -31,7 +40,9 @@ export function orderByCause<Entry extends TimedEvent>(entries: readonly Entry[]
     const entry = waiting.get(event);
     if (entry === undefined) return placed.get(event)?.time ?? Number.NEGATIVE_INFINITY;
     waiting.delete(event);
-    const causes = listCauses(index, event).filter(({ time }) => time <= event.time + MAX_CAUSE_DELAY_MS);
+    const causes = listCauses(index, event).filter(
+      ({ time }) => time <= event.time + MAX_CAUSE_DELAY_MS,
+    );
     const time = Math.max(entry.time, ...causes.map(place));
     placed.set(event, time === entry.time ? entry : { ...entry, time });
     return time;
@@ -44,25 +55,40 @@ export function orderByCause<Entry extends TimedEvent>(entries: readonly Entry[]
 export const sortByCause = (events: readonly ClusterEvent[]): readonly ClusterEvent[] =>
   orderByCause(events.map((event) => ({ event, time: event.time }))).map(({ event }) => event);
 
-/** The term that a node is in at an event of an election. The events of a pre-vote name the term that it would enter. */
+/**
+ * The term that a node is in at an event of an election. The events of a pre-vote name the term
+ * that it would enter.
+ */
 export function termAt({ raft }: ClusterEvent): number | null {
-  if (raft?.type === 'election' || raft?.type === 'vote-received') return raft.preVote ? raft.term - 1 : raft.term;
+  if (raft?.type === 'election' || raft?.type === 'vote-received')
+    return raft.preVote ? raft.term - 1 : raft.term;
   return raft?.type === 'role' ? raft.term : null;
 }
 
-/** The fault, the end of a process or the transfer because of which a node reports that it has lost its leader. */
-export function findLoss(events: readonly ClusterEvent[], report: ClusterEvent): ClusterEvent | null {
+/**
+ * The fault, the end of a process or the transfer because of which a node reports that it has lost
+ * its leader.
+ */
+export function findLoss(
+  events: readonly ClusterEvent[],
+  report: ClusterEvent,
+): ClusterEvent | null {
   const { node } = report;
   const loss = findLeaderLoss(report);
   if (loss === null || node === null) return null;
   const lostAt = report.time - loss.silenceMs;
   const distanceOf = (event: ClusterEvent): number => Math.abs(event.time - lostAt);
-  const causes = events.filter((event) => distanceOf(event) <= CLOCK_TOLERANCE_MS && separates(event, node, loss.leader));
+  const causes = events.filter(
+    (event) => distanceOf(event) <= CLOCK_TOLERANCE_MS && separates(event, node, loss.leader),
+  );
   // A kill is reported twice with one time. The second report is the end of the process.
   return causes.toReversed().sort((a, b) => distanceOf(a) - distanceOf(b))[0] ?? null;
 }
 
-/** Whether an event can take a node's leader away. A change of role is only the result of such an event. */
+/**
+ * Whether an event can take a node's leader away. A change of role is only the result of such an
+ * event.
+ */
 function separates(event: ClusterEvent, node: NodeId, leader: NodeId): boolean {
   if (event.raft?.type === 'role') return false;
   const isFaultOfNode = event.kind === 'fault' && endsLeadership(event, node);
@@ -88,12 +114,15 @@ function indexEvents(events: readonly ClusterEvent[]): EventIndex {
   const processEvents = events.filter(({ kind }) => kind === 'process');
   const predecessors = new Map<ClusterEvent, ClusterEvent | undefined>();
   for (const ownEvents of raftEventsByNode.values()) {
-    for (const [position, event] of ownEvents.entries()) predecessors.set(event, ownEvents[position - 1]);
+    for (const [position, event] of ownEvents.entries())
+      predecessors.set(event, ownEvents[position - 1]);
   }
   return {
     raftEventsByNode,
     predecessors,
-    disruptions: events.filter(({ kind, raft }) => kind === 'fault' || kind === 'process' || raft?.type === 'transfer'),
+    disruptions: events.filter(
+      ({ kind, raft }) => kind === 'fault' || kind === 'process' || raft?.type === 'transfer',
+    ),
     processEventsByNode: Map.groupBy(processEvents, ({ node }) => node),
     ballotsByTerm: Map.groupBy(raftEvents.filter(isBallot), termAt),
     victoriesByTerm: Map.groupBy(raftEvents.filter(isVictory), termAt),
@@ -107,7 +136,8 @@ function isBallot({ raft }: ClusterEvent): boolean {
 
 function listCauses(index: EventIndex, event: ClusterEvent): readonly ClusterEvent[] {
   // The end of a killed process has the time of its fault.
-  if (event.kind === 'process') return index.disruptions.filter(({ kind, time }) => kind === 'fault' && time === event.time);
+  if (event.kind === 'process')
+    return index.disruptions.filter(({ kind, time }) => kind === 'fault' && time === event.time);
   if (event.raft === undefined) return [];
   const causes = [
     index.predecessors.get(event),
@@ -120,8 +150,15 @@ function listCauses(index: EventIndex, event: ClusterEvent): readonly ClusterEve
   return causes.filter((cause) => cause != null);
 }
 
-/** A node can act before this program notices that it is back. Returns the event that reports its return in that case. */
-function findLateReturn(index: EventIndex, node: NodeId | null, actedAt: number): ClusterEvent | null {
+/**
+ * A node can act before this program notices that it is back. Returns the event that reports its
+ * return in that case.
+ */
+function findLateReturn(
+  index: EventIndex,
+  node: NodeId | null,
+  actedAt: number,
+): ClusterEvent | null {
   const changes = index.processEventsByNode.get(node) ?? [];
   const previous = changes.findLast(({ time }) => time < actedAt);
   const next = changes.find(({ time }) => time >= actedAt);
@@ -132,7 +169,10 @@ function findLateReturn(index: EventIndex, node: NodeId | null, actedAt: number)
   return next.time - actedAt <= maxDelayMs ? next : null;
 }
 
-/** A voter that refuses a candidate because it has a leader usually means the rival that has just won that term. */
+/**
+ * A voter that refuses a candidate because it has a leader usually means the rival that has just
+ * won that term.
+ */
 function findVictoryBeforeRefusal(index: EventIndex, event: ClusterEvent): ClusterEvent | null {
   if (event.raft?.type !== 'vote-received' || event.raft.refusal !== 'leader-is-alive') return null;
   const victory = index.victoriesByTerm.get(termAt(event))?.[0];
@@ -141,8 +181,8 @@ function findVictoryBeforeRefusal(index: EventIndex, event: ClusterEvent): Clust
 }
 
 /**
- * The ballots of the winner's rivals also come before its victory, so that the contest is shown before its result. That ends for a
- * rival as soon as it is refused because of this victory.
+ * The ballots of the winner's rivals also come before its victory, so that the contest is shown
+ * before its result. That ends for a rival as soon as it is refused because of this victory.
  */
 function listBallotsBefore(index: EventIndex, victory: ClusterEvent): readonly ClusterEvent[] {
   const ballots = index.ballotsByTerm.get(termAt(victory)) ?? [];
@@ -158,7 +198,8 @@ function listBallotsBefore(index: EventIndex, victory: ClusterEvent): readonly C
 
 function findCauseInOtherNode(index: EventIndex, event: ClusterEvent): ClusterEvent | undefined {
   const { raft } = event;
-  if (raft?.type === 'role' && raft.leader !== null) return index.victoriesByTerm.get(raft.term)?.[0];
+  if (raft?.type === 'role' && raft.leader !== null)
+    return index.victoriesByTerm.get(raft.term)?.[0];
   if (raft?.type === 'vote-received' && !raft.preVote)
     return findEntryIntoTerm(index.raftEventsByNode.get(raft.from) ?? [], raft.term);
   // Only a candidate begins a term.
@@ -168,10 +209,14 @@ function findCauseInOtherNode(index: EventIndex, event: ClusterEvent): ClusterEv
 }
 
 /** The last event of a voter before it answers a request for its vote in `term`. */
-function findEntryIntoTerm(voterEvents: readonly ClusterEvent[], term: number): ClusterEvent | undefined {
+function findEntryIntoTerm(
+  voterEvents: readonly ClusterEvent[],
+  term: number,
+): ClusterEvent | undefined {
   const position = voterEvents.findIndex((event) => (termAt(event) ?? 0) >= term);
   const first = voterEvents[position];
   if (first === undefined) return voterEvents.findLast((event) => termAt(event) !== null);
-  const entersTerm = isCandidacy(first) || (isRaftEventOfType(first, 'role') && first.raft.leader === null);
+  const entersTerm =
+    isCandidacy(first) || (isRaftEventOfType(first, 'role') && first.raft.leader === null);
   return entersTerm && termAt(first) === term ? first : voterEvents[position - 1];
 }

@@ -1,4 +1,6 @@
-/** Predicts the effect of an action before it is executed. Pure, so it can run on every key press. */
+/**
+ * Predicts the effect of an action before it is executed. Pure, so it can run on every key press.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import { majority } from '../../base/majority.ts';
@@ -35,12 +37,18 @@ export interface ActionConsequence {
   readonly details?: readonly string[];
   readonly level: 0 | 1 | 2;
   readonly text: string;
-  /** The part of `text` that describes the harm, if the rest has figures that change with every write. */
+  /**
+   * The part of `text` that describes the harm, if the rest has figures that change with every
+   * write.
+   */
   readonly harm?: string;
 }
 
 /** The status may be outdated, so the prediction is not a guarantee. */
-export function predictActionConsequence(status: ClusterStatus, action: ClusterAction): ActionConsequence {
+export function predictActionConsequence(
+  status: ClusterStatus,
+  action: ClusterAction,
+): ActionConsequence {
   switch (action.type) {
     case 'kill':
     case 'pause':
@@ -53,7 +61,10 @@ export function predictActionConsequence(status: ClusterStatus, action: ClusterA
     case 'clock':
       return ofNodeFault(status, action);
     case 'stall':
-      return { level: action.nodes.length > 1 ? 1 : 0, text: describeNodeStallEffect(status, action) };
+      return {
+        level: action.nodes.length > 1 ? 1 : 0,
+        text: describeNodeStallEffect(status, action),
+      };
     case 'partition':
       return predictSplit(status, action);
     case 'link':
@@ -99,7 +110,10 @@ export function predictActionConsequence(status: ClusterStatus, action: ClusterA
   }
 }
 
-/** Predicts the effect of a membership change. A change that would stop writes is refused without `--force`. */
+/**
+ * Predicts the effect of a membership change. A change that would stop writes is refused without
+ * `--force`.
+ */
 function ofMemberChange(status: ClusterStatus, action: MembershipChangeAction): ActionConsequence {
   const { stopsWrites, text } = predictMemberChange(status, action);
   if (!stopsWrites || action.force) return { level: stopsWrites ? 1 : 0, text };
@@ -108,7 +122,10 @@ function ofMemberChange(status: ClusterStatus, action: MembershipChangeAction): 
 
 function ofStoppedNodes(
   status: ClusterStatus,
-  action: Extract<ClusterAction, { readonly forMs: number | null; readonly nodes: readonly NodeId[] }>,
+  action: Extract<
+    ClusterAction,
+    { readonly forMs: number | null; readonly nodes: readonly NodeId[] }
+  >,
 ): ActionConsequence {
   const warning = findFaultDescriptor(action.type)?.warning;
   const consequence = predictLoss(status, action, action.nodes);
@@ -121,12 +138,16 @@ function predictLoss(
   nodes: readonly NodeId[],
 ): ActionConsequence {
   const before = computeConnectivity(status);
-  if (nodes.every((id) => !before.running.has(id))) return { level: 0, text: describeIdleNodes(status, before, nodes) };
+  if (nodes.every((id) => !before.running.has(id)))
+    return { level: 0, text: describeIdleNodes(status, before, nodes) };
   const after = connectivityAfterAction(before, status, action);
   const { text, stops } = compare(status, before, after);
   const forecast = forecastImpact(status, after, noticeOf(action));
   const leads = forecast.election === true ? `${formatElectionForecast(forecast)}; ` : '';
-  return { level: stops || nodes.length > 1 ? 1 : 0, text: `${leads}${text}${forDuration(action.forMs)}` };
+  return {
+    level: stops || nodes.length > 1 ? 1 : 0,
+    text: `${leads}${text}${forDuration(action.forMs)}`,
+  };
 }
 
 function describeIdleState({ dir, nodes }: ClusterStatus, id: NodeId): string {
@@ -138,18 +159,30 @@ function describeIdleState({ dir, nodes }: ClusterStatus, id: NodeId): string {
 }
 
 /** An action still affects a node that has a process, but it does not change the quorum. */
-function describeIdleNodes(status: ClusterStatus, links: ClusterConnectivity, nodes: readonly NodeId[]): string {
+function describeIdleNodes(
+  status: ClusterStatus,
+  links: ClusterConnectivity,
+  nodes: readonly NodeId[],
+): string {
   const groups = Map.groupBy(nodes, (id) => describeIdleState(status, id));
-  const states = [...groups].map(([state, ids]) => `${list(ids)} ${ids.length === 1 ? 'is' : 'are'} ${state}`);
+  const states = [...groups].map(
+    ([state, ids]) => `${list(ids)} ${ids.length === 1 ? 'is' : 'are'} ${state}`,
+  );
   const areDown = groups.size === 1 && groups.has('not running');
   return [...states, ...(areDown ? [] : [compare(status, links, links).text])].join('; ');
 }
 
-function predictRefill(status: ClusterStatus, action: ClusterAction & { type: 'refill' }): ActionConsequence {
+function predictRefill(
+  status: ClusterStatus,
+  action: ClusterAction & { type: 'refill' },
+): ActionConsequence {
   const before = computeConnectivity(status);
   const { text } = compare(status, before, connectivityAfterAction(before, status, action));
   const { node } = action;
-  return { level: 1, text: `${node} stops, its data are moved aside and copied again from the leader; meanwhile ${text}` };
+  return {
+    level: 1,
+    text: `${node} stops, its data are moved aside and copied again from the leader; meanwhile ${text}`,
+  };
 }
 
 function ofNodeFault(status: ClusterStatus, action: NodeFaultAction): ActionConsequence {
@@ -159,13 +192,18 @@ function ofNodeFault(status: ClusterStatus, action: NodeFaultAction): ActionCons
     return withWords(words, predictLoss(status, action, action.nodes));
   // The description of a slow clock names the leader itself.
   const namesLeader = action.type === 'clock' && action.effect.rate < 1;
-  const leads = leader !== null && action.nodes.includes(leader) && !namesLeader ? `${leader} leads: ` : '';
+  const leads =
+    leader !== null && action.nodes.includes(leader) && !namesLeader ? `${leader} leads: ` : '';
   return { level: 0, text: `${leads}${words}${forDuration(action.forMs)}` };
 }
 
 function predictRot({ nodes, force }: ClusterAction & { type: 'rot' }): ActionConsequence {
   const damage = `${list(nodes)} ${nodes.length === 1 ? 'is' : 'are'} killed and bits of the log are flipped`;
-  if (force) return { level: 2, text: `${damage}, even on a majority: acknowledged writes may be lost permanently` };
+  if (force)
+    return {
+      level: 2,
+      text: `${damage}, even on a majority: acknowledged writes may be lost permanently`,
+    };
   return {
     level: 1,
     text: `${damage}; the restart forces an election, and the new leader restores the entries, if a majority is undamaged`,
@@ -194,15 +232,24 @@ function compare(
   return { text: `${remain}${spare}`, stops: false };
 }
 
-function predictSplit(status: ClusterStatus, action: ClusterAction & { type: 'partition' }): ActionConsequence {
+function predictSplit(
+  status: ClusterStatus,
+  action: ClusterAction & { type: 'partition' },
+): ActionConsequence {
   const before = computeConnectivity(status);
   const after = connectivityAfterAction(before, status, action);
   const quorum = majority(listVoters(status).length);
-  if (new Set(action.groups.flat()).size < action.groups.flat().length) return predictOverlap(status, action, before, after);
-  const working = action.groups.find((group) => group.some((id) => countReachableVotes(id, after) >= quorum));
+  if (new Set(action.groups.flat()).size < action.groups.flat().length)
+    return predictOverlap(status, action, before, after);
+  const working = action.groups.find((group) =>
+    group.some((id) => countReachableVotes(id, after) >= quorum),
+  );
   if (working === undefined) {
     const { text, stops } = compare(status, before, after);
-    return { level: stops ? 1 : 0, text: `no side has a quorum: ${stops ? 'writes stop' : text}${forDuration(action.forMs)}` };
+    return {
+      level: stops ? 1 : 0,
+      text: `no side has a quorum: ${stops ? 'writes stop' : text}${forDuration(action.forMs)}`,
+    };
   }
   const leaderOutside = status.leader !== null && !working.includes(status.leader);
   const election = leaderOutside
@@ -214,7 +261,10 @@ function predictSplit(status: ClusterStatus, action: ClusterAction & { type: 'pa
   };
 }
 
-/** For overlapping groups, such as a ring or a bridge, the links of each node count instead of the groups. */
+/**
+ * For overlapping groups, such as a ring or a bridge, the links of each node count instead of the
+ * groups.
+ */
 function predictOverlap(
   status: ClusterStatus,
   action: ClusterAction & { type: 'partition' },
@@ -227,7 +277,10 @@ function predictOverlap(
   const lasts = forDuration(action.forMs);
   if (able.length === 0) {
     const { text, stops } = compare(status, before, after);
-    return { level: stops ? 1 : 0, text: `no node reaches a majority: ${stops ? 'writes stop' : text}${lasts}` };
+    return {
+      level: stops ? 1 : 0,
+      text: `no node reaches a majority: ${stops ? 'writes stop' : text}${lasts}`,
+    };
   }
   const who = able.length === after.all.length ? 'each node' : list(able);
   const reach = `${who} ${able.length > 1 && able.length < after.all.length ? 'reach' : 'reaches'} a majority, ${quorum} of ${after.voters.length}`;
@@ -237,22 +290,33 @@ function predictOverlap(
       level: 0,
       text: `${reach}; ${leader} does not: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}${lasts}`,
     };
-  const apart = after.all.filter((id) => after.running.has(id) && !mutuallyReachableNodes(leader, after).includes(id));
+  const apart = after.all.filter(
+    (id) => after.running.has(id) && !mutuallyReachableNodes(leader, after).includes(id),
+  );
   const cutOff = apart.length === 0 ? '' : `; ${leader} does not reach ${list(apart)}`;
   return { level: 0, text: `${reach}${cutOff}${lasts}` };
 }
 
 /** The cluster status without the link fault that the new one on the same link would replace. */
-function withoutFormer(status: ClusterStatus, { from, to }: ClusterAction & { type: 'link' }): ClusterStatus {
+function withoutFormer(
+  status: ClusterStatus,
+  { from, to }: ClusterAction & { type: 'link' },
+): ClusterStatus {
   const former = findNewestLinkFault(status, from, to);
-  return former === null ? status : { ...status, faults: status.faults.filter((fault) => fault !== former) };
+  return former === null
+    ? status
+    : { ...status, faults: status.faults.filter((fault) => fault !== former) };
 }
 
-function predictLink(status: ClusterStatus, action: ClusterAction & { type: 'link' }): ActionConsequence {
+function predictLink(
+  status: ClusterStatus,
+  action: ClusterAction & { type: 'link' },
+): ActionConsequence {
   const before = computeConnectivity(status);
   const after = connectivityAfterAction(before, status, action);
   const path = `${action.from} ${action.bothWays ? 'and' : 'to'} ${action.to}${action.only === undefined ? '' : ` (${action.only} only)`}`;
-  const loss = action.drop >= 1 ? 'every message is lost' : `${percent(action.drop)} of messages are lost`;
+  const loss =
+    action.drop >= 1 ? 'every message is lost' : `${percent(action.drop)} of messages are lost`;
   const effects = [
     action.drop > 0 ? loss : '',
     action.delayMs[1] > 0 ? `${spanText(action.delayMs)} ms delay` : '',
@@ -262,11 +326,17 @@ function predictLink(status: ClusterStatus, action: ClusterAction & { type: 'lin
   const quorum = majority(listVoters(status).length);
   const { leader } = status;
   const losesLeader =
-    leader !== null && countReachableVotes(leader, before) >= quorum && countReachableVotes(leader, after) < quorum;
+    leader !== null &&
+    countReachableVotes(leader, before) >= quorum &&
+    countReachableVotes(leader, after) < quorum;
   let end = '';
   if (stops) end = '; no quorum: writes stop';
-  else if (losesLeader) end = `; ${leader} loses its quorum: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}`;
-  return { level: stops ? 1 : 0, text: `${path}: ${effects.join(', ')}${end}${forDuration(action.forMs)}` };
+  else if (losesLeader)
+    end = `; ${leader} loses its quorum: ${formatElectionForecast(forecastImpact(status, after, 'silence'))}`;
+  return {
+    level: stops ? 1 : 0,
+    text: `${path}: ${effects.join(', ')}${end}${forDuration(action.forMs)}`,
+  };
 }
 
 function describeClientFault(action: ClientFaultAction): string {
@@ -274,11 +344,17 @@ function describeClientFault(action: ClientFaultAction): string {
   const nodes = list(action.nodes);
   if (action.type === 'client-link') return describeClientLink(action, clients, nodes);
   const origin = `of ${clients} on ${nodes}`;
-  const isSelective = action.method !== undefined || action.nth !== undefined || action.prefix !== undefined;
-  return isSelective ? describeSelectedLostReplies(action, origin) : describeLostReplies(action, origin);
+  const isSelective =
+    action.method !== undefined || action.nth !== undefined || action.prefix !== undefined;
+  return isSelective
+    ? describeSelectedLostReplies(action, origin)
+    : describeLostReplies(action, origin);
 }
 
-function describeLostReplies({ count, share }: ClientFaultAction & { type: 'lose-reply' }, origin: string): string {
+function describeLostReplies(
+  { count, share }: ClientFaultAction & { type: 'lose-reply' },
+  origin: string,
+): string {
   if (share < 1) {
     const limit = count === null ? '' : `, at most ${count}`;
     return `${percent(share)} of the writes ${origin} commit without a reply${limit}`;
@@ -288,7 +364,10 @@ function describeLostReplies({ count, share }: ClientFaultAction & { type: 'lose
   return `the next ${count} writes ${origin} commit without a reply`;
 }
 
-function describeSelectedLostReplies(action: ClientFaultAction & { type: 'lose-reply' }, origin: string): string {
+function describeSelectedLostReplies(
+  action: ClientFaultAction & { type: 'lose-reply' },
+  origin: string,
+): string {
   const { count, method = 'all', nth, prefix, share } = action;
   const under = prefix === undefined ? '' : ` under ${prefix}`;
   const amount = share < 1 ? percent(share) : `${count}`;
@@ -296,14 +375,23 @@ function describeSelectedLostReplies(action: ClientFaultAction & { type: 'lose-r
   return `among ${method} writes${under} ${origin}, ${amount} will commit without a reply${start}`;
 }
 
-function describeClientLink(action: ClientFaultAction & { type: 'client-link' }, clients: string, nodes: string): string {
+function describeClientLink(
+  action: ClientFaultAction & { type: 'client-link' },
+  clients: string,
+  nodes: string,
+): string {
   const [from, to] = action.direction === 'requests' ? [clients, nodes] : [nodes, clients];
-  const path = action.bothWays ? `messages between ${from} and ${to}` : `${action.direction} from ${from} to ${to}`;
+  const path = action.bothWays
+    ? `messages between ${from} and ${to}`
+    : `${action.direction} from ${from} to ${to}`;
   if (action.delayMs !== null) return `${path} take ${spanText(action.delayMs)} ms longer`;
   return `${path} are lost${action.direction === 'replies' && !action.bothWays ? ', but writes commit' : ''}`;
 }
 
-function predictReturn(status: ClusterStatus, action: ClusterAction & { nodes: readonly NodeId[] }): ActionConsequence {
+function predictReturn(
+  status: ClusterStatus,
+  action: ClusterAction & { nodes: readonly NodeId[] },
+): ActionConsequence {
   const before = computeConnectivity(status);
   const idle = action.nodes.filter((id) => !before.running.has(id));
   if (idle.length === 0) {
@@ -316,18 +404,32 @@ function predictReturn(status: ClusterStatus, action: ClusterAction & { nodes: r
   };
 }
 
-/** Predicts the effect of a restart: a running node is stopped first, which has the effect of a kill until it runs again. */
-function predictRestart(status: ClusterStatus, action: ClusterAction & { nodes: readonly NodeId[] }): ActionConsequence {
+/**
+ * Predicts the effect of a restart: a running node is stopped first, which has the effect of a kill
+ * until it runs again.
+ */
+function predictRestart(
+  status: ClusterStatus,
+  action: ClusterAction & { nodes: readonly NodeId[] },
+): ActionConsequence {
   const before = computeConnectivity(status);
   const running = action.nodes.filter((id) => before.running.has(id));
   if (running.length === 0) return predictReturn(status, action);
-  const { level, text } = predictLoss(status, { type: 'kill', nodes: running, forMs: null }, running);
+  const { level, text } = predictLoss(
+    status,
+    { type: 'kill', nodes: running, forMs: null },
+    running,
+  );
   const stopped = `${list(running)} ${running.length === 1 ? 'is' : 'are'} stopped and started again; until then: ${text}`;
   if (running.length === action.nodes.length) return { level, text: stopped };
   return { level, text: `${predictReturn(status, action).text}; ${stopped}` };
 }
 
-function describeReturn(status: ClusterStatus, before: ClusterConnectivity, after: ClusterConnectivity): string {
+function describeReturn(
+  status: ClusterStatus,
+  before: ClusterConnectivity,
+  after: ClusterConnectivity,
+): string {
   const quorum = majority(listVoters(status).length);
   const reach = maxVotersReachableByLeader(after);
   if (reach < quorum) return `${reach} of ${listVoters(status).length}, still no quorum`;
@@ -335,7 +437,10 @@ function describeReturn(status: ClusterStatus, before: ClusterConnectivity, afte
   return `${reach} of ${listVoters(status).length}, quorum ${quorum}${resumed}`;
 }
 
-function predictHeal(status: ClusterStatus, action: ClusterAction & { type: 'heal' | 'undo' }): ActionConsequence {
+function predictHeal(
+  status: ClusterStatus,
+  action: ClusterAction & { type: 'heal' | 'undo' },
+): ActionConsequence {
   const selected =
     action.type === 'undo'
       ? newestActiveFault(status)
@@ -343,31 +448,49 @@ function predictHeal(status: ClusterStatus, action: ClusterAction & { type: 'hea
   if (selected.length === 0) return { level: 0, text: 'no fault is active' };
   const before = computeConnectivity(status);
   const [first] = selected;
-  const back = action.type === 'undo' && first !== undefined ? describeLinkFaultAfterUndo(first) : null;
-  const ends = selected.length === 1 ? `${first?.label ?? ''} ends` : `${selected.length} faults end`;
+  const back =
+    action.type === 'undo' && first !== undefined ? describeLinkFaultAfterUndo(first) : null;
+  const ends =
+    selected.length === 1 ? `${first?.label ?? ''} ends` : `${selected.length} faults end`;
   const what = back === null ? ends : `${first?.label ?? ''} goes back to ${back}`;
-  return { level: 0, text: `${what}; ${describeReturn(status, before, connectivityAfterAction(before, status, action))}` };
+  return {
+    level: 0,
+    text: `${what}; ${describeReturn(status, before, connectivityAfterAction(before, status, action))}`,
+  };
 }
 
 function predictTransfer(status: ClusterStatus, to: NodeId): ActionConsequence {
   if (status.leader === null) return { level: 0, text: 'there is no leader now' };
-  if (!listVoters(status).includes(to)) return { level: 0, text: `${to} is a learner: it cannot become leader` };
+  if (!listVoters(status).includes(to))
+    return { level: 0, text: `${to} is a learner: it cannot become leader` };
   if (status.leader === to) return { level: 0, text: `${to} is already the leader` };
   if (!computeConnectivity(status).running.has(to))
     return { level: 0, text: `${to} is ${describeIdleState(status, to)}: it cannot become leader` };
-  return { level: 0, text: `${to} becomes leader as soon as its log is up to date; writes wait until then` };
+  return {
+    level: 0,
+    text: `${to} becomes leader as soon as its log is up to date; writes wait until then`,
+  };
 }
 
 function predictCampaign(status: ClusterStatus, node: NodeId): ActionConsequence {
   if (!computeConnectivity(status).running.has(node))
-    return { level: 0, text: `${node} is ${describeIdleState(status, node)}: it cannot start an election` };
-  if (!listVoters(status).includes(node)) return { level: 0, text: `${node} is a learner: it cannot start an election` };
+    return {
+      level: 0,
+      text: `${node} is ${describeIdleState(status, node)}: it cannot start an election`,
+    };
+  if (!listVoters(status).includes(node))
+    return { level: 0, text: `${node} is a learner: it cannot start an election` };
   if (status.leader === node) return { level: 0, text: `${node} is already the leader` };
-  if (status.leader === null) return { level: 0, text: `${node} asks for pre-votes, then for votes` };
-  return { level: 0, text: `${node} asks for pre-votes; nodes that follow ${status.leader} refuse` };
+  if (status.leader === null)
+    return { level: 0, text: `${node} asks for pre-votes, then for votes` };
+  return {
+    level: 0,
+    text: `${node} asks for pre-votes; nodes that follow ${status.leader} refuse`,
+  };
 }
 
-const spanText = ([min, max]: readonly [number, number]): string => (min === max ? String(max) : `${min} to ${max}`);
+const spanText = ([min, max]: readonly [number, number]): string =>
+  min === max ? String(max) : `${min} to ${max}`;
 
 function forDuration(forMs: number | null): string {
   return forMs === null ? '' : `, for ${formatDuration(forMs)}`;
@@ -381,7 +504,10 @@ function list(ids: readonly NodeId[]): string {
   return ids.join(', ');
 }
 
-function describeNodeStallEffect(status: ClusterStatus, { nodes, stallMs }: ClusterAction & { type: 'stall' }): string {
+function describeNodeStallEffect(
+  status: ClusterStatus,
+  { nodes, stallMs }: ClusterAction & { type: 'stall' },
+): string {
   const { leader } = status;
   const blocked = `${list(nodes)} ${nodes.length === 1 ? 'is' : 'are'} blocked for ${formatDuration(stallMs)}`;
   const election = leader !== null && nodes.includes(leader) && stallMs >= electionMsOf(status);

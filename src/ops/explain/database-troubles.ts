@@ -36,7 +36,10 @@ function findFormerAlarms({ databases }: ClusterStatus): readonly Finding[] {
 
 function findDifferentData({ databases, nodes }: ClusterStatus): readonly Finding[] {
   const groups = (databases?.comparison?.groups ?? [])
-    .map((group) => ({ ...group, nodes: group.nodes.filter((id) => nodes.some((node) => node.id === id)) }))
+    .map((group) => ({
+      ...group,
+      nodes: group.nodes.filter((id) => nodes.some((node) => node.id === id)),
+    }))
     .filter((group) => group.nodes.length > 0);
   const [largest, ...others] = groups;
   if (largest === undefined || others.length === 0) return [];
@@ -84,13 +87,19 @@ function findAlarms(nodes: readonly ObservedNode[]): readonly Finding[] {
             ...base,
             nodes: corrupt,
             text: `The data of ${joinWithConjunction(corrupt)} differ from those of the others (alarm CORRUPT).`,
-            remedy: [runCommand('member', 'remove', ...corrupt.slice(0, 1)), byHand('add it again with an empty disk')],
+            remedy: [
+              runCommand('member', 'remove', ...corrupt.slice(0, 1)),
+              byHand('add it again with an empty disk'),
+            ],
           },
         ]),
   ];
 }
 
-/** The advice depends on what can be freed: file space, old revisions, or nothing but a higher quota. */
+/**
+ * The advice depends on what can be freed: file space, old revisions, or nothing but a higher
+ * quota.
+ */
 function findNearQuota(nodes: readonly ObservedNode[]): readonly Finding[] {
   return nodes.flatMap(({ alarms = [], database, id }) => {
     if (database?.quotaBytes == null || alarms.includes('no-space')) return [];
@@ -100,7 +109,9 @@ function findNearQuota(nodes: readonly ObservedNode[]): readonly Finding[] {
     const percent = Math.floor((100 * allocatedBytes) / quotaBytes);
     const defragment = runCommand('defragment', id);
     const isFree = usedBytes < ETCD_QUOTA_WARNING_RATIO * allocatedBytes;
-    const remedy = isFree ? [defragment] : [runCommand('compact'), defragment, byHand('or raise --quota-backend-bytes')];
+    const remedy = isFree
+      ? [defragment]
+      : [runCommand('compact'), defragment, byHand('or raise --quota-backend-bytes')];
     const text = `The database of ${id} has reached ${percent} % of its quota (${sizes}). At 100 % the cluster refuses writes.`;
     return [{ kind: 'quota-near', severity: 'warn', nodes: [id], text, evidence: [], remedy }];
   });
@@ -109,14 +120,26 @@ function findNearQuota(nodes: readonly ObservedNode[]): readonly Finding[] {
 function findFragmented(nodes: readonly ObservedNode[]): readonly Finding[] {
   const found = nodes.filter(({ database }) => {
     if (database === undefined || database.allocatedBytes < MIN_FRAGMENTED_BYTES) return false;
-    const isNear = database.quotaBytes !== null && database.allocatedBytes >= ETCD_QUOTA_WARNING_RATIO * database.quotaBytes;
+    const isNear =
+      database.quotaBytes !== null &&
+      database.allocatedBytes >= ETCD_QUOTA_WARNING_RATIO * database.quotaBytes;
     return !isNear && database.usedBytes < FRAGMENTED * database.allocatedBytes;
   });
   if (found.length === 0) return [];
-  const freed = found.reduce((sum, { database }) => sum + (database?.allocatedBytes ?? 0) - (database?.usedBytes ?? 0), 0);
+  const freed = found.reduce(
+    (sum, { database }) => sum + (database?.allocatedBytes ?? 0) - (database?.usedBytes ?? 0),
+    0,
+  );
   const ids = found.map(({ id }) => id);
   const text = `Less than half of the database of ${joinWithConjunction(ids)} is in use: ${formatByteSize(freed)} can be freed.`;
   return [
-    { kind: 'fragmented', severity: 'warn', nodes: ids, text, evidence: [], remedy: [runCommand('defragment', ids.join(','))] },
+    {
+      kind: 'fragmented',
+      severity: 'warn',
+      nodes: ids,
+      text,
+      evidence: [],
+      remedy: [runCommand('defragment', ids.join(','))],
+    },
   ];
 }

@@ -1,6 +1,6 @@
 /**
- * What a step of an election states, as data. Its sentence is written from the claim alone, so a test can compare all that the
- * user reads with the true state of a simulated cluster.
+ * What a step of an election states, as data. Its sentence is written from the claim alone, so a
+ * test can compare all that the user reads with the true state of a simulated cluster.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
@@ -55,7 +55,12 @@ interface ClaimFields {
   /** `votedFor` is null if the vote of the refusing node is unknown. */
   refusal: Answer & { isPreVote: boolean; rule: VoteRefusalReason | null; votedFor: NodeId | null };
   /** `isSplit` is set only if it is certain that no candidate can have a majority. */
-  'failed-term': { term: number; tallies: readonly Tally[]; isSplit: boolean; nextCandidate: NodeId };
+  'failed-term': {
+    term: number;
+    tallies: readonly Tally[];
+    isSplit: boolean;
+    nextCandidate: NodeId;
+  };
   /** The terms between the first and the last one that failed. */
   'more-failed-terms': { firstTerm: number; lastTerm: number };
   'no-majority': { candidates: readonly NodeId[]; attempts: number };
@@ -71,4 +76,6 @@ interface ClaimFields {
 export type ClaimKind = keyof ClaimFields;
 
 /** `Claim` is the union of all claims, and `Claim<'vote'>` is one of them. */
-export type Claim<Kind extends ClaimKind = ClaimKind> = { [Each in Kind]: Readonly<{ kind: Each } & ClaimFields[Each]> }[Kind];
+export type Claim<Kind extends ClaimKind = ClaimKind> = {
+  [Each in Kind]: Readonly<{ kind: Each } & ClaimFields[Each]>;
+}[Kind];

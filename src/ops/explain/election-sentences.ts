@@ -3,7 +3,13 @@ import type { NodeId } from '../../base/brand.ts';
 import { formatElectionReason, parseElectionReason } from '../../base/text/election-reason.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../base/text/wording.ts';
 import type { VoteRefusalReason } from '../../store/raft/messages.ts';
-import { type Claim, type ClaimKind, countVotes, type PreVoteCause, type Tally } from './election-claim.ts';
+import {
+  type Claim,
+  type ClaimKind,
+  countVotes,
+  type PreVoteCause,
+  type Tally,
+} from './election-claim.ts';
 import type { ProcessReturn, ProcessStop } from './node-texts.ts';
 
 export interface StepDescription {
@@ -24,14 +30,34 @@ interface Context {
 }
 
 /** The rule for each refusal, as a clause and in a few words. */
-export const REFUSAL_RULES: Readonly<Record<VoteRefusalReason, { readonly clause: string; readonly label: string }>> = {
+export const REFUSAL_RULES: Readonly<
+  Record<VoteRefusalReason, { readonly clause: string; readonly label: string }>
+> = {
   'older-term': { clause: 'it is already in a newer term', label: 'newer term' },
-  'leader-is-alive': { clause: 'it still hears a leader, and a working leader is not replaced', label: 'hears a leader' },
-  'lease-may-hold': { clause: "a leader's lease may still depend on its vote", label: 'bound by a lease' },
-  'already-voted': { clause: 'it has already voted, and a node has one vote per term', label: 'has voted' },
-  repairing: { clause: 'it has lost entries, and has no vote until they are restored', label: 'repairs its log' },
-  'log-behind': { clause: 'its own log is newer, and a leader must have every committed entry', label: 'has a newer log' },
-  'storage-stalled': { clause: 'its disk does not respond, so it cannot store a vote', label: 'disk is stuck' },
+  'leader-is-alive': {
+    clause: 'it still hears a leader, and a working leader is not replaced',
+    label: 'hears a leader',
+  },
+  'lease-may-hold': {
+    clause: "a leader's lease may still depend on its vote",
+    label: 'bound by a lease',
+  },
+  'already-voted': {
+    clause: 'it has already voted, and a node has one vote per term',
+    label: 'has voted',
+  },
+  repairing: {
+    clause: 'it has lost entries, and has no vote until they are restored',
+    label: 'repairs its log',
+  },
+  'log-behind': {
+    clause: 'its own log is newer, and a leader must have every committed entry',
+    label: 'has a newer log',
+  },
+  'storage-stalled': {
+    clause: 'its disk does not respond, so it cannot store a vote',
+    label: 'disk is stuck',
+  },
 };
 
 const STOP_VERBS: Readonly<Record<ProcessStop, string>> = {
@@ -47,7 +73,9 @@ const RETURN_CLAUSES: Readonly<Record<ProcessReturn, string>> = {
   connected: 'it answers again',
 };
 
-const DESCRIPTIONS: { readonly [Kind in ClaimKind]: (claim: Claim<Kind>, context: Context) => StepDescription } = {
+const DESCRIPTIONS: {
+  readonly [Kind in ClaimKind]: (claim: Claim<Kind>, context: Context) => StepDescription;
+} = {
   fault: ({ command, former }) => ({
     type: 'note',
     nodes: former === null ? [] : [former.leader],
@@ -154,24 +182,28 @@ export function describeClaim<Kind extends ClaimKind>(
   claim: Claim<Kind> & { readonly kind: Kind },
   context: Context,
 ): StepDescription {
-  const describe: (claim: Claim<Kind>, context: Context) => StepDescription = DESCRIPTIONS[claim.kind as Kind];
+  const describe: (claim: Claim<Kind>, context: Context) => StepDescription =
+    DESCRIPTIONS[claim.kind as Kind];
   return describe(claim, context);
 }
 
 const list = (nodes: readonly string[]): string => joinWithConjunction(nodes.toSorted());
 
 /** The subject and the verb in the right number: `n1 follows`, `n1 and n2 follow`. */
-const withVerb = (nodes: readonly string[], verb: string): string => `${list(nodes)} ${verb}${nodes.length === 1 ? 's' : ''}`;
+const withVerb = (nodes: readonly string[], verb: string): string =>
+  `${list(nodes)} ${verb}${nodes.length === 1 ? 's' : ''}`;
 
 function describeHeal({ commands }: Claim<'heal'>): StepDescription {
   const [first] = commands;
-  if (commands.length === 1) return { type: 'note', nodes: [], label: `healed: ${first}`, text: `A fault ends: ${first}.` };
+  if (commands.length === 1)
+    return { type: 'note', nodes: [], label: `healed: ${first}`, text: `A fault ends: ${first}.` };
   const label = `${commands.length} faults end`;
   return { type: 'note', nodes: [], label, text: `${label}, including ${first}.` };
 }
 
 function explainStepDown({ leader, reason }: Claim<'step-down'>): string {
-  if (parseElectionReason(reason).kind === 'majority-silent') return 'it no longer hears a majority';
+  if (parseElectionReason(reason).kind === 'majority-silent')
+    return 'it no longer hears a majority';
   return formatElectionReason(reason, leader);
 }
 
@@ -196,21 +228,31 @@ function describeFailedPreVote(tally: Tally, { quorum }: Context): StepDescripti
   return { type: 'note', nodes: [tally.candidate], label, text };
 }
 
-function describeCandidacy({ candidate, term, supporters }: Tally, { quorum }: Context): StepDescription {
+function describeCandidacy(
+  { candidate, term, supporters }: Tally,
+  { quorum }: Context,
+): StepDescription {
   const preVotes = supporters.length === 1 ? 'a pre-vote' : 'pre-votes';
   const opening = supporters.length === 0 ? '' : `With ${preVotes} from ${list(supporters)}, `;
   const ending = quorum === 1 ? ' and votes for itself' : ', votes for itself and asks for votes';
   const text = `${opening}${candidate} starts term ${term}${ending}.`;
-  return { type: 'request', nodes: [candidate], label: `${candidate} asks for votes in term ${term}`, text };
+  return {
+    type: 'request',
+    nodes: [candidate],
+    label: `${candidate} asks for votes in term ${term}`,
+    text,
+  };
 }
 
 function explainVote(claim: Claim<'vote'>, { quorum, earlier }: Context): string {
   const { voter, candidate, term } = claim;
   const vote = `${voter} votes for ${candidate}`;
   const rule = `it has not voted in term ${term} yet, and its own log is not newer`;
-  const share = countVotes(claim) < quorum ? `${countVotes(claim)} of the ${quorum}` : `the ${quorum}`;
+  const share =
+    countVotes(claim) < quorum ? `${countVotes(claim)} of the ${quorum}` : `the ${quorum}`;
   const result = `${candidate} has ${share} votes that it needs`;
-  if (claim.hasVoterStopped) return `The vote that ${voter} sent before it stopped arrives, so ${result}.`;
+  if (claim.hasVoterStopped)
+    return `The vote that ${voter} sent before it stopped arrives, so ${result}.`;
   if (hasStatedVotingRule(earlier.at(-1))) return `${vote} by the same rule, so ${result}.`;
   const isFirstVote = earlier.every(({ kind }) => kind !== 'vote');
   return isFirstVote ? `${vote}: ${rule}.` : `${vote}: ${rule}. Now ${result}.`;
@@ -230,12 +272,16 @@ function describeRefusal(claim: Claim<'refusal'>, context: Context): StepDescrip
   };
 }
 
-function explainRefusal({ voter, rule, votedFor, isPreVote }: Claim<'refusal'>, { earlier }: Context): string {
+function explainRefusal(
+  { voter, rule, votedFor, isPreVote }: Claim<'refusal'>,
+  { earlier }: Context,
+): string {
   const winner = earlier.find((claim) => claim.kind === 'victory')?.candidate;
   if (rule === 'leader-is-alive' && winner !== undefined)
     return `${voter === winner ? 'it is the leader' : 'it already has a leader'}, and a working leader is not replaced`;
   // A candidate counts only answers from its own term, so the voter cannot be in a newer one.
-  if (rule === 'older-term' && !isPreVote) return 'it answers a late request from an earlier term, which is out of date';
+  if (rule === 'older-term' && !isPreVote)
+    return 'it answers a late request from an earlier term, which is out of date';
   if (rule === 'already-voted' && votedFor !== null)
     return `it has voted for ${votedFor === voter ? 'itself' : votedFor}, and a node has one vote per term`;
   return (rule && REFUSAL_RULES[rule])?.clause ?? 'it gives no reason';
@@ -246,8 +292,12 @@ function describeFailedTerm(claim: Claim<'failed-term'>, { quorum }: Context): S
   const candidates = tallies.map(({ candidate }) => candidate);
   // Further votes may have been cast, and still be on their way.
   const verb = isSplit ? 'has received' : 'has';
-  const counts = joinWithConjunction(tallies.map((tally) => `${tally.candidate} ${verb} ${countVotes(tally)}`));
-  const cause = isSplit ? `The votes of term ${term} are split` : `Too few votes of term ${term} have arrived in time`;
+  const counts = joinWithConjunction(
+    tallies.map((tally) => `${tally.candidate} ${verb} ${countVotes(tally)}`),
+  );
+  const cause = isSplit
+    ? `The votes of term ${term} are split`
+    : `Too few votes of term ${term} have arrived in time`;
   const nextMove = candidates.includes(nextCandidate) ? 'tries again' : 'tries next';
   return {
     type: 'note',
@@ -257,11 +307,24 @@ function describeFailedTerm(claim: Claim<'failed-term'>, { quorum }: Context): S
   };
 }
 
-function describeMoreFailedTerms({ firstTerm, lastTerm }: Claim<'more-failed-terms'>): StepDescription {
+function describeMoreFailedTerms({
+  firstTerm,
+  lastTerm,
+}: Claim<'more-failed-terms'>): StepDescription {
   if (firstTerm === lastTerm)
-    return { type: 'note', nodes: [], label: `no winner in term ${firstTerm}`, text: `Term ${firstTerm} has no winner either.` };
+    return {
+      type: 'note',
+      nodes: [],
+      label: `no winner in term ${firstTerm}`,
+      text: `Term ${firstTerm} has no winner either.`,
+    };
   const range = `${firstTerm} to ${lastTerm}`;
-  return { type: 'note', nodes: [], label: `no winner in terms ${range}`, text: `Terms ${range} have no winner either.` };
+  return {
+    type: 'note',
+    nodes: [],
+    label: `no winner in terms ${range}`,
+    text: `Terms ${range} have no winner either.`,
+  };
 }
 
 function explainDefeat(claim: Claim<'defeat'>, quorum: number): string {
@@ -284,7 +347,9 @@ function explainVictory({ supporters }: Tally): string {
 }
 
 function describeFollowers({ leader, followers, hasRival }: Claim<'followers'>): StepDescription {
-  const ending = hasRival ? ' as soon as its first append arrives' : ', which was the only node that asked for votes';
+  const ending = hasRival
+    ? ' as soon as its first append arrives'
+    : ', which was the only node that asked for votes';
   const text = `${withVerb(followers, 'follow')} ${leader}${ending}.`;
   return { type: 'followers', nodes: followers, label: `${leader} sends its first append`, text };
 }

@@ -1,11 +1,18 @@
 /**
- * Chooses the steps of an election that are worth showing. Each `find` function picks some events and says what they show, as a
- * claim that uses nothing later than its event. election-sentences.ts then puts the claims into words.
+ * Chooses the steps of an election that are worth showing. Each `find` function picks some events
+ * and says what they show, as a claim that uses nothing later than its event. election-sentences.ts
+ * then puts the claims into words.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { findLeaderLoss, parseElectionReason } from '../../base/text/election-reason.ts';
 import type { ClusterEvent } from '../cluster/driver.ts';
-import { type Claim, countVotes, type DefeatCause, type PreVoteCause, type Tally } from './election-claim.ts';
+import {
+  type Claim,
+  countVotes,
+  type DefeatCause,
+  type PreVoteCause,
+  type Tally,
+} from './election-claim.ts';
 import { ElectionRecord, type Reply, type Request, type RoleChange } from './election-record.ts';
 import { describeClaim, type StepDescription } from './election-sentences.ts';
 import { type Election, findResult, listElections } from './elections.ts';
@@ -39,7 +46,10 @@ const STEP_FINDERS: readonly ((record: ElectionRecord) => readonly Step[])[] = [
   findFollowers,
 ];
 
-/** Empty if the nodes report no candidacies, as with etcd. The last step of a won election is its first commit. */
+/**
+ * Empty if the nodes report no candidacies, as with etcd. The last step of a won election is its
+ * first commit.
+ */
 export function listElectionSteps(election: Election, voterCount: number): readonly ElectionStep[] {
   const record = new ElectionRecord(election, voterCount);
   if (record.requests.length === 0) return [];
@@ -52,7 +62,10 @@ export function listElectionSteps(election: Election, voterCount: number): reado
   });
 }
 
-/** `events` are ordered by cause. The commit is left out unless an entry of the winner's term is committed. */
+/**
+ * `events` are ordered by cause. The commit is left out unless an entry of the winner's term is
+ * committed.
+ */
 export function listLastElectionSteps(
   events: readonly ClusterEvent[],
   voterCount: number,
@@ -60,7 +73,9 @@ export function listLastElectionSteps(
 ): readonly ElectionStep[] {
   const election = listElections(events).at(-1);
   if (election === undefined) return [];
-  return listElectionSteps(election, voterCount).filter(({ claim }) => claim.kind !== 'commit' || claim.term <= committedTerm);
+  return listElectionSteps(election, voterCount).filter(
+    ({ claim }) => claim.kind !== 'commit' || claim.term <= committedTerm,
+  );
 }
 
 /** An event gets one step, except that the last follower may also be a loser. */
@@ -76,8 +91,14 @@ function findCause({ election: { loss, former } }: ElectionRecord): readonly Ste
   if (loss === null) return [];
   const { node, raft, text } = loss;
   if (node === null) return [{ event: loss, claim: { kind: 'fault', command: text, former } }];
-  if (raft?.type === 'transfer') return [{ event: loss, claim: { kind: 'transfer', leader: node, successor: raft.to } }];
-  return [{ event: loss, claim: { kind: 'leader-stop', leader: node, how: parseProcessStop(loss) ?? 'ended' } }];
+  if (raft?.type === 'transfer')
+    return [{ event: loss, claim: { kind: 'transfer', leader: node, successor: raft.to } }];
+  return [
+    {
+      event: loss,
+      claim: { kind: 'leader-stop', leader: node, how: parseProcessStop(loss) ?? 'ended' },
+    },
+  ];
 }
 
 /** The nodes that stop or return during the election. */
@@ -97,16 +118,25 @@ function claimProcessChange(record: ElectionRecord, event: ClusterEvent): Claim 
   const how = parseProcessReturn(event);
   if (how === null) return null;
   const hasStoppedMeanwhile = record.findStop(node, event) !== null;
-  // The first start of a cluster is not a return, and neither is the first connection of this program.
-  const hadStoppedEarlier = record.election.former !== null && how !== 'connected' && record.takesPart(node);
+  // The first start of a cluster is not a return, and neither is the first connection of this
+  // program.
+  const hadStoppedEarlier =
+    record.election.former !== null && how !== 'connected' && record.takesPart(node);
   return hasStoppedMeanwhile || hadStoppedEarlier ? { kind: 'return', node, how } : null;
 }
 
-/** The end of a fault is often why an attempt succeeds at last. One step stands for all that end between two attempts. */
+/**
+ * The end of a fault is often why an attempt succeeds at last. One step stands for all that end
+ * between two attempts.
+ */
 function findHeals(record: ElectionRecord): readonly Step[] {
   const result = findResult(record.election);
-  const heals = record.election.events.filter((event) => parseHealedFault(event) !== null && record.isBefore(event, result));
-  const byNextRequest = Map.groupBy(heals, (heal) => record.requests.find((request) => record.isBefore(heal, request)));
+  const heals = record.election.events.filter(
+    (event) => parseHealedFault(event) !== null && record.isBefore(event, result),
+  );
+  const byNextRequest = Map.groupBy(heals, (heal) =>
+    record.requests.find((request) => record.isBefore(heal, request)),
+  );
   return [...byNextRequest.values()].flatMap((group) => {
     const commands = group.flatMap((heal) => parseHealedFault(heal) ?? []);
     return group.slice(-1).map((event) => ({ event, claim: { kind: 'heal', commands } }));
@@ -126,16 +156,23 @@ function findClosedConnections(record: ElectionRecord): readonly Step[] {
 /** The former leader gives up before any node has started a new term. */
 function findStepDown(record: ElectionRecord): readonly Step[] {
   const { former } = record.election;
-  const event = record.roleChanges.find(({ node, raft }) => node === former?.leader && raft.term === former.term);
+  const event = record.roleChanges.find(
+    ({ node, raft }) => node === former?.leader && raft.term === former.term,
+  );
   if (event === undefined || !record.isBefore(event, record.candidacies[0])) return [];
   // A leader that has restarted, or that has campaigned since, is not the leader any longer.
   const earlier = record.listEventsOf(event.node, event);
-  if (earlier.some((each) => parseProcessReturn(each) === 'started' || each.raft?.type === 'election')) return [];
+  if (
+    earlier.some((each) => parseProcessReturn(each) === 'started' || each.raft?.type === 'election')
+  )
+    return [];
   return [{ event, claim: { kind: 'step-down', leader: event.node, reason: event.raft.reason } }];
 }
 
 /** For each term that had a candidate, the first request for a later term. */
-function listRetries(record: ElectionRecord): readonly { readonly term: number; readonly retry: Request }[] {
+function listRetries(
+  record: ElectionRecord,
+): readonly { readonly term: number; readonly retry: Request }[] {
   const terms = new Set(record.candidacies.map(({ raft }) => raft.term));
   return [...terms].flatMap((term) => {
     const retry = record.requests.find(({ raft }) => raft.term > term);
@@ -144,8 +181,8 @@ function listRetries(record: ElectionRecord): readonly { readonly term: number; 
 }
 
 /**
- * A term has failed if a node asks for a later one while no candidate has a majority. Of many such terms, the first and the last
- * are shown with their votes.
+ * A term has failed if a node asks for a later one while no candidate has a majority. Of many such
+ * terms, the first and the last are shown with their votes.
  */
 function findFailedTerms(record: ElectionRecord): readonly Step[] {
   const failures = listRetries(record);
@@ -161,20 +198,38 @@ function findMoreFailedTerms(record: ElectionRecord): readonly Step[] {
   const [first] = between;
   const last = between.at(-1);
   if (first === undefined || last === undefined) return [];
-  return [{ event: last.retry, claim: { kind: 'more-failed-terms', firstTerm: first.term, lastTerm: last.term } }];
+  return [
+    {
+      event: last.retry,
+      claim: { kind: 'more-failed-terms', firstTerm: first.term, lastTerm: last.term },
+    },
+  ];
 }
 
-function claimFailedTerm(record: ElectionRecord, term: number, retry: Request): Claim<'failed-term'> {
-  const candidacies = record.candidacies.filter((event) => event.raft.term === term && record.isBefore(event, retry));
+function claimFailedTerm(
+  record: ElectionRecord,
+  term: number,
+  retry: Request,
+): Claim<'failed-term'> {
+  const candidacies = record.candidacies.filter(
+    (event) => event.raft.term === term && record.isBefore(event, retry),
+  );
   const tallies = candidacies.map((candidacy) => countUntil(record, candidacy, retry));
-  const isSplit = candidacies.length > 1 && candidacies.every((candidacy) => !mayHaveMajority(record, candidacy, retry));
+  const isSplit =
+    candidacies.length > 1 &&
+    candidacies.every((candidacy) => !mayHaveMajority(record, candidacy, retry));
   return { kind: 'failed-term', term, tallies, isSplit, nextCandidate: retry.node };
 }
 
-/** A vote may be cast although its answer never arrives, so every voter counts unless it is known not to have chosen this node. */
+/**
+ * A vote may be cast although its answer never arrives, so every voter counts unless it is known
+ * not to have chosen this node.
+ */
 function mayHaveMajority(record: ElectionRecord, candidacy: Request, end: ClusterEvent): boolean {
   const knownVotes = [...record.findKnownVotes(candidacy.raft.term, end)];
-  const refusals = record.listReplies(candidacy.node, end).filter(({ raft }) => raft.refusal === 'already-voted');
+  const refusals = record
+    .listReplies(candidacy.node, end)
+    .filter(({ raft }) => raft.refusal === 'already-voted');
   const lostVoters = new Set([
     ...knownVotes.flatMap(([voter, chosen]) => (chosen === candidacy.node ? [] : [voter])),
     ...refusals.map(({ raft }) => raft.from),
@@ -184,14 +239,25 @@ function mayHaveMajority(record: ElectionRecord, candidacy: Request, end: Cluste
   return record.voterCount - lostVoters.size >= record.quorum;
 }
 
-/** If the first pre-vote finds no majority, one granted answer is shown, and then the next attempt. */
+/**
+ * If the first pre-vote finds no majority, one granted answer is shown, and then the next attempt.
+ */
 function findFailedPreVote(record: ElectionRecord): readonly Step[] {
   const [first, second] = listRequestsOfFirstNode(record);
-  if (!first?.raft.preVote || !second?.raft.preVote || second.raft.term !== first.raft.term) return [];
-  const failure: Step = { event: second, claim: { kind: 'failed-pre-vote', ...countUntil(record, first, second) } };
+  if (!first?.raft.preVote || !second?.raft.preVote || second.raft.term !== first.raft.term)
+    return [];
+  const failure: Step = {
+    event: second,
+    claim: { kind: 'failed-pre-vote', ...countUntil(record, first, second) },
+  };
   const reply = record.listReplies(first.node, second).find(({ raft }) => raft.granted);
   if (reply === undefined || hasVoterStopped(record, reply)) return [failure];
-  const claim: Claim = { kind: 'pre-vote', voter: reply.raft.from, candidate: reply.node, term: reply.raft.term };
+  const claim: Claim = {
+    kind: 'pre-vote',
+    voter: reply.raft.from,
+    candidate: reply.node,
+    term: reply.raft.term,
+  };
   return [{ event: reply, claim }, failure];
 }
 
@@ -201,7 +267,9 @@ function findLastingFailure(record: ElectionRecord): readonly Step[] {
   const [, secondAttempt] = listRequestsOfFirstNode(record);
   const event = requests.at(-1);
   if (election.victory !== null || event === undefined || !secondAttempt?.raft.preVote) return [];
-  const candidates = listNodes(requests).filter((node) => node === event.node || record.findStop(node, event) === null);
+  const candidates = listNodes(requests).filter(
+    (node) => node === event.node || record.findStop(node, event) === null,
+  );
   return [{ event, claim: { kind: 'no-majority', candidates, attempts: requests.length } }];
 }
 
@@ -212,7 +280,16 @@ function listRequestsOfFirstNode({ requests }: ElectionRecord): readonly Request
 function findFirstPreVote({ election, requests, quorum }: ElectionRecord): readonly Step[] {
   const [event] = requests;
   if (!event?.raft.preVote || quorum === 1) return [];
-  return [{ event, claim: { kind: 'pre-vote-request', candidate: event.node, cause: classifyPreVote(event, election) } }];
+  return [
+    {
+      event,
+      claim: {
+        kind: 'pre-vote-request',
+        candidate: event.node,
+        cause: classifyPreVote(event, election),
+      },
+    },
+  ];
 }
 
 function classifyPreVote(request: Request, { former }: Election): PreVoteCause {
@@ -224,7 +301,10 @@ function classifyPreVote(request: Request, { former }: Election): PreVoteCause {
 }
 
 /** Candidacies and votes are shown only for the first and the last term. */
-function keepShownTerms<Event extends Request | Reply>(record: ElectionRecord, events: readonly Event[]): readonly Event[] {
+function keepShownTerms<Event extends Request | Reply>(
+  record: ElectionRecord,
+  events: readonly Event[],
+): readonly Event[] {
   const terms = record.candidacies.map(({ raft }) => raft.term);
   const shownTerms = [Math.min(...terms), Math.max(...terms)];
   return events.filter(({ raft }) => shownTerms.includes(raft.term));
@@ -235,7 +315,10 @@ function findCandidacies(record: ElectionRecord): readonly Step[] {
     // A transfer of leadership needs no pre-vote.
     const isTransfer = parseElectionReason(event.raft.reason).kind === 'transfer';
     const supporters = isTransfer ? [] : record.listSupporters(event.node, event);
-    return { event, claim: { kind: 'candidacy', candidate: event.node, term: event.raft.term, supporters } };
+    return {
+      event,
+      claim: { kind: 'candidacy', candidate: event.node, term: event.raft.term, supporters },
+    };
   });
 }
 
@@ -245,7 +328,10 @@ function findVotes(record: ElectionRecord): readonly Step[] {
     const { from: voter, term } = event.raft;
     const supporters = [...record.listSupporters(event.node, event), voter];
     const tally = { candidate: event.node, term, supporters };
-    return { event, claim: { kind: 'vote', voter, ...tally, hasVoterStopped: hasVoterStopped(record, event) } };
+    return {
+      event,
+      claim: { kind: 'vote', voter, ...tally, hasVoterStopped: hasVoterStopped(record, event) },
+    };
   });
 }
 
@@ -257,14 +343,20 @@ function hasVoterStopped(record: ElectionRecord, reply: Reply): boolean {
 
 /** Each rule is shown once for all pre-votes, and once for the votes of a term. */
 function findRefusals(record: ElectionRecord): readonly Step[] {
-  const refusals = record.replies.filter((reply) => !reply.raft.granted && !hasVoterStopped(record, reply));
-  const ofPreVotes = refusals.filter((reply) => reply.raft.preVote && record.isBefore(reply, record.election.victory));
+  const refusals = record.replies.filter(
+    (reply) => !reply.raft.granted && !hasVoterStopped(record, reply),
+  );
+  const ofPreVotes = refusals.filter(
+    (reply) => reply.raft.preVote && record.isBefore(reply, record.election.victory),
+  );
   const ofVotes = keepShownTerms(record, refusals).filter(({ raft }) => !raft.preVote);
   const groups = [
     ...Map.groupBy(ofPreVotes, ({ raft }) => raft.refusal).values(),
     ...Map.groupBy(ofVotes, ({ raft }) => `${raft.term} ${raft.refusal}`).values(),
   ];
-  return groups.flatMap((group) => group.slice(0, 1)).map((event) => ({ event, claim: claimRefusal(record, event) }));
+  return groups
+    .flatMap((group) => group.slice(0, 1))
+    .map((event) => ({ event, claim: claimRefusal(record, event) }));
 }
 
 function claimRefusal(record: ElectionRecord, reply: Reply): Claim {
@@ -273,12 +365,17 @@ function claimRefusal(record: ElectionRecord, reply: Reply): Claim {
   return { kind: 'refusal', voter, candidate: reply.node, term, isPreVote, rule, votedFor };
 }
 
-/** Why the winner's rivals do not lead. Without a rival candidate, the first node that gives up its pre-vote is shown. */
+/**
+ * Why the winner's rivals do not lead. Without a rival candidate, the first node that gives up its
+ * pre-vote is shown.
+ */
 function findLosers(record: ElectionRecord): readonly Step[] {
   const { victory } = record.election;
   if (victory === null) return [];
   const lastRequests = new Map(record.requests.map((request) => [request.node, request]));
-  const rivals = [...lastRequests.values()].filter(({ node, raft }) => node !== victory.node && raft.term === victory.raft.term);
+  const rivals = [...lastRequests.values()].filter(
+    ({ node, raft }) => node !== victory.node && raft.term === victory.raft.term,
+  );
   const steps = rivals.flatMap((request) => findEndOfCampaign(record, request));
   const defeats = steps.filter(({ claim }) => claim.kind === 'defeat');
   return defeats.length > 0 ? defeats : steps.slice(0, 1);
@@ -286,13 +383,18 @@ function findLosers(record: ElectionRecord): readonly Step[] {
 
 function findEndOfCampaign(record: ElectionRecord, request: Request): readonly Step[] {
   const { term, preVote } = request.raft;
-  const event = record.roleChanges.find((each) => each.node === request.node && record.isBefore(request, each));
+  const event = record.roleChanges.find(
+    (each) => each.node === request.node && record.isBefore(request, each),
+  );
   if (event?.raft.term !== term) return [];
-  const between = record.listEventsOf(request.node, event).filter((each) => record.isBefore(request, each));
+  const between = record
+    .listEventsOf(request.node, event)
+    .filter((each) => record.isBefore(request, each));
   // A node that has stopped in between has a step that says so.
   if (between.some(({ kind }) => kind === 'process')) return [];
   if (preVote) return [{ event, claim: { kind: 'withdrawal', candidate: request.node, term } }];
-  // A rival that has not heard of the victory asks for pre-votes again. The answers to that are not votes of this term.
+  // A rival that has not heard of the victory asks for pre-votes again. The answers to that are not
+  // votes of this term.
   const retry = between.find(({ raft }) => raft?.type === 'election');
   const cause: DefeatCause = retry === undefined ? classifyDefeat(event) : { kind: 'timeout' };
   const end = retry ?? event;
@@ -302,30 +404,54 @@ function findEndOfCampaign(record: ElectionRecord, request: Request): readonly S
 function classifyDefeat({ raft }: RoleChange): DefeatCause {
   const reason = parseElectionReason(raft.reason);
   if (reason.kind === 'refused') return { kind: 'refused', voters: reason.voters };
-  return raft.leader === null ? { kind: 'other', reason: raft.reason } : { kind: 'rival-won', winner: raft.leader };
+  return raft.leader === null
+    ? { kind: 'other', reason: raft.reason }
+    : { kind: 'rival-won', winner: raft.leader };
 }
 
 function findVictory(record: ElectionRecord): readonly Step[] {
   const { victory } = record.election;
   if (victory === null) return [];
   const supporters = record.listSupporters(victory.node, victory);
-  return [{ event: victory, claim: { kind: 'victory', candidate: victory.node, term: victory.raft.term, supporters } }];
+  return [
+    {
+      event: victory,
+      claim: { kind: 'victory', candidate: victory.node, term: victory.raft.term, supporters },
+    },
+  ];
 }
 
 /** One step stands for all nodes that follow the winner. */
-function findFollowers({ election: { victory }, requests, roleChanges }: ElectionRecord): readonly Step[] {
+function findFollowers({
+  election: { victory },
+  requests,
+  roleChanges,
+}: ElectionRecord): readonly Step[] {
   if (victory === null) return [];
   const leader = victory.node;
   const reports = roleChanges.filter(({ node, raft }) => node !== leader && raft.leader === leader);
   const event = reports.at(-1);
   if (event === undefined) return [];
   const hasRival = requests.some(({ node }) => node !== leader);
-  return [{ event, claim: { kind: 'followers', leader, term: victory.raft.term, followers: listNodes(reports), hasRival } }];
+  return [
+    {
+      event,
+      claim: {
+        kind: 'followers',
+        leader,
+        term: victory.raft.term,
+        followers: listNodes(reports),
+        hasRival,
+      },
+    },
+  ];
 }
 
 function findCommit({ victory }: Election): readonly Step[] {
   if (victory === null) return [];
-  return [{ event: null, claim: { kind: 'commit', leader: victory.node, term: victory.raft.term } }];
+  return [
+    { event: null, claim: { kind: 'commit', leader: victory.node, term: victory.raft.term } },
+  ];
 }
 
 /** Counts the granted answers to a request that have arrived before `end`. */

@@ -4,7 +4,10 @@ import { formatWithCommas } from '../../base/text/wording.ts';
 import type { ClusterStatus } from '../cluster/driver.ts';
 import { findLeaderNode } from './log-cells.ts';
 
-/** `42 % of the snapshot (12 MiB of 29 MiB)` or `entry 40 of 900`; null before the first and after the last entry. */
+/**
+ * `42 % of the snapshot (12 MiB of 29 MiB)` or `entry 40 of 900`; null before the first and after
+ * the last entry.
+ */
 export function describeFillProgress(cluster: ClusterStatus, id: string): string | null {
   const leader = findLeaderNode(cluster)?.status;
   const peer = leader?.peers.find((each) => each.id === id);

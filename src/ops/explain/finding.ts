@@ -1,4 +1,6 @@
-/** A finding is one thing that is wrong with a cluster, or worth knowing. findings.ts collects them. */
+/**
+ * A finding is one thing that is wrong with a cluster, or worth knowing. findings.ts collects them.
+ */
 import type { ActiveFault } from '../cluster/driver.ts';
 
 /** All kinds. Among findings of one severity, an earlier kind ranks higher. */
@@ -65,7 +67,10 @@ const FINDING_KINDS = [
 ] as const;
 export type FindingKind = (typeof FINDING_KINDS)[number];
 
-/** `error`: writes fail or data is at risk. `warn`: the cluster serves, but needs attention. `info`: needs no action. */
+/**
+ * `error`: writes fail or data is at risk. `warn`: the cluster serves, but needs attention. `info`:
+ * needs no action.
+ */
 const SEVERITIES = ['error', 'warn', 'info'] as const;
 export type FindingSeverity = (typeof SEVERITIES)[number];
 
@@ -92,7 +97,10 @@ export interface Finding {
   readonly severity: FindingSeverity;
   /** The nodes that have the problem; empty if it concerns the whole cluster. */
   readonly nodes: readonly string[];
-  /** What is wrong, the main fact first. Like `evidence`, it may contain text from nodes: escape it before drawing. */
+  /**
+   * What is wrong, the main fact first. Like `evidence`, it may contain text from nodes: escape it
+   * before drawing.
+   */
   readonly text: string;
   /** For an outage: a short form of `text` that can follow "Writes are stopped:". */
   readonly clause?: string;
@@ -108,13 +116,22 @@ export interface Finding {
   readonly faults?: readonly ActiveFault[];
   /** The fault that explains it, if no active one does. */
   readonly endedFault?: ActiveFault;
-  /** It is over in a moment, like a step of a start, so a console that watches does not count it as a problem. */
+  /**
+   * It is over in a moment, like a step of a start, so a console that watches does not count it as
+   * a problem.
+   */
   readonly isPassing?: boolean;
   /** For an outage: the findings that its remedy fixes. */
   readonly causes?: readonly Finding[];
 }
 
-const OUTAGES: readonly FindingKind[] = ['replaced', 'no-contact', 'quorum', 'no-leader', 'no-commit'];
+const OUTAGES: readonly FindingKind[] = [
+  'replaced',
+  'no-contact',
+  'quorum',
+  'no-leader',
+  'no-commit',
+];
 
 /** Whether the finding says that the cluster as a whole does not serve. */
 export const isOutage = ({ kind }: Finding): boolean => OUTAGES.includes(kind);
@@ -122,12 +139,22 @@ export const isOutage = ({ kind }: Finding): boolean => OUTAGES.includes(kind);
 /** The text of a finding with the faults that cause it: `n2 is down (fault 3: kill n2).` */
 export function describeFinding({ endedFault, faults = [], text }: Finding): string {
   const [first, ...others] = faults;
-  if (first === undefined) return endedFault === undefined ? text : `${text.replace(/\.$/, '')} (after ${endedFault.label}).`;
-  const cause = others.length === 0 ? `fault ${first.id}: ${first.label}` : `faults ${faults.map(({ id }) => id).join(', ')}`;
+  if (first === undefined)
+    return endedFault === undefined
+      ? text
+      : `${text.replace(/\.$/, '')} (after ${endedFault.label}).`;
+  const cause =
+    others.length === 0
+      ? `fault ${first.id}: ${first.label}`
+      : `faults ${faults.map(({ id }) => id).join(', ')}`;
   return `${text.replace(/\.$/, '')} (${cause}).`;
 }
 
-export const runCommand = (name: string, ...args: readonly string[]): RemedyStep => ({ type: 'command', name, args });
+export const runCommand = (name: string, ...args: readonly string[]): RemedyStep => ({
+  type: 'command',
+  name,
+  args,
+});
 
 export const byHand = (text: string): RemedyStep => ({ type: 'manual', text });
 

@@ -1,6 +1,7 @@
 /**
- * The one ranked list of what is wrong with a cluster. Every surface reads it. Findings come from what the nodes report; the
- * injected faults only name the cause of a finding, and shorten its remedy to `heal`.
+ * The one ranked list of what is wrong with a cluster. Every surface reads it. Findings come from
+ * what the nodes report; the injected faults only name the cause of a finding, and shorten its
+ * remedy to `heal`.
  */
 
 import { findEtcdDatabaseProblems } from './database-troubles.ts';
@@ -34,7 +35,8 @@ export type { DiagnosisContext };
 
 export function listFindings(context: DiagnosisContext): readonly Finding[] {
   const { audit, status } = context;
-  // With two stores, all other findings would be symptoms, and some of their remedies would discard the right one.
+  // With two stores, all other findings would be symptoms, and some of their remedies would discard
+  // the right one.
   const lives = findOtherLives(status);
   if (lives.length > 0) return lives;
   // Nodes that all wait to join also refuse each other, which is only a symptom.
@@ -75,16 +77,22 @@ export function listFindings(context: DiagnosisContext): readonly Finding[] {
     ...findEtcdDatabaseProblems(status),
     ...findUpkeep(context),
   ];
-  const examined = addStartProblems(status, audit, observed).map((finding) => addAddresses(status, audit, finding));
+  const examined = addStartProblems(status, audit, observed).map((finding) =>
+    addAddresses(status, audit, finding),
+  );
   const causes = rankFindings(examined.map((finding) => attributeToFaults(finding, context)));
   const outage = findOutage(status, causes, audit);
   return outage === null ? causes : rankFindings([outage, ...causes]);
 }
 
-/** The findings for a user who watches the cluster: passing states are no problems, and one fault's cuts are one problem. */
+/**
+ * The findings for a user who watches the cluster: passing states are no problems, and one fault's
+ * cuts are one problem.
+ */
 export function listLiveFindings(context: DiagnosisContext): readonly Finding[] {
   const all = listFindings(context).map(
-    (finding): Finding => (finding.isPassing && !finding.faults?.length ? { ...finding, severity: 'info' } : finding),
+    (finding): Finding =>
+      finding.isPassing && !finding.faults?.length ? { ...finding, severity: 'info' } : finding,
   );
   const causeOf = (finding: Finding): unknown =>
     finding.cut !== undefined && finding.faults?.length === 1 ? finding.faults[0] : finding;

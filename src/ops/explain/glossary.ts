@@ -1,8 +1,18 @@
-/** The terms of Raft, for `why TERM`. Sections refer to the extended paper by Ongaro and Ousterhout. */
+/**
+ * The terms of Raft, for `why TERM`. Sections refer to the extended paper by Ongaro and Ousterhout.
+ */
 import { suggestSimilarWords } from '../../base/text/suggest.ts';
 
-/** Names with `|` between them, the usual one first; two sentences; the lesson or scenario that shows it; further advice. */
-type Term = readonly [names: string, text: string, demo: `${'lesson' | 'scenario'} ${string}`, advice?: string];
+/**
+ * Names with `|` between them, the usual one first; two sentences; the lesson or scenario that
+ * shows it; further advice.
+ */
+type Term = readonly [
+  names: string,
+  text: string,
+  demo: `${'lesson' | 'scenario'} ${string}`,
+  advice?: string,
+];
 
 export const GLOSSARY: readonly Term[] = [
   [
@@ -220,10 +230,15 @@ export const GLOSSARY: readonly Term[] = [
 
 const LISTS = ['topic', 'glossary'];
 
-/** Ignores case, spaces, hyphens, plurals and the words around a question: `What is the Log Matching property?`. */
+/**
+ * Ignores case, spaces, hyphens, plurals and the words around a question:
+ * `What is the Log Matching property?`.
+ */
 function normalize(text: string): string {
   const words = text.toLowerCase().split(/[^\p{L}\p{N}]+/u);
-  const keywords = words.filter((word) => !['what', 'is', 'are', 'a', 'an', 'the', 'property', 'rpc'].includes(word));
+  const keywords = words.filter(
+    (word) => !['what', 'is', 'are', 'a', 'an', 'the', 'property', 'rpc'].includes(word),
+  );
   return keywords
     .map((word) => word.replace(/s$/, ''))
     .join('')
@@ -235,8 +250,11 @@ const nameOf = ([names]: Term): string => names.split('|')[0] ?? '';
 /** Explains a term, or lists all for `topics`; null if `question` is neither. */
 export function explainTerm(question: string): readonly string[] | null {
   const wanted = normalize(question);
-  if (LISTS.includes(wanted)) return [`why explains these terms: ${GLOSSARY.map(nameOf).join(', ')}.`];
-  const term = GLOSSARY.find(([names]) => names.split('|').some((name) => normalize(name) === wanted));
+  if (LISTS.includes(wanted))
+    return [`why explains these terms: ${GLOSSARY.map(nameOf).join(', ')}.`];
+  const term = GLOSSARY.find(([names]) =>
+    names.split('|').some((name) => normalize(name) === wanted),
+  );
   if (term === undefined) return null;
   const [, text, demo, advice] = term;
   const command = demo.replace(/^lesson/, 'learn');

@@ -1,6 +1,6 @@
 /**
- * Questions that learners ask, each with the lesson that answers it. The help, the command `why` and the list of
- * lessons use them.
+ * Questions that learners ask, each with the lesson that answers it. The help, the command `why`
+ * and the list of lessons use them.
  */
 
 export interface LessonFaqEntry {
@@ -30,15 +30,30 @@ export const LESSON_FAQ_ENTRIES: readonly LessonFaqEntry[] = [
     '集群会有多久没有领导者？',
     'election timeout downtime outage',
   ),
-  topic('split-vote', 'What happens when no candidate gets a majority?', '没有候选人得到多数票时会怎样？', 'split vote tie draw'),
-  topic('split-vote', 'Why does a cluster have an odd number of nodes?', '集群为什么用奇数个节点？', 'even quorum majority'),
+  topic(
+    'split-vote',
+    'What happens when no candidate gets a majority?',
+    '没有候选人得到多数票时会怎样？',
+    'split vote tie draw',
+  ),
+  topic(
+    'split-vote',
+    'Why does a cluster have an odd number of nodes?',
+    '集群为什么用奇数个节点？',
+    'even quorum majority',
+  ),
   topic(
     'minority-write',
     'Was my write applied when the answer timed out?',
     '请求超时了，写入生效了吗？',
     'unknown result outcome retry lost',
   ),
-  topic('minority-write', 'What happens to a write in a minority?', '少数派中的写入会怎样？', 'partition isolated leader'),
+  topic(
+    'minority-write',
+    'What happens to a write in a minority?',
+    '少数派中的写入会怎样？',
+    'partition isolated leader',
+  ),
   topic(
     'stale-read',
     'Can an old leader still answer reads?',
@@ -69,7 +84,12 @@ export const LESSON_FAQ_ENTRIES: readonly LessonFaqEntry[] = [
     '锁为什么需要防护令牌？',
     'lease expired paused holder mutex garbage collection distributed lock',
   ),
-  topic('skip-list', 'How does a skip list find a key?', '跳表怎样找到一个键？', 'search tree comparisons data structure'),
+  topic(
+    'skip-list',
+    'How does a skip list find a key?',
+    '跳表怎样找到一个键？',
+    'search tree comparisons data structure',
+  ),
 ];
 
 const FILLERS: ReadonlySet<string> = new Set(
@@ -78,7 +98,10 @@ const FILLERS: ReadonlySet<string> = new Set(
   ),
 );
 
-/** Finds the lessons whose questions contain all words of the text, the best match first and each lesson once. */
+/**
+ * Finds the lessons whose questions contain all words of the text, the best match first and each
+ * lesson once.
+ */
 export function findLessonFaqEntries(text: string): readonly LessonFaqEntry[] {
   const wanted = text
     .toLowerCase()
@@ -86,9 +109,12 @@ export function findLessonFaqEntries(text: string): readonly LessonFaqEntry[] {
     .filter((word) => word !== '' && !FILLERS.has(word));
   if (wanted.length === 0) return [];
   const scored = LESSON_FAQ_ENTRIES.flatMap((each) => {
-    const all = `${each.question.en} ${each.question.zh} ${each.words} ${each.lesson}`.toLowerCase();
+    const all =
+      `${each.question.en} ${each.question.zh} ${each.words} ${each.lesson}`.toLowerCase();
     if (!wanted.every((word) => all.includes(word))) return [];
-    const wordMatches = wanted.filter((word) => new RegExp(`(?<!\\p{L})${word}(?!\\p{L})`, 'u').test(all)).length;
+    const wordMatches = wanted.filter((word) =>
+      new RegExp(`(?<!\\p{L})${word}(?!\\p{L})`, 'u').test(all),
+    ).length;
     return [{ each, score: wordMatches + (all.includes(wanted.join(' ')) ? 1 : 0) }];
   });
   const best = scored.toSorted((a, b) => b.score - a.score).map(({ each }) => each);

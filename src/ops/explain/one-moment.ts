@@ -1,7 +1,8 @@
 /**
- * Nodes report at different times, so their statuses together may show a state that Raft cannot reach, such as a follower with
- * entries that its leader has not written yet. This file takes each status back to the moment of the leader's. It invents nothing:
- * it only leaves out what a node did after that moment, and it does not change statuses that are of one moment already.
+ * Nodes report at different times, so their statuses together may show a state that Raft cannot
+ * reach, such as a follower with entries that its leader has not written yet. This file takes each
+ * status back to the moment of the leader's. It invents nothing: it only leaves out what a node did
+ * after that moment, and it does not change statuses that are of one moment already.
  */
 import { asLogIndex } from '../../base/brand.ts';
 import type { MemberStatus } from '../../store/replica/status.ts';
@@ -20,11 +21,22 @@ export function alignStatuses(cluster: ClusterStatus): ClusterStatus {
 }
 
 function alignWith(own: MemberStatus, other: MemberStatus): MemberStatus {
-  // A node that has halted, or that a refusal separates from the other, may have a log of another history.
-  if (own.id === other.id || own.halted !== undefined || refusesDisk(own, other) || refusesDisk(other, own)) return own;
+  // A node that has halted, or that a refusal separates from the other, may have a log of another
+  // history.
+  if (
+    own.id === other.id ||
+    own.halted !== undefined ||
+    refusesDisk(own, other) ||
+    refusesDisk(other, own)
+  )
+    return own;
   if (own.leader === other.id && hasNotWon(other, own.term)) return beforeElection(own, other);
-  // Only the leader of a term creates its entries. A member of etcd does not report the term of its last entry.
-  const isFed = own.tail.first === 0 ? own.leader === other.id && own.term === other.term : own.lastTerm === other.term;
+  // Only the leader of a term creates its entries. A member of etcd does not report the term of its
+  // last entry.
+  const isFed =
+    own.tail.first === 0
+      ? own.leader === other.id && own.term === other.term
+      : own.lastTerm === other.term;
   return other.role === 'leader' && isFed ? behindLeader(own, other) : own;
 }
 
@@ -45,7 +57,11 @@ function behindLeader(own: MemberStatus, leader: MemberStatus): MemberStatus {
   // A new leader may know less about the commits of earlier terms than its followers do.
   const earlier = own.tail.terms.findLastIndex((term) => term < leader.term);
   const commitIndex = Math.max(leader.commitIndex, earlier < 0 ? 0 : own.tail.first + earlier);
-  return withCommitUpTo(own.lastIndex > leader.lastIndex ? withLogOf(own, leader) : own, commitIndex, leader);
+  return withCommitUpTo(
+    own.lastIndex > leader.lastIndex ? withLogOf(own, leader) : own,
+    commitIndex,
+    leader,
+  );
 }
 
 /** The log of `source` is the beginning of the node's own (Log Matching, Raft §5.3). */
@@ -62,7 +78,11 @@ function withLogOf(own: MemberStatus, { lastIndex, lastTerm, tail }: MemberStatu
   };
 }
 
-function withCommitUpTo(own: MemberStatus, index: number, { revision, keys }: MemberStatus): MemberStatus {
+function withCommitUpTo(
+  own: MemberStatus,
+  index: number,
+  { revision, keys }: MemberStatus,
+): MemberStatus {
   if (own.commitIndex <= index) return own;
   return {
     ...own,

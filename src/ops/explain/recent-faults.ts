@@ -1,7 +1,8 @@
 /**
- * Decides which injected faults explain a symptom. A fault explains only what it can cause, and only on its own nodes. After its
- * end, it does so for as long as the nodes may still report that symptom. This changes the advice of a finding. Only
- * `hasJustSeenHeal` and `hasFastSyncs` change a severity.
+ * Decides which injected faults explain a symptom. A fault explains only what it can cause, and
+ * only on its own nodes. After its end, it does so for as long as the nodes may still report that
+ * symptom. This changes the advice of a finding. Only `hasJustSeenHeal` and `hasFastSyncs` change a
+ * severity.
  */
 
 import type { NodeId } from '../../base/brand.ts';
@@ -44,7 +45,14 @@ const CAUSED_BY: Partial<Record<FindingKind, Partial<Record<Effect, number>>>> =
   'busy-node': { pause: STALLS_MS },
   clock: { jump: REPORT_MS, rate: REPORT_MS },
   snapshot: { slow: REPORT_MS, hang: REPORT_MS, full: STALLS_MS, fail: STALLS_MS },
-  stuck: { link: CATCH_UP_MS, slow: CATCH_UP_MS, hang: CATCH_UP_MS, full: CATCH_UP_MS, pause: CATCH_UP_MS, down: CATCH_UP_MS },
+  stuck: {
+    link: CATCH_UP_MS,
+    slow: CATCH_UP_MS,
+    hang: CATCH_UP_MS,
+    full: CATCH_UP_MS,
+    pause: CATCH_UP_MS,
+    down: CATCH_UP_MS,
+  },
   // Its own advice, not to stop another node, is right as soon as the fault has ended.
   lag: { link: 0, slow: 0, hang: 0, full: 0 },
   'catching-up': { link: 0, slow: 0, hang: 0 },
@@ -53,9 +61,9 @@ const CAUSED_BY: Partial<Record<FindingKind, Partial<Record<Effect, number>>>> =
 function effectsOf({ action }: ActiveFault): readonly Effect[] {
   if (action.type === 'disk') {
     const { fail, full, hang, slowMs } = action.effect;
-    return ([slowMs[1] > 0 && 'slow', hang && 'hang', full && 'full', fail !== null && 'fail'] as const).filter(
-      (each) => each !== false,
-    );
+    return (
+      [slowMs[1] > 0 && 'slow', hang && 'hang', full && 'full', fail !== null && 'fail'] as const
+    ).filter((each) => each !== false);
   }
   if (action.type === 'clock') return [action.effect.rate === 1 ? 'jump' : 'rate'];
   if (action.type === 'kill' || action.type === 'power-loss') return ['down'];
@@ -67,10 +75,13 @@ function effectsOf({ action }: ActiveFault): readonly Effect[] {
 export const listBriefFaults = ({ endedFaults = [] }: ClusterStatus): readonly EndedFault[] =>
   endedFaults.filter(({ verb }) => verb === 'stall' || verb === 'rot');
 
-export const verbOf = (fault: ActiveFault | EndedFault): EndedFault['verb'] => ('verb' in fault ? fault.verb : undefined);
+export const verbOf = (fault: ActiveFault | EndedFault): EndedFault['verb'] =>
+  'verb' in fault ? fault.verb : undefined;
 
 export const findStall = ({ status, wall }: Moment, id: NodeId): EndedFault | undefined =>
-  listBriefFaults(status).findLast(({ nodes, since, until }) => nodes.includes(id) && since <= wall && wall < until);
+  listBriefFaults(status).findLast(
+    ({ nodes, since, until }) => nodes.includes(id) && since <= wall && wall < until,
+  );
 
 /** Negative if the fault cannot cause the finding. */
 function lingersMs(fault: ActiveFault, { kind, nodes }: Pick<Finding, 'kind' | 'nodes'>): number {
@@ -92,7 +103,10 @@ function predatesMeasurement(
   return uptimeMs > 0 && until < wall - uptimeMs;
 }
 
-function findEndedCause({ status, wall }: Moment, finding: Pick<Finding, 'kind' | 'nodes'>): EndedFault | undefined {
+function findEndedCause(
+  { status, wall }: Moment,
+  finding: Pick<Finding, 'kind' | 'nodes'>,
+): EndedFault | undefined {
   return status.endedFaults?.findLast(
     (fault) =>
       stillCounts(fault, wall, lingersMs(fault, finding)) &&
@@ -106,23 +120,34 @@ export const isOvertaken = ({ kind }: ActiveFault, node: ObservedNode): boolean 
   kind === 'pause' && (node.state === 'down' || isReporting(node));
 
 /** A pause does not explain why a node is down. */
-const isBlameless = ({ nodes }: ClusterStatus, fault: ActiveFault, finding: Pick<Finding, 'kind' | 'nodes'>): boolean =>
-  finding.kind === 'node-down' && nodes.some((node) => finding.nodes.includes(node.id) && isOvertaken(fault, node));
+const isBlameless = (
+  { nodes }: ClusterStatus,
+  fault: ActiveFault,
+  finding: Pick<Finding, 'kind' | 'nodes'>,
+): boolean =>
+  finding.kind === 'node-down' &&
+  nodes.some((node) => finding.nodes.includes(node.id) && isOvertaken(fault, node));
 
-export const listActiveCauses = (status: ClusterStatus, finding: Pick<Finding, 'kind' | 'nodes'>): readonly ActiveFault[] =>
+export const listActiveCauses = (
+  status: ClusterStatus,
+  finding: Pick<Finding, 'kind' | 'nodes'>,
+): readonly ActiveFault[] =>
   status.faults.filter(
     (fault) =>
       lingersMs(fault, finding) >= 0 &&
       !isBlameless(status, fault, finding) &&
       // A sync is measured when it ends, so a hang shows only afterwards.
-      (finding.kind !== 'slow-disk' || effectsOf(fault).some((effect) => effect !== 'hang' && CAUSED_BY['slow-disk']?.[effect])),
+      (finding.kind !== 'slow-disk' ||
+        effectsOf(fault).some((effect) => effect !== 'hang' && CAUSED_BY['slow-disk']?.[effect])),
   );
 
 export function attributeToFaults(finding: Finding, moment: Moment): Finding {
   const faults = finding.faults ?? listActiveCauses(moment.status, finding);
-  if (faults.length > 0) return { ...finding, faults, remedy: faults.map(({ id }) => runCommand('heal', String(id))) };
+  if (faults.length > 0)
+    return { ...finding, faults, remedy: faults.map(({ id }) => runCommand('heal', String(id))) };
   const ended = findEndedCause(moment, finding);
-  if (ended === undefined) return finding.kind === 'slow-disk' ? adviseNewMeasurement(finding, moment) : finding;
+  if (ended === undefined)
+    return finding.kind === 'slow-disk' ? adviseNewMeasurement(finding, moment) : finding;
   const evidence = [...finding.evidence, 'That fault explains it, and needs no healing.'];
   const excused = { ...finding, endedFault: ended, evidence, remedy: [] };
   const node = moment.status.nodes.find(({ id }) => finding.nodes.includes(id));
@@ -139,10 +164,16 @@ function hasFastSyncs(node: ObservedNode | undefined): boolean {
   return recentMaxMs != null && recentMaxMs < p99Ms / 4;
 }
 
-/** Only new syncs or a restart replace a node's old syncs. Its status does not say how old they are, so the disk may be slow too. */
+/**
+ * Only new syncs or a restart replace a node's old syncs. Its status does not say how old they are,
+ * so the disk may be slow too.
+ */
 function adviseNewMeasurement(finding: Finding, { status, wall }: Moment): Finding {
-  const startedAt = wall - (status.nodes.find(({ id }) => finding.nodes.includes(id))?.status?.uptimeMs ?? 0);
-  const fault = status.endedFaults?.findLast((each) => each.until > startedAt && lingersMs(each, finding) >= 0);
+  const startedAt =
+    wall - (status.nodes.find(({ id }) => finding.nodes.includes(id))?.status?.uptimeMs ?? 0);
+  const fault = status.endedFaults?.findLast(
+    (each) => each.until > startedAt && lingersMs(each, finding) >= 0,
+  );
   if (fault === undefined) return finding;
   return {
     ...finding,
@@ -157,23 +188,41 @@ function adviseNewMeasurement(finding: Finding, { status, wall }: Moment): Findi
   };
 }
 
-/** Whether the last known process is the one that the fault has ended. If a later one is down, that is new trouble. */
-function awaitsStart({ exitReason, state, status }: ObservedNode, { kind, until, verb }: EndedFault, wall: number): boolean {
+/**
+ * Whether the last known process is the one that the fault has ended. If a later one is down, that
+ * is new trouble.
+ */
+function awaitsStart(
+  { exitReason, state, status }: ObservedNode,
+  { kind, until, verb }: EndedFault,
+  wall: number,
+): boolean {
   if (state !== 'down' || (exitReason !== undefined && kind !== 'disk')) return false;
   if (verb === 'start') return status === null && wall - until < SPAWN_MS;
-  return status === null ? wall - until < QUICK_SPAWN_MS : (status.wallTime ?? 0) - status.uptimeMs < until;
+  return status === null
+    ? wall - until < QUICK_SPAWN_MS
+    : (status.wallTime ?? 0) - status.uptimeMs < until;
 }
 
 /** The operation that a fault has made fail, if the node has stopped because of that. */
-export function findFailedOperation({ faults }: ClusterStatus, { exitReason, id }: ObservedNode): string | null {
+export function findFailedOperation(
+  { faults }: ClusterStatus,
+  { exitReason, id }: ObservedNode,
+): string | null {
   if (!exitReason?.includes('EIO')) return null;
   return (
-    faults.flatMap(({ action, nodes }) => (action.type === 'disk' && nodes.includes(id) ? (action.effect.fail ?? []) : []))[0] ??
-    null
+    faults.flatMap(({ action, nodes }) =>
+      action.type === 'disk' && nodes.includes(id) ? (action.effect.fail ?? []) : [],
+    )[0] ?? null
   );
 }
 
-export function isOnLink({ nodes }: ClusterStatus, fault: ActiveFault, from: NodeId, to: NodeId): boolean {
+export function isOnLink(
+  { nodes }: ClusterStatus,
+  fault: ActiveFault,
+  from: NodeId,
+  to: NodeId,
+): boolean {
   if (fault.kind === 'link') return fault.nodes.includes(from) && fault.nodes.includes(to);
   return listLinksCutByFault(
     fault.action,
@@ -181,32 +230,56 @@ export function isOnLink({ nodes }: ClusterStatus, fault: ActiveFault, from: Nod
   ).includes(`${from}>${to}`);
 }
 
-/** After a start or a heal, nodes report a broken link until their next pings arrive. That is no evidence about the network. */
+/**
+ * After a start or a heal, nodes report a broken link until their next pings arrive. That is no
+ * evidence about the network.
+ */
 export function isReconnecting({ status, wall }: Moment, from: NodeId, to: NodeId): boolean {
   if (status.faults.some((fault) => isOnLink(status, fault, from, to))) return false;
   const ends = [from, to].flatMap((id) => findObservedNode(status, id) ?? []);
   if (isLocal(status) && ends.some(isStarting)) return true;
   return (status.endedFaults ?? []).some((fault) => {
     const [effect] = effectsOf(fault);
-    if (effect === 'link') return stillCounts(fault, wall, REPORT_MS) && isOnLink(status, fault, from, to);
+    if (effect === 'link')
+      return stillCounts(fault, wall, REPORT_MS) && isOnLink(status, fault, from, to);
     const isOnEnd = ends.some(({ id }) => fault.nodes.includes(id));
     return (
-      isOnEnd && (effect === 'down' || effect === 'pause') && stillCounts(fault, wall, effect === 'down' ? START_MS : REPORT_MS)
+      isOnEnd &&
+      (effect === 'down' || effect === 'pause') &&
+      stillCounts(fault, wall, effect === 'down' ? START_MS : REPORT_MS)
     );
   });
 }
 
-/** A link that reconnects is no warning for a process that has just seen the heal. A new process has no such event, and warns. */
-export function hasJustSeenHeal({ events, wall }: Pick<ExplanationContext, 'events' | 'wall'>): boolean {
+/**
+ * A link that reconnects is no warning for a process that has just seen the heal. A new process has
+ * no such event, and warns.
+ */
+export function hasJustSeenHeal({
+  events,
+  wall,
+}: Pick<ExplanationContext, 'events' | 'wall'>): boolean {
   const heal = events.findLast(isHealEvent);
   return heal !== undefined && wall - heal.time <= REPORT_MS;
 }
 
-/** Whether faults that began or ended just before `at` explain an election. `former` is the leader before it, if that is known. */
-export function explainsElection(status: ClusterStatus, at: number, winner: NodeId, former: NodeId | null): boolean {
-  const isNear = (time: number | null): boolean => time !== null && at - time > -1_000 && at - time < ELECTION_MS;
+/**
+ * Whether faults that began or ended just before `at` explain an election. `former` is the leader
+ * before it, if that is known.
+ */
+export function explainsElection(
+  status: ClusterStatus,
+  at: number,
+  winner: NodeId,
+  former: NodeId | null,
+): boolean {
+  const isNear = (time: number | null): boolean =>
+    time !== null && at - time > -1_000 && at - time < ELECTION_MS;
   const faults = [...status.faults, ...(status.endedFaults ?? [])].filter(
-    (fault) => effectsOf(fault).length > 0 && fault.since < at + 1_000 && at < (fault.until ?? at) + ELECTION_MS,
+    (fault) =>
+      effectsOf(fault).length > 0 &&
+      fault.since < at + 1_000 &&
+      at < (fault.until ?? at) + ELECTION_MS,
   );
   const voters = listVoters(status);
   const spared = voters.filter((id) => faults.every(({ nodes }) => !nodes.includes(id)));
@@ -220,19 +293,27 @@ export function explainsElection(status: ClusterStatus, at: number, winner: Node
 }
 
 /**
- * Adds what no process shows: a stalled node is paused, a new member is starting, and a silent node is down after a kill, or still
- * loading after a start.
+ * Adds what no process shows: a stalled node is paused, a new member is starting, and a silent node
+ * is down after a kill, or still loading after a start.
  */
 export function applyRecentFaults(status: ClusterStatus, wall: number): ClusterStatus {
   const nodes = status.nodes.map((node): ObservedNode => {
     if (node.state !== 'up') {
-      const ended = node.status === null ? findEndedCause({ status, wall }, { kind: 'node-down', nodes: [node.id] }) : undefined;
-      const isFirstStart = ended?.verb === 'start' && status.faults.every(({ nodes }) => !nodes.includes(node.id));
+      const ended =
+        node.status === null
+          ? findEndedCause({ status, wall }, { kind: 'node-down', nodes: [node.id] })
+          : undefined;
+      const isFirstStart =
+        ended?.verb === 'start' && status.faults.every(({ nodes }) => !nodes.includes(node.id));
       return isFirstStart && awaitsStart(node, ended, wall) ? { ...node, state: 'up' } : node;
     }
-    const isKilled = status.faults.some((fault) => fault.nodes.includes(node.id) && effectsOf(fault).includes('down'));
-    if (isKilled && node.silence !== undefined) return { ...node, state: 'down', silence: undefined, unknown: undefined };
-    if (findStall({ status, wall }, node.id)) return { ...node, state: 'paused', silence: undefined, unknown: undefined };
+    const isKilled = status.faults.some(
+      (fault) => fault.nodes.includes(node.id) && effectsOf(fault).includes('down'),
+    );
+    if (isKilled && node.silence !== undefined)
+      return { ...node, state: 'down', silence: undefined, unknown: undefined };
+    if (findStall({ status, wall }, node.id))
+      return { ...node, state: 'paused', silence: undefined, unknown: undefined };
     const isSlowStart =
       node.status === null &&
       node.silence !== undefined &&
@@ -243,6 +324,8 @@ export function applyRecentFaults(status: ClusterStatus, wall: number): ClusterS
   return {
     ...status,
     nodes,
-    leader: nodes.some(({ id, state }) => id === status.leader && state === 'up') ? status.leader : null,
+    leader: nodes.some(({ id, state }) => id === status.leader && state === 'up')
+      ? status.leader
+      : null,
   };
 }

@@ -1,6 +1,7 @@
 /**
- * A whole election fits between two statuses. This file takes a status forward by the Raft events that came after it. What no event
- * reports, such as new entries or the commit index, stays as it was.
+ * A whole election fits between two statuses. This file takes a status forward by the Raft events
+ * that came after it. What no event reports, such as new entries or the commit index, stays as it
+ * was.
  */
 import { asLogIndex, asRevision, asTerm, type NodeId, type Term } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
@@ -19,8 +20,14 @@ type IsNew = (event: ClusterEvent, status: MemberStatus) => boolean;
 
 const STOPPING_FAULTS: readonly EndedFault['kind'][] = ['kill', 'power-loss', 'pause'];
 
-export function applyRaftEvents(cluster: ClusterStatus, events: readonly ClusterEvent[], isNew: IsNew): ClusterStatus {
-  const nodes = cluster.nodes.map((node) => advanceNode(forgetHealedSilence(cluster, node), events, isNew));
+export function applyRaftEvents(
+  cluster: ClusterStatus,
+  events: readonly ClusterEvent[],
+  isNew: IsNew,
+): ClusterStatus {
+  const nodes = cluster.nodes.map((node) =>
+    advanceNode(forgetHealedSilence(cluster, node), events, isNew),
+  );
   const leader = leaderOf(nodes);
   return { ...cluster, nodes, leader, term: termOf(nodes, leader) };
 }
@@ -43,11 +50,16 @@ function forgetHealedSilence(cluster: ClusterStatus, node: ObservedNode): Observ
 function findLastHeal(cluster: ClusterStatus, from: NodeId, to: NodeId): number | null {
   const { endedFaults = [] } = cluster;
   const cuts = faultsBlockingLink({ ...cluster, faults: endedFaults }, from, to);
-  const stopsSender = ({ kind, nodes }: EndedFault): boolean => STOPPING_FAULTS.includes(kind) && nodes.includes(from);
+  const stopsSender = ({ kind, nodes }: EndedFault): boolean =>
+    STOPPING_FAULTS.includes(kind) && nodes.includes(from);
   return endedFaults.findLast((fault) => cuts.includes(fault) || stopsSender(fault))?.until ?? null;
 }
 
-function advanceNode(node: ObservedNode, events: readonly ClusterEvent[], isNew: IsNew): ObservedNode {
+function advanceNode(
+  node: ObservedNode,
+  events: readonly ClusterEvent[],
+  isNew: IsNew,
+): ObservedNode {
   const recorded = node.status;
   if (recorded === null) return node;
   let status = advanceRole(recorded, events, isNew);
@@ -59,20 +71,30 @@ function advanceNode(node: ObservedNode, events: readonly ClusterEvent[], isNew:
   return hasJustWon(recorded, status) ? { ...node, status, hasJustWon: true } : { ...node, status };
 }
 
-function advanceRole(recorded: MemberStatus, events: readonly ClusterEvent[], isNew: IsNew): MemberStatus {
+function advanceRole(
+  recorded: MemberStatus,
+  events: readonly ClusterEvent[],
+  isNew: IsNew,
+): MemberStatus {
   let status = recorded;
   for (const event of events) {
     const { node, raft } = event;
     if (raft === undefined || node === null) continue;
     if (node === status.id && isNew(event, recorded)) status = applyOwnEvent(status, raft);
-    else if (raft.type === 'vote-received' && raft.from === status.id) status = applyOwnReply(status, node, raft);
+    else if (raft.type === 'vote-received' && raft.from === status.id)
+      status = applyOwnReply(status, node, raft);
   }
   // A status that already shows the result has more details.
   return status.votes === null && hasSameRole(status, recorded) ? recorded : status;
 }
 
 function hasSameRole(one: MemberStatus, other: MemberStatus): boolean {
-  return one.role === other.role && one.term === other.term && one.leader === other.leader && one.votedFor === other.votedFor;
+  return (
+    one.role === other.role &&
+    one.term === other.term &&
+    one.leader === other.leader &&
+    one.votedFor === other.votedFor
+  );
 }
 
 function hasJustWon(recorded: MemberStatus, advanced: MemberStatus): boolean {
@@ -83,19 +105,37 @@ function hasJustWon(recorded: MemberStatus, advanced: MemberStatus): boolean {
 }
 
 /** No event reports the new election timer. */
-function enter(own: MemberStatus, role: MemberStatus['role'], term: Term, leader: NodeId | null): MemberStatus {
+function enter(
+  own: MemberStatus,
+  role: MemberStatus['role'],
+  term: Term,
+  leader: NodeId | null,
+): MemberStatus {
   if (term < own.term) return own;
   const earlierVote = term === own.term ? own.votedFor : null;
   const votedFor = role === 'candidate' || role === 'leader' ? own.id : earlierVote;
-  const votes = role === 'candidate' || role === 'pre-candidate' ? { granted: [own.id], refused: [] } : null;
-  return { ...own, role, term, leader, votedFor, votes, election: null, peers: [], transferTo: null };
+  const votes =
+    role === 'candidate' || role === 'pre-candidate' ? { granted: [own.id], refused: [] } : null;
+  return {
+    ...own,
+    role,
+    term,
+    leader,
+    votedFor,
+    votes,
+    election: null,
+    peers: [],
+    transferTo: null,
+  };
 }
 
 function applyOwnEvent(own: MemberStatus, raft: RaftEvent): MemberStatus {
   if (raft.type === 'role') return enter(own, raft.role, raft.term, raft.leader);
   // The events of a pre-vote name the term that the node would enter.
   if (raft.type === 'election')
-    return raft.preVote ? enter(own, 'pre-candidate', asTerm(raft.term - 1), null) : enter(own, 'candidate', raft.term, null);
+    return raft.preVote
+      ? enter(own, 'pre-candidate', asTerm(raft.term - 1), null)
+      : enter(own, 'candidate', raft.term, null);
   return raft.type === 'vote-received' ? countReply(own, raft) : own;
 }
 
@@ -107,15 +147,22 @@ function countReply(own: MemberStatus, raft: VoteReceived): MemberStatus {
   return { ...own, votes: { ...own.votes, [list]: [...new Set([...own.votes[list], raft.from])] } };
 }
 
-/** A follower's new term and its vote are not recorded, so they are known only when its reply reaches the candidate. */
+/**
+ * A follower's new term and its vote are not recorded, so they are known only when its reply
+ * reaches the candidate.
+ */
 function applyOwnReply(own: MemberStatus, candidate: NodeId, raft: VoteReceived): MemberStatus {
-  const hasAdoptedTerm = raft.granted || raft.refusal === 'already-voted' || raft.refusal === 'log-behind';
+  const hasAdoptedTerm =
+    raft.granted || raft.refusal === 'already-voted' || raft.refusal === 'log-behind';
   if (raft.preVote || !hasAdoptedTerm) return own;
   const entered = raft.term > own.term ? enter(own, 'follower', raft.term, null) : own;
   return raft.granted && raft.term === entered.term ? { ...entered, votedFor: candidate } : entered;
 }
 
-/** Removes the entries that the node has deleted. Their replacements are known only from its next status. */
+/**
+ * Removes the entries that the node has deleted. Their replacements are known only from its next
+ * status.
+ */
 function applyTruncation(own: MemberStatus, { node, raft, time }: ClusterEvent): MemberStatus {
   if (node !== own.id || raft?.type !== 'truncated' || own.lastIndex < raft.from) return own;
   const isTakenLater = own.wallTime !== undefined && own.wallTime > time;
@@ -140,14 +187,25 @@ function findSender(raft: RaftEvent | undefined): NodeId | null {
   return reason.kind === 'leader-heard' || reason.kind === 'rival-won' ? reason.leader : null;
 }
 
-/** A message shows that two nodes are connected, even if one of them was down or cut off at the last status. */
+/**
+ * A message shows that two nodes are connected, even if one of them was down or cut off at the last
+ * status.
+ */
 function applyContact(own: MemberStatus, { node, raft }: ClusterEvent): MemberStatus {
   const sender = findSender(raft);
   if (sender === null || (node !== own.id && sender !== own.id)) return own;
   const peer = node === own.id ? sender : node;
-  const broken = own.links.find((link) => link.peer === peer && (!link.connected || isPeerSilent(link)));
+  const broken = own.links.find(
+    (link) => link.peer === peer && (!link.connected || isPeerSilent(link)),
+  );
   if (broken === undefined) return own;
-  const working = { ...broken, connected: true, silentMs: 0, failure: undefined, failureKind: undefined };
+  const working = {
+    ...broken,
+    connected: true,
+    silentMs: 0,
+    failure: undefined,
+    failureKind: undefined,
+  };
   return { ...own, links: own.links.map((link) => (link === broken ? working : link)) };
 }
 
@@ -156,13 +214,18 @@ export function showsEvent({ nodes }: ClusterStatus, event: ClusterEvent): boole
   return nodes.some(({ id, status }) => {
     if (status === null || event.raft === undefined) return false;
     // Both times are from the node's own clock.
-    if (id === event.node && status.wallTime !== undefined && status.wallTime > event.time) return true;
-    if (isCandidacy(event)) return status.term === event.raft.term && status.votedFor === event.node;
+    if (id === event.node && status.wallTime !== undefined && status.wallTime > event.time)
+      return true;
+    if (isCandidacy(event))
+      return status.term === event.raft.term && status.votedFor === event.node;
     return isVictory(event) && status.term === event.raft.term && status.leader === event.node;
   });
 }
 
-/** A winner appends an empty entry at once. It is added if the `later` status of that node has it right after its known log. */
+/**
+ * A winner appends an empty entry at once. It is added if the `later` status of that node has it
+ * right after its known log.
+ */
 export function withFirstEntry(own: MemberStatus, later: MemberStatus): MemberStatus {
   const { first, terms } = later.tail;
   const position = own.lastIndex + 1 - first;
@@ -172,8 +235,11 @@ export function withFirstEntry(own: MemberStatus, later: MemberStatus): MemberSt
   return { ...own, lastIndex: asLogIndex(own.lastIndex + 1), lastTerm: own.term, tail };
 }
 
-/** A node that starts again has the term, the vote and the log that it had, and follows no leader. */
-export const afterRestart = (last: MemberStatus): MemberStatus => enter(last, 'follower', last.term, null);
+/**
+ * A node that starts again has the term, the vote and the log that it had, and follows no leader.
+ */
+export const afterRestart = (last: MemberStatus): MemberStatus =>
+  enter(last, 'follower', last.term, null);
 
 /** Before the first election, every node is a follower in term 0 and has an empty log. */
 export function beforeFirstElection(cluster: ClusterStatus, time: number): ClusterStatus {
@@ -186,16 +252,30 @@ export function beforeFirstElection(cluster: ClusterStatus, time: number): Clust
     snapshotIndex: zero,
     compactedIndex: zero,
   };
-  const progress = { commitIndex: zero, appliedIndex: zero, durableIndex: zero, revision: asRevision(0), keys: 0, sessions: 0 };
+  const progress = {
+    commitIndex: zero,
+    appliedIndex: zero,
+    durableIndex: zero,
+    revision: asRevision(0),
+    keys: 0,
+    sessions: 0,
+  };
   const nodes = cluster.nodes.map((node) => ({
     ...node,
     seenAt: time,
-    status: node.status && { ...enter({ ...node.status, term, votedFor: null }, 'follower', term, null), ...log, ...progress },
+    status: node.status && {
+      ...enter({ ...node.status, term, votedFor: null }, 'follower', term, null),
+      ...log,
+      ...progress,
+    },
   }));
   return { ...cluster, nodes, leader: null, term, faults: [], endedFaults: [] };
 }
 
-/** The term of the newest entry that a node knows to be committed. Without its log, that is taken to be its own term. */
+/**
+ * The term of the newest entry that a node knows to be committed. Without its log, that is taken to
+ * be its own term.
+ */
 export function findCommittedTerm({ nodes }: ClusterStatus): number {
   return Math.max(0, ...nodes.map(({ status }) => (status === null ? 0 : termOfCommit(status))));
 }

@@ -15,22 +15,37 @@ export interface NodeFailure {
 }
 
 /** Null if the node reaches a majority of the voters. */
-function findMinority(status: ClusterStatus, id: NodeId): { readonly text: string; readonly needed: number } | null {
+function findMinority(
+  status: ClusterStatus,
+  id: NodeId,
+): { readonly text: string; readonly needed: number } | null {
   const observed = observeConnectivity(status);
   // The nodes need some seconds to report a cut as silence.
-  const links = { ...observed, cuts: new Set([...observed.cuts, ...computeConnectivity(status).cuts]) };
-  const reached = mutuallyReachableNodes(id, links).filter((other) => links.voters.includes(other)).length;
+  const links = {
+    ...observed,
+    cuts: new Set([...observed.cuts, ...computeConnectivity(status).cuts]),
+  };
+  const reached = mutuallyReachableNodes(id, links).filter((other) =>
+    links.voters.includes(other),
+  ).length;
   const needed = majority(links.voters.length);
   const noun = links.voters.length === links.all.length ? 'nodes' : 'voters';
   const isInMinority = links.running.has(id) && reached < needed;
-  return isInMinority ? { text: `${id} reaches ${reached} of ${links.voters.length} ${noun}`, needed } : null;
+  return isInMinority
+    ? { text: `${id} reaches ${reached} of ${links.voters.length} ${noun}`, needed }
+    : null;
 }
 
 /** Null if the status shows no reason why the node should not serve the request. */
-export function explainFailureAt(status: ClusterStatus, id: NodeId, isWrite: boolean): NodeFailure | null {
+export function explainFailureAt(
+  status: ClusterStatus,
+  id: NodeId,
+  isWrite: boolean,
+): NodeFailure | null {
   const node = status.nodes.find((each) => each.id === id);
   if (node === undefined) return null;
-  if (node.state !== 'up') return { cause: `${id} is ${node.state === 'down' ? 'not running' : 'paused'}`, next: null };
+  if (node.state !== 'up')
+    return { cause: `${id} is ${node.state === 'down' ? 'not running' : 'paused'}`, next: null };
   if (!isReporting(node)) return null;
   const minority = findMinority(status, id);
   if (minority !== null)
@@ -41,7 +56,8 @@ export function explainFailureAt(status: ClusterStatus, id: NodeId, isWrite: boo
     };
   if (node.status.role === 'leader') return null;
   const { leader } = node.status;
-  if (leader === null) return { cause: `${id} knows no leader`, next: 'try again after the election' };
+  if (leader === null)
+    return { cause: `${id} knows no leader`, next: 'try again after the election' };
   return { cause: `${id} is not the leader`, next: `write at ${leader}, or leave out at` };
 }
 

@@ -19,36 +19,53 @@ export const WILL_BE_DELETED = 'It conflicts with committed entries and will be 
 
 export function explainLogEntry(context: ExplanationContext, index: number): readonly string[] {
   const { status: cluster } = context;
-  const newest = Math.max(newestVisibleLogIndex(cluster), ...cluster.nodes.map(({ status }) => status?.lastIndex ?? 0));
-  if (index > newest) return [`There is no entry ${index} yet: the newest in any log is ${newest}.`];
+  const newest = Math.max(
+    newestVisibleLogIndex(cluster),
+    ...cluster.nodes.map(({ status }) => status?.lastIndex ?? 0),
+  );
+  if (index > newest)
+    return [`There is no entry ${index} yet: the newest in any log is ${newest}.`];
   const leader = findLeaderNode(cluster);
   const judge = leader ?? findBestInformedNode(cluster, index);
-  const at = (node: ObservedNode): LogMatrixCell => logMatrixCellAt(node, index, { status: cluster, loaded: new Map() });
+  const at = (node: ObservedNode): LogMatrixCell =>
+    logMatrixCellAt(node, index, { status: cluster, loaded: new Map() });
   const own = judge === null ? null : at(judge);
   if (judge === null || own === null || own.state === 'absent')
     return [
       `Entry ${index} is not in the log of ${judge?.id ?? 'any node that is known'}.`,
       ...describeOtherEntries(cluster, at, 0),
     ];
-  if (own.state === 'compacted') return [`Entry ${index} is committed, and part of the snapshot of ${judge.id}.`];
+  if (own.state === 'compacted')
+    return [`Entry ${index} is committed, and part of the snapshot of ${judge.id}.`];
   if (own.term === 0) return explainOldEntry(cluster, index);
-  const { disks, writing } = findNodesWithLogEntry(cluster, index, (node) => at(node).term === own.term);
+  const { disks, writing } = findNodesWithLogEntry(
+    cluster,
+    index,
+    (node) => at(node).term === own.term,
+  );
   const needed = majority(listVoters(cluster).length);
   const where = `on ${joinWithConjunction(disks)}`;
   const voterCopies = listVoters(cluster).filter((id) => disks.includes(id)).length;
   const enough = voterCopies >= needed;
-  const committed = cluster.nodes.some((node) => at(node).state === 'committed' && at(node).term === own.term);
+  const committed = cluster.nodes.some(
+    (node) => at(node).state === 'committed' && at(node).term === own.term,
+  );
   const copies = enough ? 'which is a majority' : `${voterCopies} of the ${needed} that are needed`;
   const name = `Entry ${index} of term ${own.term}`;
   const verdict = committed
     ? `${name} is committed: ${disks.length === 0 ? 'no node reports it on its disk now' : `it is ${where}`}, and ${needed} of ${listVoters(cluster).length} are enough.`
     : `${name} is not committed${enough ? ' yet, although' : ':'} ${disks.length === 0 ? `it is not yet on any disk, and ${needed} are needed` : `it is ${where}, ${copies}`}.`;
-  const fate = own.state === 'doomed' ? WILL_BE_DELETED : explainPendingCommit(cluster, { index, term: own.term }, at, enough);
+  const fate =
+    own.state === 'doomed'
+      ? WILL_BE_DELETED
+      : explainPendingCommit(cluster, { index, term: own.term }, at, enough);
   const waits = committed ? [] : [fate];
   const unwritten =
     writing.length === 0
       ? []
-      : [`${joinWithConjunction(writing)} ${writing.length === 1 ? 'is' : 'are'} still writing it to disk.`];
+      : [
+          `${joinWithConjunction(writing)} ${writing.length === 1 ? 'is' : 'are'} still writing it to disk.`,
+        ];
   return [
     verdict,
     ...unwritten,
@@ -58,12 +75,19 @@ export function explainLogEntry(context: ExplanationContext, index: number): rea
   ];
 }
 
-/** For an entry that is too old for the statuses. A committed entry never changes, so its state is still known. */
+/**
+ * For an entry that is too old for the statuses. A committed entry never changes, so its state is
+ * still known.
+ */
 function explainOldEntry({ nodes }: ClusterStatus, index: number): readonly string[] {
-  const holders = nodes.filter(({ state, status }) => state === 'up' && (status?.commitIndex ?? 0) >= index).map(({ id }) => id);
+  const holders = nodes
+    .filter(({ state, status }) => state === 'up' && (status?.commitIndex ?? 0) >= index)
+    .map(({ id }) => id);
   return holders.length === 0
     ? [`Entry ${index} exists, but no node reports it now.`]
-    : [`Entry ${index} is committed, as ${joinWithConjunction(holders)} ${holders.length === 1 ? 'reports' : 'report'}.`];
+    : [
+        `Entry ${index} is committed, as ${joinWithConjunction(holders)} ${holders.length === 1 ? 'reports' : 'report'}.`,
+      ];
 }
 
 function findBestInformedNode({ nodes }: ClusterStatus, index: number): ObservedNode | null {
@@ -74,7 +98,9 @@ function findBestInformedNode({ nodes }: ClusterStatus, index: number): Observed
   );
 }
 
-/** A leader commits entries of earlier terms only through an entry of its own term (Raft §5.4.2). */
+/**
+ * A leader commits entries of earlier terms only through an entry of its own term (Raft §5.4.2).
+ */
 export function explainPendingCommit(
   status: ClusterStatus,
   { index, term }: EntryId,
@@ -109,11 +135,22 @@ function explainMissingCopies(
 ): readonly string[] {
   if (leader === null) return [];
   return context.status.nodes
-    .filter((node) => node.id !== leader.id && at(node).state === 'absent' && (node.status?.lastIndex ?? 0) < index)
-    .map((node) => `${node.id} does not have it: ${explainReplicationLag(context, leader, node).text}.`);
+    .filter(
+      (node) =>
+        node.id !== leader.id &&
+        at(node).state === 'absent' &&
+        (node.status?.lastIndex ?? 0) < index,
+    )
+    .map(
+      (node) =>
+        `${node.id} does not have it: ${explainReplicationLag(context, leader, node).text}.`,
+    );
 }
 
-/** Describes the entries at an index whose term is not `term`. Only a conflict with a committed entry decides their fate. */
+/**
+ * Describes the entries at an index whose term is not `term`. Only a conflict with a committed
+ * entry decides their fate.
+ */
 export function describeOtherEntries(
   { nodes }: ClusterStatus,
   at: (node: ObservedNode) => LogMatrixCell,
@@ -122,7 +159,9 @@ export function describeOtherEntries(
   const others = nodes.filter((node) => at(node).term !== 0 && at(node).term !== term);
   return [...Map.groupBy(others, (node) => at(node).term)].map(([other, holders]) => {
     const states = holders.map((node) => at(node).state);
-    const uncommittedFate = states.includes('doomed') ? WILL_BE_DELETED : 'It may still be committed, or be replaced.';
+    const uncommittedFate = states.includes('doomed')
+      ? WILL_BE_DELETED
+      : 'It may still be committed, or be replaced.';
     const fate = states.includes('committed') ? 'It is committed.' : uncommittedFate;
     const names = joinWithConjunction(holders.map(({ id }) => id));
     return `${names} ${holders.length === 1 ? 'has' : 'have'} another entry here, of term ${other}. ${fate}`;

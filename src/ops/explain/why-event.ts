@@ -8,20 +8,36 @@ import { isClientFaultEvent } from './node-texts.ts';
 import { explainElectionWin, VOTE_REFUSAL_EXPLANATIONS } from './why-election.ts';
 import { explainBlockedLink, explainUnheardLeader } from './why-silent.ts';
 
-/** Maximum time in milliseconds between a fault and a later event that is explained as its effect. */
+/**
+ * Maximum time in milliseconds between a fault and a later event that is explained as its effect.
+ */
 const NEAR_MS = 5_000;
 
-/** Explains what caused an event; empty if nothing is known. Later events are ignored, because they cannot be the cause. */
-export function explainClusterEventCause(fullContext: ExplanationContext, event: ClusterEvent): readonly string[] {
-  const context = { ...fullContext, events: fullContext.events.filter(({ time }) => time <= event.time) };
+/**
+ * Explains what caused an event; empty if nothing is known. Later events are ignored, because they
+ * cannot be the cause.
+ */
+export function explainClusterEventCause(
+  fullContext: ExplanationContext,
+  event: ClusterEvent,
+): readonly string[] {
+  const context = {
+    ...fullContext,
+    events: fullContext.events.filter(({ time }) => time <= event.time),
+  };
   if (isRaftEventOfType(event, 'role') && event.raft.role === 'leader')
     return explainElectionWin(context, event.node, event.raft.term);
   if (isRaftEventOfType(event, 'vote-received') && event.raft.refusal !== null)
     return [`${event.raft.from} refused: it ${VOTE_REFUSAL_EXPLANATIONS[event.raft.refusal]}.`];
   if (isRaftEventOfType(event, 'election')) {
     const leader = findLeaderNode(context.status);
-    const blocked = leader === null || leader.id === event.node ? null : explainBlockedLink(context, leader.id, event.node);
-    return blocked === null ? faultBefore(context, event) : [explainUnheardLeader(`${leader?.id}`, blocked).text];
+    const blocked =
+      leader === null || leader.id === event.node
+        ? null
+        : explainBlockedLink(context, leader.id, event.node);
+    return blocked === null
+      ? faultBefore(context, event)
+      : [explainUnheardLeader(`${leader?.id}`, blocked).text];
   }
   if (isRaftEventOfType(event, 'truncated'))
     return [
@@ -33,9 +49,16 @@ export function explainClusterEventCause(fullContext: ExplanationContext, event:
 }
 
 function faultBefore({ events }: ExplanationContext, event: ClusterEvent): readonly string[] {
-  const isNear = ({ seq, time }: ClusterEvent): boolean => seq !== event.seq && event.time - time <= NEAR_MS;
+  const isNear = ({ seq, time }: ClusterEvent): boolean =>
+    seq !== event.seq && event.time - time <= NEAR_MS;
   const cause = events.findLast(
-    (each) => each.kind === 'fault' && each.severity === 'warn' && !isClientFaultEvent(each) && isNear(each),
+    (each) =>
+      each.kind === 'fault' &&
+      each.severity === 'warn' &&
+      !isClientFaultEvent(each) &&
+      isNear(each),
   );
-  return cause === undefined ? [] : [`${formatRoundedTime(event.time - cause.time)} before: ${cause.text}.`];
+  return cause === undefined
+    ? []
+    : [`${formatRoundedTime(event.time - cause.time)} before: ${cause.text}.`];
 }

@@ -1,7 +1,15 @@
-/** Puts traced messages into words. The verdict comes from the receiver's Raft core; this file decides nothing. */
+/**
+ * Puts traced messages into words. The verdict comes from the receiver's Raft core; this file
+ * decides nothing.
+ */
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import type { MessageVerdict } from '../../store/raft/verdict.ts';
-import type { DropReason, MessageKind, ReceivedRecord, TracedMessage } from '../../store/replica/trace.ts';
+import type {
+  DropReason,
+  MessageKind,
+  ReceivedRecord,
+  TracedMessage,
+} from '../../store/replica/trace.ts';
 import type { MessageRow, TraceRow } from '../cluster/trace/message-log.ts';
 
 export type OutcomeTone = 'good' | 'bad' | 'plain';
@@ -18,27 +26,42 @@ interface Context {
 type Wording = readonly [word: string, tone: OutcomeTone, why: (context: Context) => string];
 
 const entry = (index: unknown, term: unknown): string => `${index}/T${term}`;
-const receiverLast = ({ receiver }: Context): string => entry(receiver.lastIndex, receiver.lastTerm);
-const candidateLast = ({ fields }: Context): string => entry(fields['lastLogIndex'], fields['lastLogTerm']);
-const previous = ({ fields }: Context): string => entry(fields['prevLogIndex'], fields['prevLogTerm']);
+const receiverLast = ({ receiver }: Context): string =>
+  entry(receiver.lastIndex, receiver.lastTerm);
+const candidateLast = ({ fields }: Context): string =>
+  entry(fields['lastLogIndex'], fields['lastLogTerm']);
+const previous = ({ fields }: Context): string =>
+  entry(fields['prevLogIndex'], fields['prevLogTerm']);
 
 const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
   accepted: ['accepted', 'plain', (c) => `${c.to} accepts it.`],
   malformed: ['ignored', 'bad', (c) => `${c.to} ignores it: no correct peer sends such a message.`],
-  'empty-disk': ['ignored', 'bad', (c) => `${c.to} ignores it: its disk is empty, and it does not participate yet.`],
+  'empty-disk': [
+    'ignored',
+    'bad',
+    (c) => `${c.to} ignores it: its disk is empty, and it does not participate yet.`,
+  ],
   'older-term': [
     'rejected: old term',
     'bad',
     (c) => `${c.to} rejects it: it is in term ${c.receiver.term}, which is newer (§5.1).`,
   ],
-  'other-role': ['ignored', 'plain', (c) => `${c.to} ignores it: it does not expect this message in its current role.`],
+  'other-role': [
+    'ignored',
+    'plain',
+    (c) => `${c.to} ignores it: it does not expect this message in its current role.`,
+  ],
   granted: [
     'granted',
     'good',
     (c) =>
       `${c.to} grants its ${c.vote}: it has not voted for another node, and the log of ${c.from} (${candidateLast(c)}) is not behind its own (${receiverLast(c)}).`,
   ],
-  'rival-members': ['ignored', 'bad', (c) => `${c.to} gives no answer: nodes with another member list may elect another leader.`],
+  'rival-members': [
+    'ignored',
+    'bad',
+    (c) => `${c.to} gives no answer: nodes with another member list may elect another leader.`,
+  ],
   'leader-is-alive': [
     'refused: hears a leader',
     'bad',
@@ -63,36 +86,68 @@ const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
   'log-behind': [
     'refused: has a newer log',
     'bad',
-    (c) => `${c.to} refuses: the log of ${c.from} (${candidateLast(c)}) is behind its own (${receiverLast(c)}) (§5.4.1).`,
+    (c) =>
+      `${c.to} refuses: the log of ${c.from} (${candidateLast(c)}) is behind its own (${receiverLast(c)}) (§5.4.1).`,
   ],
   'storage-stalled': [
     'refused: disk is stuck',
     'bad',
     (c) => `${c.to} refuses: its disk does not answer, so it cannot store a vote.`,
   ],
-  counted: ['vote counted', 'plain', (c) => `${c.to} counts the answer. The ${c.vote} is not decided yet.`],
-  'not-counted': ['not counted', 'plain', (c) => `${c.to} does not count it: it is a repeat, or belongs to another round.`],
+  counted: [
+    'vote counted',
+    'plain',
+    (c) => `${c.to} counts the answer. The ${c.vote} is not decided yet.`,
+  ],
+  'not-counted': [
+    'not counted',
+    'plain',
+    (c) => `${c.to} does not count it: it is a repeat, or belongs to another round.`,
+  ],
   won: ['majority', 'good', (c) => `With this answer ${c.to} has the ${c.vote}s of a majority.`],
-  lost: ['election lost', 'bad', (c) => `With this answer ${c.to} cannot reach a majority, and gives up.`],
-  'other-leader': ['ignored', 'bad', (c) => `${c.to} ignores it: it knows another leader of this term.`],
-  'contradicts-committed': ['ignored', 'bad', (c) => `${c.to} stops serving: it contradicts committed entries.`],
+  lost: [
+    'election lost',
+    'bad',
+    (c) => `With this answer ${c.to} cannot reach a majority, and gives up.`,
+  ],
+  'other-leader': [
+    'ignored',
+    'bad',
+    (c) => `${c.to} ignores it: it knows another leader of this term.`,
+  ],
+  'contradicts-committed': [
+    'ignored',
+    'bad',
+    (c) => `${c.to} stops serving: it contradicts committed entries.`,
+  ],
   'log-mismatch': [
     'rejected: logs differ',
     'bad',
-    (c) => `${c.to} rejects it: its log has no entry ${previous(c)}; it ends at ${receiverLast(c)} (§5.3).`,
+    (c) =>
+      `${c.to} rejects it: its log has no entry ${previous(c)}; it ends at ${receiverLast(c)} (§5.3).`,
   ],
-  'log-matches': ['matches', 'plain', (c) => `${c.to} accepts it: its log has entry ${previous(c)}. Nothing is new.`],
+  'log-matches': [
+    'matches',
+    'plain',
+    (c) => `${c.to} accepts it: its log has entry ${previous(c)}. Nothing is new.`,
+  ],
   appended: [
     'appended',
     'good',
-    (c) => `${c.to} appends the new entries, because its log has the one before them, ${previous(c)}.`,
+    (c) =>
+      `${c.to} appends the new entries, because its log has the one before them, ${previous(c)}.`,
   ],
   replaced: [
     'replaced',
     'good',
-    (c) => `${c.to} deletes its conflicting entries up to ${receiverLast(c)}, and appends those of ${c.from} (§5.3).`,
+    (c) =>
+      `${c.to} deletes its conflicting entries up to ${receiverLast(c)}, and appends those of ${c.from} (§5.3).`,
   ],
-  'has-snapshot': ['not needed', 'plain', (c) => `${c.to} already has all entries of this snapshot.`],
+  'has-snapshot': [
+    'not needed',
+    'plain',
+    (c) => `${c.to} already has all entries of this snapshot.`,
+  ],
   'not-a-member': ['ignored', 'bad', (c) => `${c.to} ignores it: ${c.from} is not a member.`],
   'backs-up': [
     'backs up',
@@ -110,10 +165,19 @@ const VERDICTS: Readonly<Record<MessageVerdict, Wording>> = {
   'older-entry': [
     'no commit',
     'bad',
-    (c) => `A majority has the entries, but ${c.to} commits nothing: they are from an older term (§5.4.2, figure 8).`,
+    (c) =>
+      `A majority has the entries, but ${c.to} commits nothing: they are from an older term (§5.4.2, figure 8).`,
   ],
-  committed: ['commits', 'good', (c) => `${c.to} commits: with ${c.from}, a majority has an entry of its own term (§5.3).`],
-  'cannot-lead': ['ignored', 'bad', (c) => `${c.to} ignores it: it cannot lead now, or ${c.from} is not its leader.`],
+  committed: [
+    'commits',
+    'good',
+    (c) => `${c.to} commits: with ${c.from}, a majority has an entry of its own term (§5.3).`,
+  ],
+  'cannot-lead': [
+    'ignored',
+    'bad',
+    (c) => `${c.to} ignores it: it cannot lead now, or ${c.from} is not its leader.`,
+  ],
 };
 
 const DROPS: Readonly<Record<DropReason, string>> = {
@@ -143,32 +207,57 @@ function lookUp<T>(table: Readonly<Partial<Record<string, T>>>, word: string): T
 
 export const rpcNameOf = ({ kind }: TracedMessage): string => lookUp(NAMES, kind) ?? kind;
 
-const LOG_VERDICTS: readonly string[] = ['appended', 'replaced', 'older-entry', 'committed'] satisfies MessageVerdict[];
+const LOG_VERDICTS: readonly string[] = [
+  'appended',
+  'replaced',
+  'older-entry',
+  'committed',
+] satisfies MessageVerdict[];
 
-/** Whether a message with this verdict changed a log, or decided whether its entries are committed. */
+/**
+ * Whether a message with this verdict changed a log, or decided whether its entries are committed.
+ */
 export const changesLog = (verdict: string): boolean => LOG_VERDICTS.includes(verdict);
 
-export function outcomeOf({ end }: Pick<MessageRow, 'end'>): { readonly word: string; readonly tone: OutcomeTone } {
+export function outcomeOf({ end }: Pick<MessageRow, 'end'>): {
+  readonly word: string;
+  readonly tone: OutcomeTone;
+} {
   if (end === null) return { word: 'sent', tone: 'plain' };
   if (end.type === 'dropped') return { word: 'dropped', tone: 'bad' };
-  if (end.verdict === 'counted' && end.message.fields['voteGranted'] === false) return { word: 'refusal noted', tone: 'plain' };
+  if (end.verdict === 'counted' && end.message.fields['voteGranted'] === false)
+    return { word: 'refusal noted', tone: 'plain' };
   const [word, tone] = lookUp(VERDICTS, end.verdict) ?? [end.verdict, 'plain'];
   return { word, tone };
 }
 
-export function explainOutcome({ end, message: { from, to, kind, fields } }: Pick<MessageRow, 'end' | 'message'>): string {
-  if (end === null) return `${to} has not reported it: it is in flight, was lost, or was not traced there.`;
+export function explainOutcome({
+  end,
+  message: { from, to, kind, fields },
+}: Pick<MessageRow, 'end' | 'message'>): string {
+  if (end === null)
+    return `${to} has not reported it: it is in flight, was lost, or was not traced there.`;
   if (end.type === 'dropped') return `Dropped: ${lookUp(DROPS, end.reason) ?? end.reason}.`;
-  const context = { from, to, fields, receiver: end.receiver, vote: kind.startsWith('pre-') ? 'pre-vote' : 'vote' };
+  const context = {
+    from,
+    to,
+    fields,
+    receiver: end.receiver,
+    vote: kind.startsWith('pre-') ? 'pre-vote' : 'vote',
+  };
   return lookUp(VERDICTS, end.verdict)?.[2](context) ?? `${to} reports: ${end.verdict}.`;
 }
 
-/** Explains an answer that reports a lower index than an earlier one, as in 13, 12, 13. Null for any other message. */
+/**
+ * Explains an answer that reports a lower index than an earlier one, as in 13, 12, 13. Null for any
+ * other message.
+ */
 export function explainLowerAnswer(row: MessageRow, rows: readonly TraceRow[]): string | null {
   const { kind, from, to, fields } = row.message;
   if (kind !== 'append-reply' || fields['matchIndex'] === null) return null;
   const highest = findHighestConfirmed(row, rows);
-  // The hint is the end of the follower's log. If that is lower too, the answer was delayed or the disk was lost.
+  // The hint is the end of the follower's log. If that is lower too, the answer was delayed or the
+  // disk was lost.
   if (Number(fields['matchIndex']) >= highest || Number(fields['hintIndex']) < highest) return null;
   return [
     `${from} has already confirmed ${highest} and still has it, so this ${fields['matchIndex']} is harmless: ${to} keeps the highest index.`,
@@ -190,7 +279,10 @@ function findHighestConfirmed({ id, message }: MessageRow, rows: readonly TraceR
   return highest;
 }
 
-/** A message with its main fields, the longest form first. All but the last have the paper's names: `RequestVote T3 last 7/T2`. */
+/**
+ * A message with its main fields, the longest form first. All but the last have the paper's names:
+ * `RequestVote T3 last 7/T2`.
+ */
 export function summarizeMessage(message: TracedMessage): readonly string[] {
   const { kind, fields } = message;
   const term = `T${fields['term']}`;
@@ -211,9 +303,11 @@ const SHORT_NAMES: Readonly<Partial<Record<MessageKind, string>>> = {
 
 /** Null if the short form is clear enough. */
 function describeFields(kind: string, fields: TracedMessage['fields']): string | null {
-  const place = (index: string, term: string): string => `index ${fields[index]} (term ${fields[term]})`;
+  const place = (index: string, term: string): string =>
+    `index ${fields[index]} (term ${fields[term]})`;
   if (kind.endsWith('vote')) return `log ends at ${place('lastLogIndex', 'lastLogTerm')}`;
-  if (kind === 'append-reply') return fields['matchIndex'] === null ? 'no' : `has all up to index ${fields['matchIndex']}`;
+  if (kind === 'append-reply')
+    return fields['matchIndex'] === null ? 'no' : `has all up to index ${fields['matchIndex']}`;
   if (kind !== 'append') return null;
   return `${formatCountWithNoun(Number(fields['entries']), 'entry', 'entries')} after ${place('prevLogIndex', 'prevLogTerm')}`;
 }
@@ -242,10 +336,17 @@ function mainFields(kind: string, fields: TracedMessage['fields']): string {
 }
 
 /** All fields, including the ones in figure 2 that are not sent because they can be derived. */
-export function listMessageFields({ kind, from, fields }: TracedMessage): readonly (readonly [name: string, value: string])[] {
+export function listMessageFields({
+  kind,
+  from,
+  fields,
+}: TracedMessage): readonly (readonly [name: string, value: string])[] {
   const { term, ...others } = fields;
   const leader = /^(?:append|heartbeat|snapshot)$/.test(kind) ? { leaderId: from } : {};
   const sender = kind.endsWith('vote') ? { candidateId: from } : leader;
   const success = kind === 'append-reply' ? { success: fields['matchIndex'] !== null } : {};
-  return Object.entries({ term, ...sender, ...success, ...others }).map(([name, value]) => [name, String(value ?? 'none')]);
+  return Object.entries({ term, ...sender, ...success, ...others }).map(([name, value]) => [
+    name,
+    String(value ?? 'none'),
+  ]);
 }

@@ -7,7 +7,10 @@ import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { checkStoredData } from './check-stored-data.ts';
 
-/** Nothing else waits for this command, so it gives a slow disk or name server more time than a start does. */
+/**
+ * Nothing else waits for this command, so it gives a slow disk or name server more time than a
+ * start does.
+ */
 const TIMEOUT_MS = 10_000;
 
 const VERDICTS = [
@@ -17,11 +20,17 @@ const VERDICTS = [
 const UNFINISHED = { exit: 1, text: 'could not be checked completely' };
 const PASSED = { exit: 0, text: 'has passed the check' };
 
-const isFailure = (problem: StartProblem): boolean => VERDICTS.some(({ level }) => level === problem.level);
+const isFailure = (problem: StartProblem): boolean =>
+  VERDICTS.some(({ level }) => level === problem.level);
 
-export async function runNodeCheck({ globals, io }: Pick<CliCommandInvocation, 'globals' | 'io'>, file: string): Promise<number> {
+export async function runNodeCheck(
+  { globals, io }: Pick<CliCommandInvocation, 'globals' | 'io'>,
+  file: string,
+): Promise<number> {
   const { loaded, problems: found } = await checkNextStart(file, undefined, TIMEOUT_MS);
-  const isDataUsable = !found.some((problem) => problem.topic === 'data' && (isFailure(problem) || isUnfinished(problem)));
+  const isDataUsable = !found.some(
+    (problem) => problem.topic === 'data' && (isFailure(problem) || isUnfinished(problem)),
+  );
   const stored = loaded !== null && isDataUsable ? await checkStoredData(loaded) : [];
   const names = await resolveNames(loaded?.config.members.map(({ url }) => url) ?? [], TIMEOUT_MS);
   const unresolved = names
@@ -34,17 +43,24 @@ export async function runNodeCheck({ globals, io }: Pick<CliCommandInvocation, '
       }),
     );
   const problems = [...found, ...stored, ...unresolved];
-  const isComplete = !found.some(isUnfinished) && names.every(({ error }) => error !== describeTimeout(TIMEOUT_MS));
+  const isComplete =
+    !found.some(isUnfinished) && names.every(({ error }) => error !== describeTimeout(TIMEOUT_MS));
   const verdict =
-    VERDICTS.find(({ level }) => problems.some((problem) => problem.level === level)) ?? (isComplete ? PASSED : UNFINISHED);
+    VERDICTS.find(({ level }) => problems.some((problem) => problem.level === level)) ??
+    (isComplete ? PASSED : UNFINISHED);
   const lines = problems.flatMap(({ level, remedy, text }) => [
     `${level}: ${text}`,
     ...(remedy === undefined ? [] : [`   -> ${remedy}`]),
   ]);
-  await printLinesOrJson(io, globals, [...lines, `${loaded?.config.id ?? 'The node'} ${verdict.text}.`], {
-    ok: verdict === PASSED,
-    problems,
-    names,
-  });
+  await printLinesOrJson(
+    io,
+    globals,
+    [...lines, `${loaded?.config.id ?? 'The node'} ${verdict.text}.`],
+    {
+      ok: verdict === PASSED,
+      problems,
+      names,
+    },
+  );
   return verdict.exit;
 }

@@ -1,4 +1,7 @@
-/** For `node --check`: reads the log, the snapshots and the vote of a stopped node. A running node verifies these by itself. */
+/**
+ * For `node --check`: reads the log, the snapshots and the vote of a stopped node. A running node
+ * verifies these by itself.
+ */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessageOf } from '../../base/cluster-error.ts';
@@ -10,11 +13,19 @@ import type { StartProblem } from '../../store/replica/status.ts';
 import { HARD_STATE_FILE_BYTES, HARD_STATE_FILE_NAMES } from '../../store/storage/hard-state.ts';
 import type { DataDirectoryInspection, StorageDamage } from '../../store/storage/inspection.ts';
 import { ENDS_WITHIN_SNAPSHOT } from '../../store/storage/snapshots/snapshot-format.ts';
-import { LOG_RECORD_HEADER_BYTES, logRecordEnd, readLogRecordHeader } from '../../store/storage/wal/record.ts';
-import { LOG_SEGMENT_HEADER_BYTES, logSegmentChecksumSeed } from '../../store/storage/wal/segment.ts';
+import {
+  LOG_RECORD_HEADER_BYTES,
+  logRecordEnd,
+  readLogRecordHeader,
+} from '../../store/storage/wal/record.ts';
+import {
+  LOG_SEGMENT_HEADER_BYTES,
+  logSegmentChecksumSeed,
+} from '../../store/storage/wal/segment.ts';
 import { NodeStillRunningError, readStoppedNodeData } from '../cluster/recovery/stopped-node.ts';
 
-const RECOVER = 'run raftkv-tui recover, followed by the folder of node.json unless the cluster is local';
+const RECOVER =
+  'run raftkv-tui recover, followed by the folder of node.json unless the cluster is local';
 const REPLACE_DATA = `if the other nodes serve, move the data folder aside so that the leader refills the node; otherwise ${RECOVER}`;
 
 export async function checkStoredData(loaded: LoadedNodeConfig): Promise<readonly StartProblem[]> {
@@ -33,19 +44,29 @@ export async function checkStoredData(loaded: LoadedNodeConfig): Promise<readonl
   }
 }
 
-/** A first start that was interrupted leaves only a vote and drafts, and the next one begins again. */
+/**
+ * A first start that was interrupted leaves only a vote and drafts, and the next one begins again.
+ */
 function hasData(dataDir: string): boolean {
   const exists = (name: string): boolean => realFiles.exists(join(dataDir, name));
   const hasFiles = (dir: string): boolean =>
     exists(dir) && readdirSync(join(dataDir, dir)).some((name) => !name.endsWith('.tmp'));
-  return hasFiles('wal') || hasFiles('snap') || (exists(DISK_FILE) && HARD_STATE_FILE_NAMES.some(exists));
+  return (
+    hasFiles('wal') || hasFiles('snap') || (exists(DISK_FILE) && HARD_STATE_FILE_NAMES.some(exists))
+  );
 }
 
-function judge({ start }: DataDirectoryInspection, isAlone: boolean): Pick<StartProblem, 'level' | 'remedy'> {
+function judge(
+  { start }: DataDirectoryInspection,
+  isAlone: boolean,
+): Pick<StartProblem, 'level' | 'remedy'> {
   if (start === 'starts') return { level: 'note' };
   if (isAlone) return { level: 'fatal', remedy: `restore a backup, or ${RECOVER}` };
   if (start === 'lost-vote') return { level: 'fatal', remedy: REPLACE_DATA };
-  return { level: 'warning', remedy: 'start the node while the others serve, so that the leader repairs its log' };
+  return {
+    level: 'warning',
+    remedy: 'start the node while the others serve, so that the leader repairs its log',
+  };
 }
 
 const isSegment = (file: string): boolean => file.endsWith('.log');
@@ -59,17 +80,24 @@ function describeDamage(damage: StorageDamage, dataDir: string): string {
   if (isCutShort(damage, stats.size)) return `${file} is cut short`;
   if (offset !== null) return `${file} at byte ${offset} of ${stats.size}: ${detail}`;
   // A segment is blamed as a whole only for a gap before it.
-  if (isSegment(file)) return `a snapshot in ${join(dataDir, 'snap')} or a segment before ${file} is missing: ${detail}`;
+  if (isSegment(file))
+    return `a snapshot in ${join(dataDir, 'snap')} or a segment before ${file} is missing: ${detail}`;
   return `${file}: ${detail}`;
 }
 
 function isCutShort({ detail, file, offset }: StorageDamage, size: number): boolean {
-  if (HARD_STATE_FILE_NAMES.some((name) => file.endsWith(name))) return size < HARD_STATE_FILE_BYTES;
+  if (HARD_STATE_FILE_NAMES.some((name) => file.endsWith(name)))
+    return size < HARD_STATE_FILE_BYTES;
   if (!isSegment(file)) return detail === ENDS_WITHIN_SNAPSHOT;
-  return size < LOG_SEGMENT_HEADER_BYTES || (offset !== null && endsWithinRecord(readFileSync(file), offset));
+  return (
+    size < LOG_SEGMENT_HEADER_BYTES ||
+    (offset !== null && endsWithinRecord(readFileSync(file), offset))
+  );
 }
 
-/** If nothing but zeros follows the last record, the segment may be whole, and a later one missing. */
+/**
+ * If nothing but zeros follows the last record, the segment may be whole, and a later one missing.
+ */
 function endsWithinRecord(segment: Buffer, at: number): boolean {
   const header = readLogRecordHeader(segment, at, logSegmentChecksumSeed(segment));
   const end = header === null ? at + LOG_RECORD_HEADER_BYTES : logRecordEnd(at, header);

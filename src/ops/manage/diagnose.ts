@@ -1,4 +1,7 @@
-/** `attach --diagnose`: prints the steps of a connection to each URL of a cluster, up to the one that fails. */
+/**
+ * `attach --diagnose`: prints the steps of a connection to each URL of a cluster, up to the one
+ * that fails.
+ */
 import { readFile } from 'node:fs/promises';
 import { editedText } from '../../base/text/edited-text.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -11,21 +14,30 @@ import { printLinesOrJson } from '../terminal/print.ts';
 const STEP_TIMEOUT_MS = 3_000;
 const EXIT_UNREACHABLE = 4;
 
-export async function runConnectionDiagnosis({ globals, io }: CliCommandInvocation, target: GlobalCliOptions): Promise<number> {
+export async function runConnectionDiagnosis(
+  { globals, io }: CliCommandInvocation,
+  target: GlobalCliOptions,
+): Promise<number> {
   const { caFile, tokenFile, urls } = target;
-  if (urls.some(isEtcdUrl)) return report({ globals, io }, urls, await etcdDiagnosis(io.env, target));
+  if (urls.some(isEtcdUrl))
+    return report({ globals, io }, urls, await etcdDiagnosis(io.env, target));
   if (urls.length === 0 || tokenFile === null) {
     const next = 'attach wss://HOST:PORT --token-file FILE --ca FILE --diagnose';
     throw new UsageError('--diagnose needs the URL of a node and a token', { next });
   }
   const token = readTokenFile(tokenFile);
   const ca = caFile === null ? null : editedText(await readFile(caFile));
-  return report({ globals, io }, urls, (url) => diagnoseConnection({ url, token, ca, timeoutMs: STEP_TIMEOUT_MS }));
+  return report({ globals, io }, urls, (url) =>
+    diagnoseConnection({ url, token, ca, timeoutMs: STEP_TIMEOUT_MS }),
+  );
 }
 
 type Diagnosis = (url: string) => Promise<readonly ConnectionCheckResult[]>;
 
-async function etcdDiagnosis(env: CliCommandInvocation['io']['env'], { caFile, etcd }: GlobalCliOptions): Promise<Diagnosis> {
+async function etcdDiagnosis(
+  env: CliCommandInvocation['io']['env'],
+  { caFile, etcd }: GlobalCliOptions,
+): Promise<Diagnosis> {
   const credentials = await readEtcdCredentials(etcd, caFile, env);
   const { diagnoseEtcdConnection } = await import('../etcd/diagnose-etcd.ts');
   return (url) => diagnoseEtcdConnection({ url, credentials, timeoutMs: STEP_TIMEOUT_MS });

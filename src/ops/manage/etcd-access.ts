@@ -12,10 +12,18 @@ import { printLinesOrJson } from '../terminal/print.ts';
 import { clusterSelectionFromOptions } from './stop.ts';
 
 /** Those of another cluster must not stay set. */
-const LOGIN_VARIABLES = ['ETCDCTL_CACERT', 'ETCDCTL_CERT', 'ETCDCTL_KEY', 'ETCDCTL_USER', 'ETCDCTL_PASSWORD'];
+const LOGIN_VARIABLES = [
+  'ETCDCTL_CACERT',
+  'ETCDCTL_CERT',
+  'ETCDCTL_KEY',
+  'ETCDCTL_USER',
+  'ETCDCTL_PASSWORD',
+];
 
 export async function runEnv({ io, globals }: CliCommandInvocation<'env'>): Promise<number> {
-  const variables = await etcdEnvironment(await findEtcdAccess(clusterSelectionFromOptions(globals)));
+  const variables = await etcdEnvironment(
+    await findEtcdAccess(clusterSelectionFromOptions(globals)),
+  );
   const lines = [
     USER_SHELL.unsetVariables(LOGIN_VARIABLES.filter((name) => !(name in variables))),
     ...Object.entries(variables).map(([name, value]) => USER_SHELL.setVariable(name, value)),
@@ -35,12 +43,21 @@ export async function runCertificate({
       next: 'raftkv-tui certificate billing',
     });
   const { authorityDir, endpoints } = await findEtcdAccess(clusterSelectionFromOptions(globals));
-  if (authorityDir === null) throw new ClusterError(`'${globals.cluster}' needs no login. Its endpoints: ${endpoints.join(',')}`);
+  if (authorityDir === null)
+    throw new ClusterError(
+      `'${globals.cluster}' needs no login. Its endpoints: ${endpoints.join(',')}`,
+    );
   const out = resolve(flags.out ?? name);
-  const files = { caFile: join(out, 'ca.crt'), certFile: join(out, `${name}.crt`), keyFile: join(out, `${name}.key`) };
+  const files = {
+    caFile: join(out, 'ca.crt'),
+    certFile: join(out, `${name}.crt`),
+    keyFile: join(out, `${name}.key`),
+  };
   const taken = Object.values(files).find((file) => existsSync(file));
   if (taken !== undefined)
-    throw new ClusterError(`${taken} already exists and will not be overwritten. Name another folder with --out.`);
+    throw new ClusterError(
+      `${taken} already exists and will not be overwritten. Name another folder with --out.`,
+    );
   const { ca, certificate, key } = await issueEtcdCertificate(authorityDir, name, flags.admin);
   await mkdir(out, { recursive: true, mode: 0o700 });
   await createPrivateFile(files.caFile, ca);

@@ -4,7 +4,10 @@ import { listClusters } from '../cluster/launch/lifecycle.ts';
 import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 
-export async function runListClustersCommand({ io, globals }: CliCommandInvocation): Promise<number> {
+export async function runListClustersCommand({
+  io,
+  globals,
+}: CliCommandInvocation): Promise<number> {
   const clusters = await (globals.home === null ? listClusters() : listClusters(globals.home));
   const rows = clusters.map(({ name, dir, nodes, problem }) => {
     const up = nodes.filter((node) => node.state !== 'down').length;
@@ -12,7 +15,9 @@ export async function runListClustersCommand({ io, globals }: CliCommandInvocati
   });
   const lines =
     rows.length === 0
-      ? [`no clusters yet; start one with: ${formatLine('argv', 'start', [], globals.clusterFlags)}`]
+      ? [
+          `no clusters yet; start one with: ${formatLine('argv', 'start', [], globals.clusterFlags)}`,
+        ]
       : alignTextColumns([['CLUSTER', 'NODES', 'FOLDER'], ...rows]);
   await printLinesOrJson(io, globals, lines, {
     clusters: clusters.map(({ name, dir, nodes, createdAt, problem }) => ({

@@ -15,7 +15,9 @@ import { findSlowHeartbeat } from '../cluster/settings.ts';
 import type { CliCommandInvocation, CliIo } from '../terminal/io.ts';
 import { repeatLine } from '../terminal/repeat-line.ts';
 
-/** The flags of `start` that an existing cluster ignores. Only a running one ignores --base-port. */
+/**
+ * The flags of `start` that an existing cluster ignores. Only a running one ignores --base-port.
+ */
 const FLAG_NAMES = {
   heartbeatMs: 'heartbeat-ms',
   electionMs: 'election-ms',
@@ -40,14 +42,25 @@ function warn({ err }: CliIo, text: string): void {
 }
 
 /** The values that hold, with the defaults. */
-function settingsOf({ engine, nodes, options }: ClusterConfig): Pick<ClusterConfig['options'], FixedSetting> {
+function settingsOf({
+  engine,
+  nodes,
+  options,
+}: ClusterConfig): Pick<ClusterConfig['options'], FixedSetting> {
   const { heartbeatMs, electionMs, snapshotEntries } = LIMITS;
-  const historyChanges = options.etcdApi === undefined ? LIMITS.historyChanges : LIMITS.etcdHistoryChanges;
-  const defaults = engine === undefined ? { heartbeatMs, electionMs, snapshotEntries, historyChanges } : ETCD_DEFAULTS;
+  const historyChanges =
+    options.etcdApi === undefined ? LIMITS.historyChanges : LIMITS.etcdHistoryChanges;
+  const defaults =
+    engine === undefined
+      ? { heartbeatMs, electionMs, snapshotEntries, historyChanges }
+      : ETCD_DEFAULTS;
   return { ...defaults, ...options, basePort: options.basePort ?? nodes[0]?.port ?? null };
 }
 
-/** Returns a form of the warning that fits the console's status line; null if the cluster has all the wanted settings. */
+/**
+ * Returns a form of the warning that fits the console's status line; null if the cluster has all
+ * the wanted settings.
+ */
 export function warnOfStartSettings(
   invocation: CliCommandInvocation,
   wanted: StartClusterOptions,
@@ -73,7 +86,9 @@ function warnOfIgnoredSettings(
   { dir, file }: LocalCluster,
 ): string | null {
   const own = settingsOf(file);
-  const ignored = (Object.keys(FLAG_NAMES) as FixedSetting[]).filter((name) => (wanted[name] ?? own[name]) !== own[name]);
+  const ignored = (Object.keys(FLAG_NAMES) as FixedSetting[]).filter(
+    (name) => (wanted[name] ?? own[name]) !== own[name],
+  );
   if (ignored.length === 0) return null;
   const describe = (name: FixedSetting): string => {
     const value = own[name];
@@ -93,16 +108,23 @@ function warnOfIgnoredSettings(
     },
   );
   const cause = `because '${file.name}' exists and keeps its settings (${ignored.map(describe).join('; ')})`;
-  warn(invocation.io, `${flags}, ${cause}. To get what you asked for, start another cluster: ${line}`);
+  warn(
+    invocation.io,
+    `${flags}, ${cause}. To get what you asked for, start another cluster: ${line}`,
+  );
   return `${flags}: '${file.name}' exists. Use another --cluster NAME.`;
 }
 
 /** etcd checks its own settings. */
 export function warnOfLocalSettings(io: CliIo, { dir, file }: LocalCluster): void {
-  const slow = file.engine === undefined ? findSlowHeartbeat(file.options, file.nodes.length) : null;
+  const slow =
+    file.engine === undefined ? findSlowHeartbeat(file.options, file.nodes.length) : null;
   if (slow === null) return;
   const flags = `--heartbeat-ms ${settingsOf(file).heartbeatMs} --election-ms ${slow.electionMs}`;
-  const line = cliCommandForCluster(findUnusedClusterDir(dir), `start ${file.nodes.length} ${flags}`);
+  const line = cliCommandForCluster(
+    findUnusedClusterDir(dir),
+    `start ${file.nodes.length} ${flags}`,
+  );
   warn(io, `${slow.text} For a cluster that keeps its leader, start another one: ${line}`);
 }
 

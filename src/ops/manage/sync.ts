@@ -1,4 +1,7 @@
-/** `sync` and `renew` rewrite the operator's folder. They open no driver, since the folder may not reach its cluster. */
+/**
+ * `sync` and `renew` rewrite the operator's folder. They open no driver, since the folder may not
+ * reach its cluster.
+ */
 import { resolve } from 'node:path';
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { UsageError } from '../../base/usage-error.ts';
@@ -14,19 +17,31 @@ import { printLinesOrJson } from '../terminal/print.ts';
 import { StatusLine } from '../terminal/status-line.ts';
 import { warnOfFolderSettings } from './setting-warnings.ts';
 
-export async function runSync({ io, globals, args, flags }: CliCommandInvocation<'sync'>): Promise<number> {
+export async function runSync({
+  io,
+  globals,
+  args,
+  flags,
+}: CliCommandInvocation<'sync'>): Promise<number> {
   const dir = folderOf(globals);
-  if (flags.offline && args.length > 0) throw new UsageError('--offline asks no node', { next: 'leave out the node' });
+  if (flags.offline && args.length > 0)
+    throw new UsageError('--offline asks no node', { next: 'leave out the node' });
   const { urls } = globals;
-  if (flags.offline && urls.length > 0) throw new UsageError('--offline asks no node', { next: 'leave out --url' });
+  if (flags.offline && urls.length > 0)
+    throw new UsageError('--offline asks no node', { next: 'leave out --url' });
   if (urls.some((url) => !url.startsWith('wss://')))
-    throw new UsageError("sync sends the folder's tokens only over TLS", { next: 'write --url wss://HOST:PORT' });
+    throw new UsageError("sync sends the folder's tokens only over TLS", {
+      next: 'write --url wss://HOST:PORT',
+    });
   const contact = args[0] === undefined ? null : parseContact(args[0]);
   const progress = new StatusLine(io.err, globals.quiet || globals.json);
   const live = flags.offline
     ? { access: await readConnectionConfig(dir), runningClusterId: undefined, statuses: [] }
-    : await readLiveAccess(dir, contact, urls, (text) => progress.show(text)).finally(() => progress.end());
-  const learners = live.statuses.find(({ role }) => role === 'leader')?.configuration.learners ?? [];
+    : await readLiveAccess(dir, contact, urls, (text) => progress.show(text)).finally(() =>
+        progress.end(),
+      );
+  const learners =
+    live.statuses.find(({ role }) => role === 'leader')?.configuration.learners ?? [];
   const { access, notes, write } = await planFolderUpdate(dir, live.access, {
     copiesTokens: true,
     statuses: live.statuses,
@@ -42,14 +57,27 @@ export async function runSync({ io, globals, args, flags }: CliCommandInvocation
     ...access.members.map(({ id, url }) => `  ${id}  ${url}`),
     ...notes,
   ];
-  await printLinesOrJson(io, globals, lines, { ...access, runningClusterId, dir: resolve(dir), notes });
+  await printLinesOrJson(io, globals, lines, {
+    ...access,
+    runningClusterId,
+    dir: resolve(dir),
+    notes,
+  });
   return 0;
 }
 
-export async function runRenew({ io, globals, flags }: CliCommandInvocation<'renew'>): Promise<number> {
+export async function runRenew({
+  io,
+  globals,
+  flags,
+}: CliCommandInvocation<'renew'>): Promise<number> {
   const dir = folderOf(globals);
   const options = { renews: true, addedNames: parseHostNames(flags.hostName) };
-  const { access, deployment, notes, write } = await planFolderUpdate(dir, await readConnectionConfig(dir), options);
+  const { access, deployment, notes, write } = await planFolderUpdate(
+    dir,
+    await readConnectionConfig(dir),
+    options,
+  );
   await write();
   const byHand = "copy ca.crt, node.crt and node.key from each node's folder to its machine";
   const lines = [
@@ -66,10 +94,14 @@ export async function runRenew({ io, globals, flags }: CliCommandInvocation<'ren
 
 function folderOf({ cluster }: CliCommandInvocation['globals']): string {
   if (isPath(cluster)) return cluster;
-  throw new UsageError('this command needs a folder created by init', { next: 'name it: --cluster ./prod' });
+  throw new UsageError('this command needs a folder created by init', {
+    next: 'name it: --cluster ./prod',
+  });
 }
 
 function parseContact(text: string): Contact {
   const [machine] = text.includes('=') ? parseMachineAddresses([text]) : [];
-  return machine === undefined ? { id: text, url: null } : { id: machine.id, url: remoteNodeWebSocketUrl(machine) };
+  return machine === undefined
+    ? { id: text, url: null }
+    : { id: machine.id, url: remoteNodeWebSocketUrl(machine) };
 }

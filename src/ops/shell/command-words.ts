@@ -4,9 +4,14 @@ import { COMMAND_REGISTRY, commandNamesAndAliases } from '../commands/registry.t
 import { COMMAND_GUESSES } from './guesses.ts';
 import { REDIS_ETCD_COMMAND_NAMES } from './spellings.ts';
 
-/** All words that a pattern matches. It may have only letters, hyphens, groups with `|`, classes such as `[lr]`, and `?`. */
+/**
+ * All words that a pattern matches. It may have only letters, hyphens, groups with `|`, classes
+ * such as `[lr]`, and `?`.
+ */
 export function listMatches({ source }: RegExp): readonly string[] {
-  const tokens = source.replaceAll(/[$^]/g, '').replaceAll(/\[(\w+)\]/g, (_, letters) => `(${[...letters].join('|')})`);
+  const tokens = source
+    .replaceAll(/[$^]/g, '')
+    .replaceAll(/\[(\w+)\]/g, (_, letters) => `(${[...letters].join('|')})`);
   let at = 0;
   const readGroup = (): readonly string[] => {
     const finished: string[] = [];
@@ -32,7 +37,8 @@ export function listMatches({ source }: RegExp): readonly string[] {
 export const COMMAND_WORDS: readonly string[] = [
   ...commandNamesAndAliases(COMMAND_REGISTRY),
   ...REDIS_ETCD_COMMAND_NAMES,
-  // In the console, two letters such as `ll` are far more often two shortcuts than a command of another tool.
+  // In the console, two letters such as `ll` are far more often two shortcuts than a command of
+  // another tool.
   ...COMMAND_GUESSES.flatMap(([names]) => listMatches(names)).filter(({ length }) => length > 2),
   'help',
   'fault',

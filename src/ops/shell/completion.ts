@@ -1,10 +1,18 @@
-/** Completes a typed command line at the cursor: commands, flags, nodes, choices and keys of the cluster. */
+/**
+ * Completes a typed command line at the cursor: commands, flags, nodes, choices and keys of the
+ * cluster.
+ */
 
 import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
 import { UsageError } from '../../base/usage-error.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { capabilitiesOf } from '../cluster/driver.ts';
-import { type CommandParamSpec, type CommandSpec, type CommandSurface, OUTPUT_FORMATS } from '../commands/command.ts';
+import {
+  type CommandParamSpec,
+  type CommandSpec,
+  type CommandSurface,
+  OUTPUT_FORMATS,
+} from '../commands/command.ts';
 import { flagValuePlaceholder, listFlags, type ValueKind } from '../commands/flag.ts';
 import { NODE_SELECTOR_KEYWORDS, PARTITION_LAYOUT_KEYWORDS } from '../commands/node-set.ts';
 import { listAvailableCommands } from '../commands/registry.ts';
@@ -14,7 +22,9 @@ import { findCommandOrEquivalent, REDIS_ETCD_COMMAND_NAMES } from './spellings.t
 
 export type { CompletionCandidate };
 
-/** Completion candidates for a typed command line. The chosen one replaces `line.slice(from, to)`. */
+/**
+ * Completion candidates for a typed command line. The chosen one replaces `line.slice(from, to)`.
+ */
 export interface CommandLineCompletion {
   readonly from: number;
   readonly to: number;
@@ -33,7 +43,10 @@ interface Position {
   readonly flagsEnded: boolean;
 }
 
-/** Returns the completion candidates for a command line. Never throws. Keys are read `stale`, so it works without a leader. */
+/**
+ * Returns the completion candidates for a command line. Never throws. Keys are read `stale`, so it
+ * works without a leader.
+ */
 export async function completeCommandLine(
   line: string,
   cursor: number,
@@ -47,8 +60,14 @@ export async function completeCommandLine(
   return { from: place.from, to: cursor, candidates };
 }
 
-/** Returns the common prefix of all completion candidates if it is longer than the typed text; null otherwise. */
-export function commonCompletionPrefix(completion: CommandLineCompletion, line: string): string | null {
+/**
+ * Returns the common prefix of all completion candidates if it is longer than the typed text; null
+ * otherwise.
+ */
+export function commonCompletionPrefix(
+  completion: CommandLineCompletion,
+  line: string,
+): string | null {
   const [first, ...others] = completion.candidates.map((candidate) => candidate.text);
   if (first === undefined) return null;
   let length = first.length;
@@ -56,7 +75,9 @@ export function commonCompletionPrefix(completion: CommandLineCompletion, line: 
     while (!other.startsWith(first.slice(0, length))) length -= 1;
   }
   // The prefix must not end inside a surrogate pair or an escape sequence.
-  const common = first.slice(0, length).replace(first.startsWith('"') ? /\p{Cs}$|\\+(x.?|u[^}]*)?$/u : /\p{Cs}$/u, '');
+  const common = first
+    .slice(0, length)
+    .replace(first.startsWith('"') ? /\p{Cs}$|\\+(x.?|u[^}]*)?$/u : /\p{Cs}$/u, '');
   const typed = line.slice(completion.from, completion.to);
   return common.length > typed.length ? common : null;
 }
@@ -73,16 +94,21 @@ export function suggestFromHistory(line: string, history: readonly string[]): st
   if (line.trim() === '') return '';
   for (let i = history.length - 1; i >= 0; i -= 1) {
     const past = history[i];
-    if (past !== undefined && past !== line && past.startsWith(line)) return past.slice(line.length);
+    if (past !== undefined && past !== line && past.startsWith(line))
+      return past.slice(line.length);
   }
   return '';
 }
 
-/** The arguments that a command still lacks, such as `VALUE [--deadline] [--secret]`; empty if unknown. */
+/**
+ * The arguments that a command still lacks, such as `VALUE [--deadline] [--secret]`; empty if
+ * unknown.
+ */
 export function remainingArgumentsHint(line: string, surface: CommandSurface = 'shell'): string {
   const place = positionOf(line, listAvailableCommands(surface, null), true);
   if (place === null) return '';
-  if (place.spec === null) return place.repeated && place.words.length === 0 ? 'COMMAND: the command to repeat' : '';
+  if (place.spec === null)
+    return place.repeated && place.words.length === 0 ? 'COMMAND: the command to repeat' : '';
   if (place.flag !== null) {
     const flag = listFlags(place.spec.flags).find((candidate) => candidate.name === place.flag);
     if (place.flag === FORM) return OUTPUT_FORMATS.join('|');
@@ -92,7 +118,9 @@ export function remainingArgumentsHint(line: string, surface: CommandSurface = '
     const name = param.name.toUpperCase();
     return param.required ? name : `[${name}]`;
   });
-  const used = new Set(place.words.filter((word) => !word.quoted).map((word) => word.text.split('=')[0]));
+  const used = new Set(
+    place.words.filter((word) => !word.quoted).map((word) => word.text.split('=')[0]),
+  );
   const flags = listFlags(place.spec.flags)
     .filter((flag) => !used.has(`--${flag.name}`))
     .map((flag) => `[--${flag.name}]`);
@@ -100,7 +128,11 @@ export function remainingArgumentsHint(line: string, surface: CommandSurface = '
 }
 
 /** What is being typed at the end of `before`. With `behind`, the last word counts as finished. */
-function positionOf(before: string, specs: readonly CommandSpec[], behind = false): Position | null {
+function positionOf(
+  before: string,
+  specs: readonly CommandSpec[],
+  behind = false,
+): Position | null {
   const words = splitUnfinished(before);
   if (words === null) return null;
   const last = words.at(-1);
@@ -111,7 +143,9 @@ function positionOf(before: string, specs: readonly CommandSpec[], behind = fals
   const repeated = startsWithCount(done);
   const counted = repeated ? done.slice(1) : done;
   const command =
-    counted[0]?.text === 'at' && counted.length > 1 ? counted.slice(counted[2]?.text === '--isolate' ? 3 : 2) : counted;
+    counted[0]?.text === 'at' && counted.length > 1
+      ? counted.slice(counted[2]?.text === '--isolate' ? 3 : 2)
+      : counted;
   const verb = command[0]?.text === 'fault' ? command.slice(1) : command;
   const name = verb[0];
   const base = { repeated, words: verb, typed, from, flag: null, position: 0, flagsEnded: false };
@@ -122,7 +156,8 @@ function positionOf(before: string, specs: readonly CommandSpec[], behind = fals
 
 function startsWithCount(words: readonly CommandLineWord[]): boolean {
   const [first] = words;
-  // A repeat count is only valid with a command after it. This empty word represents the command that is not typed yet.
+  // A repeat count is only valid with a command after it. This empty word represents the command
+  // that is not typed yet.
   const rest = { text: '', start: 0, end: 0, quoted: false };
   try {
     return first !== undefined && parseRepeatCount([first, rest]) !== null;
@@ -132,11 +167,17 @@ function startsWithCount(words: readonly CommandLineWord[]): boolean {
   }
 }
 
-/** Splits an unfinished command line into words. An open quote counts as closed at the end of the line. */
+/**
+ * Splits an unfinished command line into words. An open quote counts as closed at the end of the
+ * line.
+ */
 export function splitUnfinished(before: string): readonly CommandLineWord[] | null {
   for (const closing of ['', '"', "'"]) {
     try {
-      return splitCommandLine(before + closing).map((word) => ({ ...word, end: Math.min(word.end, before.length) }));
+      return splitCommandLine(before + closing).map((word) => ({
+        ...word,
+        end: Math.min(word.end, before.length),
+      }));
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
     }
@@ -148,7 +189,10 @@ export function splitUnfinished(before: string): readonly CommandLineWord[] | nu
 const FORM = 'write-out';
 const FORM_FLAGS: readonly string[] = ['-w', `--${FORM}`];
 
-function progress(spec: CommandSpec, words: readonly CommandLineWord[]): Pick<Position, 'flag' | 'position' | 'flagsEnded'> {
+function progress(
+  spec: CommandSpec,
+  words: readonly CommandLineWord[],
+): Pick<Position, 'flag' | 'position' | 'flagsEnded'> {
   let position = 0;
   let flag: string | null = null;
   let flagsEnded = false;
@@ -173,7 +217,12 @@ function candidatesAt(
   if (spec === null) return Promise.resolve(commandCandidates(place, specs));
   if (place.flag !== null) {
     const flag = listFlags(spec.flags).find((candidate) => candidate.name === place.flag);
-    return valuesOf(flag?.kind ?? 'text', place.flag === FORM ? OUTPUT_FORMATS : flag?.choices, typed, driver);
+    return valuesOf(
+      flag?.kind ?? 'text',
+      place.flag === FORM ? OUTPUT_FORMATS : flag?.choices,
+      typed,
+      driver,
+    );
   }
   if (typed.startsWith('-') && !place.flagsEnded) {
     const used = new Set(place.words.map((word) => word.text));
@@ -200,11 +249,16 @@ async function valuesAt(
   driver: ClusterDriver,
 ): Promise<readonly CompletionCandidate[]> {
   const values = await valuesOf(kind, choices, typed, driver);
-  return extraChoices === undefined ? values : [...values, ...withPrefix(wordsOf(extraChoices), typed)];
+  return extraChoices === undefined
+    ? values
+    : [...values, ...withPrefix(wordsOf(extraChoices), typed)];
 }
 
 /** Aliases, and commands of redis-cli and etcdctl, are offered only if no command name matches. */
-function commandCandidates(place: Position, specs: readonly CommandSpec[]): readonly CompletionCandidate[] {
+function commandCandidates(
+  place: Position,
+  specs: readonly CommandSpec[],
+): readonly CompletionCandidate[] {
   if (place.words.length > 0) return [];
   const offered = place.repeated ? specs.filter((spec) => spec.action === undefined) : specs;
   const commands = offered.map((spec) => ({ text: spec.name, summary: spec.summary }));
@@ -213,13 +267,21 @@ function commandCandidates(place: Position, specs: readonly CommandSpec[]): read
     place.typed,
   );
   if (own.length > 0) return own;
-  const aliases = offered.flatMap(({ name, aliases }) => aliases.map((text) => ({ text, summary: `The same as ${name}.` })));
+  const aliases = offered.flatMap(({ name, aliases }) =>
+    aliases.map((text) => ({ text, summary: `The same as ${name}.` })),
+  );
   const known = new Set(aliases.map(({ text }) => text));
-  const foreign = REDIS_ETCD_COMMAND_NAMES.filter((text) => !known.has(text)).map((text) => ({ text, summary: '' }));
+  const foreign = REDIS_ETCD_COMMAND_NAMES.filter((text) => !known.has(text)).map((text) => ({
+    text,
+    summary: '',
+  }));
   return withPrefix([...aliases, ...foreign], place.typed);
 }
 
-function withPrefix(candidates: readonly CompletionCandidate[], typed: string): readonly CompletionCandidate[] {
+function withPrefix(
+  candidates: readonly CompletionCandidate[],
+  typed: string,
+): readonly CompletionCandidate[] {
   return candidates.filter((candidate) => candidate.text.startsWith(typed));
 }
 
@@ -235,7 +297,8 @@ async function valuesOf(
       typed,
     );
   if (kind === 'key') return completeKey(driver.kv, typed);
-  if (kind === 'groups') return [...nodesFor(typed, driver), ...withPrefix(wordsOf(PARTITION_LAYOUT_KEYWORDS), typed)];
+  if (kind === 'groups')
+    return [...nodesFor(typed, driver), ...withPrefix(wordsOf(PARTITION_LAYOUT_KEYWORDS), typed)];
   if (kind === 'node' || kind === 'node-set') return nodesFor(typed, driver);
   return [];
 }
@@ -247,7 +310,13 @@ const wordsOf = (words: ReadonlyMap<string, string>): readonly CompletionCandida
 function nodesFor(typed: string, driver: ClusterDriver): readonly CompletionCandidate[] {
   const head = /^(?:.*,)?!?/.exec(typed)?.[0] ?? '';
   const status = driver.status();
-  const nodes = status.nodes.map((node) => ({ text: node.id, summary: node.id === status.leader ? 'leads' : node.state }));
+  const nodes = status.nodes.map((node) => ({
+    text: node.id,
+    summary: node.id === status.leader ? 'leads' : node.state,
+  }));
   const names = [...nodes, ...wordsOf(NODE_SELECTOR_KEYWORDS)];
-  return withPrefix(names, typed.slice(head.length)).map(({ text, summary }) => ({ text: head + text, summary }));
+  return withPrefix(names, typed.slice(head.length)).map(({ text, summary }) => ({
+    text: head + text,
+    summary,
+  }));
 }

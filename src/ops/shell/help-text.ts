@@ -10,7 +10,9 @@ export function formatCommandList(specs: readonly CommandSpec[]): readonly strin
   const width = Math.max(...specs.map((spec) => spec.name.length)) + 2;
   const lines = groups.flatMap((group) => [
     group,
-    ...specs.filter((spec) => spec.group === group).map((spec) => `  ${spec.name.padEnd(width)}${spec.summary}`),
+    ...specs
+      .filter((spec) => spec.group === group)
+      .map((spec) => `  ${spec.name.padEnd(width)}${spec.summary}`),
     '',
   ]);
   return [

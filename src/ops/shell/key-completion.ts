@@ -19,8 +19,14 @@ const PAGE_KEYS = 200;
 const MAX_READS = 16;
 const READ = { consistency: 'stale', deadlineMs: 400 } as const;
 
-/** If there are too many candidates, the last one is still among them, so their common prefix is that of all matching keys. */
-export async function completeKey(kv: KvClient, typed: string): Promise<readonly CompletionCandidate[]> {
+/**
+ * If there are too many candidates, the last one is still among them, so their common prefix is
+ * that of all matching keys.
+ */
+export async function completeKey(
+  kv: KvClient,
+  typed: string,
+): Promise<readonly CompletionCandidate[]> {
   const folderOf = (key: string): string | null => {
     const at = key.slice(typed.length).search(/[/:]/);
     return at < 0 ? null : key.slice(0, typed.length + at + 1);
@@ -32,15 +38,25 @@ export async function completeKey(kv: KvClient, typed: string): Promise<readonly
   };
   try {
     let start: string | null = typed;
-    for (let reads = 0; start !== null && reads < MAX_READS && found.size < MAX_CANDIDATES; reads += 1) {
-      const { kvs, more } = await kv.range({ prefix: typed, start, limit: PAGE_KEYS, keysOnly: true }, READ);
+    for (
+      let reads = 0;
+      start !== null && reads < MAX_READS && found.size < MAX_CANDIDATES;
+      reads += 1
+    ) {
+      const { kvs, more } = await kv.range(
+        { prefix: typed, start, limit: PAGE_KEYS, keysOnly: true },
+        READ,
+      );
       for (const { key } of kvs) add(key);
       const last: string | undefined = kvs.at(-1)?.key;
       if (!more || last === undefined) return [...found.values()];
       const folder = folderOf(last);
       start = folder === null ? smallestKeyAfter(last) : prefixRangeEnd(folder);
     }
-    const { kvs } = await kv.range({ prefix: typed, limit: 1, reverse: true, keysOnly: true }, READ);
+    const { kvs } = await kv.range(
+      { prefix: typed, limit: 1, reverse: true, keysOnly: true },
+      READ,
+    );
     for (const { key } of kvs) add(key);
     return [...found.values()].map((candidate) => ({ ...candidate, isOneOfMore: true }));
   } catch {

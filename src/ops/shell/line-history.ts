@@ -1,4 +1,7 @@
-/** The history of typed command lines, kept in memory and in a file to which several consoles may append. */
+/**
+ * The history of typed command lines, kept in memory and in a file to which several consoles may
+ * append.
+ */
 
 import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -33,7 +36,10 @@ export class LineHistory {
     return this.#lines;
   }
 
-  /** Skips a repetition and a line that must not be saved. If the file cannot be written, the line stays in memory. */
+  /**
+   * Skips a repetition and a line that must not be saved. If the file cannot be written, the line
+   * stays in memory.
+   */
   add(line: string): void {
     const flat = toSingleLine(line);
     if (!isSavedInHistory(flat) || this.#lines.at(-1) === flat) return;
@@ -43,8 +49,8 @@ export class LineHistory {
       mkdirSync(dirname(this.#file), { recursive: true, mode: 0o700 });
       appendFileSync(this.#file, `${flat}\n`, { mode: 0o600 });
     } catch {
-      // A failed write to the history file is ignored: the console also works without the file, for example if the home directory
-      // is read-only.
+      // A failed write to the history file is ignored: the console also works without the file, for
+      // example if the home directory is read-only.
     }
   }
 }

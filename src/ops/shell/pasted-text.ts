@@ -1,11 +1,17 @@
-/** Pasted text in a command line: a pasted value keeps its bytes, and pasted lines are separate commands. */
+/**
+ * Pasted text in a command line: a pasted value keeps its bytes, and pasted lines are separate
+ * commands.
+ */
 
 import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
 import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import { formatCountWithNoun } from '../../base/text/wording.ts';
 import { UsageError } from '../../base/usage-error.ts';
 
-/** Most terminals send each line end of a paste as CR. A paste that contains LF was not converted, and stays as it is. */
+/**
+ * Most terminals send each line end of a paste as CR. A paste that contains LF was not converted,
+ * and stays as it is.
+ */
 export function restoreLineEnds(pasted: string, lineEnd = '\n'): string {
   return (pasted.includes('\n') ? pasted : pasted.replaceAll('\r', lineEnd)).toWellFormed();
 }
@@ -20,22 +26,29 @@ function wordsOf(text: string): readonly CommandLineWord[] | null {
   }
 }
 
-/** Returns what to insert after `before`. Inside quotes, and as an argument of several lines, the paste is one literal value. */
+/**
+ * Returns what to insert after `before`. Inside quotes, and as an argument of several lines, the
+ * paste is one literal value.
+ */
 export function fitPasteToCommand(before: string, pasted: string): string {
   const text = restoreLineEnds(pasted);
   const command = splitCommands(before).at(-1) ?? '';
   if (wordsOf(command) === null) {
     if (wordsOf(`${command}"`) !== null) return quoteConsoleShellWord(text).slice(1, -1);
-    if (wordsOf(`${command}'`) !== null) return /['\\]/.test(text) ? `'${quoteConsoleShellWord(text)}'` : text;
+    if (wordsOf(`${command}'`) !== null)
+      return /['\\]/.test(text) ? `'${quoteConsoleShellWord(text)}'` : text;
     return text;
   }
   const trimmed = text.replace(/[\r\n]+$/, '');
   const isArgument = /\S[ \t]+$/.test(before);
-  if (!isArgument || !(splitCommands(trimmed).length > 1 || hasStrayQuotes(trimmed))) return trimmed;
+  if (!isArgument || !(splitCommands(trimmed).length > 1 || hasStrayQuotes(trimmed)))
+    return trimmed;
   return quoteConsoleShellWord(trimmed.includes('\n') ? text : trimmed);
 }
 
-/** Whether quotes are a part of the text, as in O'Brien or 5", and were not written for the shell. */
+/**
+ * Whether quotes are a part of the text, as in O'Brien or 5", and were not written for the shell.
+ */
 function hasStrayQuotes(text: string): boolean {
   const words = wordsOf(text)?.map(({ start, end }) => text.slice(start, end));
   if (words === undefined && /^\s*[[{]/.test(text)) return false;
@@ -43,7 +56,10 @@ function hasStrayQuotes(text: string): boolean {
   return (words ?? [text]).some((word) => /^[^"'[{]*[\p{L}\d]["']|^[^"'[{].*\n/u.test(word));
 }
 
-/** Splits at the line ends outside of quotes and JSON, and leaves out empty lines. An open quote takes the rest of the text. */
+/**
+ * Splits at the line ends outside of quotes and JSON, and leaves out empty lines. An open quote
+ * takes the rest of the text.
+ */
 export function splitCommands(text: string): readonly string[] {
   if (!text.includes('\n')) return text.trim() === '' ? [] : [text];
   const commands: string[] = [];
@@ -79,12 +95,16 @@ export function toSingleLine(command: string): string {
   if (!/\p{Cc}/u.test(command)) return command;
   let line = command;
   for (const { text, start, end } of wordsOf(command)?.toReversed() ?? []) {
-    if (/\p{Cc}/u.test(line.slice(start, end))) line = line.slice(0, start) + quoteConsoleShellWord(text) + line.slice(end);
+    if (/\p{Cc}/u.test(line.slice(start, end)))
+      line = line.slice(0, start) + quoteConsoleShellWord(text) + line.slice(end);
   }
   return line.replace(/\p{Cc}/gu, ' ');
 }
 
-/** Lists the commands of a text that has several, in at most `maxRows` rows. Empty for a single command. */
+/**
+ * Lists the commands of a text that has several, in at most `maxRows` rows. Empty for a single
+ * command.
+ */
 export function listCommands(text: string, maxRows: number): readonly string[] {
   const commands = splitCommands(text);
   if (commands.length < 2) return [];

@@ -1,18 +1,32 @@
-/** Runs a command line typed in the shell and returns its result. Never throws: errors become results. */
+/**
+ * Runs a command line typed in the shell and returns its result. Never throws: errors become
+ * results.
+ */
 
 import { type CommandLineWord, splitCommandLine } from '../../base/text/command-line-words.ts';
 import { quoteConsoleShellWord } from '../../base/text/quote.ts';
 import { UsageError, withNextStep } from '../../base/usage-error.ts';
 import { capabilitiesOf } from '../cluster/driver.ts';
 import { explainMissingCapability } from '../cluster/missing-capability.ts';
-import type { CommandContext, CommandResult, CommandSpec, CommandSurface } from '../commands/command.ts';
+import type {
+  CommandContext,
+  CommandResult,
+  CommandSpec,
+  CommandSurface,
+} from '../commands/command.ts';
 import { OUTPUT_FORMATS, type OutputFormat } from '../commands/command.ts';
 import { commandResultFromError } from '../commands/failure.ts';
 import { refreshFor } from '../commands/fresh-status.ts';
 import { fixedResult, type PreparedCommand, prepareCommand } from '../commands/gate.ts';
 import { AT_COMMAND } from '../commands/keys/at-command.ts';
 import { prepareCommandAt, splitTargetNode } from '../commands/keys/send-to-node.ts';
-import { applyOutputFormat, asJsonLine, createResultEmitter, isOutputFormat, OUTPUT_FORMAT_COMMAND } from '../commands/output.ts';
+import {
+  applyOutputFormat,
+  asJsonLine,
+  createResultEmitter,
+  isOutputFormat,
+  OUTPUT_FORMAT_COMMAND,
+} from '../commands/output.ts';
 import { acceptsWords, parseCommandArguments } from '../commands/parse-arguments.ts';
 import { PROGRAM_COMMANDS } from '../commands/program-commands.ts';
 import {
@@ -26,7 +40,12 @@ import { expandHome } from '../commands/typed-path.ts';
 import { answerArgumentGuess, answerCommandGuess, findNodeGuess } from './guesses.ts';
 import { formatCommandHelp, formatCommandList } from './help-text.ts';
 import { assertCommandRepeatable, parseRepeatCount, runCommandRepeatedly } from './repeat.ts';
-import { differenceNotice, REDIS_ETCD_COMMAND_NAMES, translateRedisEtcdSyntax, withNotice } from './spellings.ts';
+import {
+  differenceNotice,
+  REDIS_ETCD_COMMAND_NAMES,
+  translateRedisEtcdSyntax,
+  withNotice,
+} from './spellings.ts';
 
 export type CommandPreparationResult =
   | { readonly ok: true; readonly command: PreparedCommand }
@@ -39,12 +58,18 @@ interface ParsedLine<Prepared = CommandPreparationResult> {
 }
 
 /** Prepares a line with the status that the driver has, for a caller that keeps it current. */
-export function parseShellLineToCommand(line: string, context: CommandContext): CommandPreparationResult {
+export function parseShellLineToCommand(
+  line: string,
+  context: CommandContext,
+): CommandPreparationResult {
   return parseLine(line, context).prepare();
 }
 
 /** Prepares a line, after refreshing the status if its command needs that. */
-export async function prepareShellLine(line: string, context: CommandContext): Promise<CommandPreparationResult> {
+export async function prepareShellLine(
+  line: string,
+  context: CommandContext,
+): Promise<CommandPreparationResult> {
   const { refresh, prepare } = parseLine(line, context);
   try {
     await refresh?.();
@@ -65,9 +90,11 @@ function parseLine(line: string, context: CommandContext): ParsedLine {
   try {
     const words = splitCommandLine(line);
     const [first] = words;
-    if (first === undefined || first.text.startsWith('#')) return fixedCommand({ lines: [], json: null, exit: 0 });
+    if (first === undefined || first.text.startsWith('#'))
+      return fixedCommand({ lines: [], json: null, exit: 0 });
     const specs = listAvailableCommands(surface, capabilitiesOf(context.driver));
-    if (first.text === 'help' || first.text === '?') return fixedCommand(helpResult(words, specs, context));
+    if (first.text === 'help' || first.text === '?')
+      return fixedCommand(helpResult(words, specs, context));
     const typed = extractOutputFormatFlag(words, context);
     format = typed.format;
     const parsed = parseWords(typed, specs, context);
@@ -100,9 +127,13 @@ function parseWords(
   const context = { ...base, ...(emit === undefined ? {} : { emit }), commands: COMMAND_REGISTRY };
   const args = parseCommandArguments(spec, rest);
   const prepare = (): PreparedCommand => {
-    const once = node === null ? prepareCommand(spec, args, context) : prepareCommandAt(node, spec, args, context);
+    const once =
+      node === null
+        ? prepareCommand(spec, args, context)
+        : prepareCommandAt(node, spec, args, context);
     if (repeated !== null) assertCommandRepeatable(spec, repeated.count);
-    const runAll = repeated === null ? once.run : () => runCommandRepeatedly(repeated.times, context, once.run);
+    const runAll =
+      repeated === null ? once.run : () => runCommandRepeatedly(repeated.times, context, once.run);
     return {
       ...once,
       run: async () =>
@@ -120,23 +151,42 @@ function refuseGuessedNode(words: readonly CommandLineWord[], specs: readonly Co
   const guess = findNodeGuess(words);
   const [name, ...rest] = guess?.others ?? [];
   const spec = findCommand(name?.text ?? '', specs);
-  if (guess === null || spec?.group !== 'keys and values' || findCommand(AT_COMMAND.name, specs) === null) return;
+  if (
+    guess === null ||
+    spec?.group !== 'keys and values' ||
+    findCommand(AT_COMMAND.name, specs) === null
+  )
+    return;
   // In `put b @n4`, the word is a value.
   if (words[0] === name && acceptsWords(spec, words.slice(1))) return;
-  const line = [spec.name, ...rest.map(({ text, quoted }) => (quoted ? quoteConsoleShellWord(text) : text))].join(' ');
+  const line = [
+    spec.name,
+    ...rest.map(({ text, quoted }) => (quoted ? quoteConsoleShellWord(text) : text)),
+  ].join(' ');
   const message = guess.word.text.startsWith('@')
     ? `"${guess.word.text}" does not choose a node`
     : `${spec.name} has no flag --node`;
-  throw new UsageError(message, { column: guess.word.start, next: `to ask one node, write at ${guess.node} ${line}` });
+  throw new UsageError(message, {
+    column: guess.word.start,
+    next: `to ask one node, write at ${guess.node} ${line}`,
+  });
 }
 
 /** Refuses lines such as `stop n1` and `rm KEY`, whose commands take no such argument. */
-function refuseGuessedArgument(name: CommandLineWord, rest: readonly CommandLineWord[], context: CommandContext): void {
+function refuseGuessedArgument(
+  name: CommandLineWord,
+  rest: readonly CommandLineWord[],
+  context: CommandContext,
+): void {
   const argument = rest.find(({ text, quoted }) => quoted || !/^-[a-z]+$/.test(text));
   if (argument === undefined || (!argument.quoted && argument.text.startsWith('--'))) return;
   const command = name.text.toLowerCase();
   const next = answerArgumentGuess(command, argument.text, context);
-  if (next !== null) throw new UsageError(`${command} cannot take "${argument.text}"`, { column: argument.start, next });
+  if (next !== null)
+    throw new UsageError(`${command} cannot take "${argument.text}"`, {
+      column: argument.start,
+      next,
+    });
 }
 
 function adviseHelp(line: string, surface: CommandSurface): string {
@@ -150,7 +200,10 @@ export async function runShellLine(line: string, context: CommandContext): Promi
   return prepared.ok ? prepared.command.run() : prepared.problem;
 }
 
-/** Only the command line needs the word `fault`: the shell accepts both `fault kill n2` and `kill n2`. */
+/**
+ * Only the command line needs the word `fault`: the shell accepts both `fault kill n2` and
+ * `kill n2`.
+ */
 function withoutGroup(
   words: readonly CommandLineWord[],
   specs: readonly CommandSpec[],
@@ -160,17 +213,24 @@ function withoutGroup(
   if (first.text !== 'fault') return [first, ...words.slice(1)];
   const faults = specs.filter((spec) => spec.group === 'faults');
   if (second === undefined) {
-    throw new UsageError('which fault?', { column: first.end, next: `one of ${faults.map((spec) => spec.name).join(', ')}` });
+    throw new UsageError('which fault?', {
+      column: first.end,
+      next: `one of ${faults.map((spec) => spec.name).join(', ')}`,
+    });
   }
   // The caller explains a fault that this cluster lacks.
   const allFaults = COMMAND_REGISTRY.filter((spec) => spec.group === 'faults');
-  if (findCommand(second.text, allFaults) === null) throw unknownCommandError(second.text, faults, second.start);
+  if (findCommand(second.text, allFaults) === null)
+    throw unknownCommandError(second.text, faults, second.start);
   return [second, ...words.slice(2)];
 }
 
 const OTHER_COMMANDS = 'help lists the commands that work here';
 
-function unavailableError(words: readonly [CommandLineWord, ...CommandLineWord[]], context: CommandContext): UsageError {
+function unavailableError(
+  words: readonly [CommandLineWord, ...CommandLineWord[]],
+  context: CommandContext,
+): UsageError {
   const { driver, readOnlyReason, surface = 'shell', wall } = context;
   const [{ text, start }] = words;
   const spec = findCommand(text, listAvailableCommands(surface, null));
@@ -180,34 +240,61 @@ function unavailableError(words: readonly [CommandLineWord, ...CommandLineWord[]
   if (spec?.needs === 'virtual-time')
     return new UsageError(`${spec.name} works in virtual time only`, { next: 'raftkv-tui debug' });
   if (spec?.name === 'undo')
-    return new UsageError(explainMissingCapability(spec.name, spec.needs), { next: 'to take back a change to keys, use revert' });
+    return new UsageError(explainMissingCapability(spec.name, spec.needs), {
+      next: 'to take back a change to keys, use revert',
+    });
   const limit = spec && driver.faultLimits?.explainKind(spec.name);
   if (limit) return new UsageError(limit, { next: OTHER_COMMANDS });
-  if (spec !== null) return new UsageError(explainMissingCapability(spec.name, spec.needs), { next: OTHER_COMMANDS });
+  if (spec !== null)
+    return new UsageError(explainMissingCapability(spec.name, spec.needs), {
+      next: OTHER_COMMANDS,
+    });
   const line = words.map((word) => (word.quoted ? word.text : expandHome(word.text)));
   const other = findCommand(text, COMMAND_REGISTRY);
   // The shell reads `-d` as an argument, but the command line as a flag.
   const hasShortFlag = words.some((word) => /^-[a-z]/i.test(word.text));
   // A command in capitals, such as `CONFIG GET`, has the arguments of redis-cli.
   const isForeign = hasShortFlag || text !== text.toLowerCase();
-  if (other === null || (!isForeign && acceptsWords(other, words.slice(1)))) rejectCliOnlyCommand(context, text, line);
+  if (other === null || (!isForeign && acceptsWords(other, words.slice(1))))
+    rejectCliOnlyCommand(context, text, line);
   else if (other.surfaces.includes('argv')) rejectCliOnlyCommand({}, text, `${other.name} --help`);
   else rejectCliOnlyCommand(context, text, `help ${other.name}`);
-  return unknownCommandError(text, listAvailableCommands(surface, capabilitiesOf(driver)), start, REDIS_ETCD_COMMAND_NAMES);
+  return unknownCommandError(
+    text,
+    listAvailableCommands(surface, capabilitiesOf(driver)),
+    start,
+    REDIS_ETCD_COMMAND_NAMES,
+  );
 }
 
-function helpResult(words: readonly CommandLineWord[], specs: readonly CommandSpec[], context: CommandContext): CommandResult {
+function helpResult(
+  words: readonly CommandLineWord[],
+  specs: readonly CommandSpec[],
+  context: CommandContext,
+): CommandResult {
   const about = words[1];
   if (about === undefined)
-    return { lines: formatCommandList(specs), json: { help: formatCommandList(specs) }, exit: 0, prose: true };
+    return {
+      lines: formatCommandList(specs),
+      json: { help: formatCommandList(specs) },
+      exit: 0,
+      prose: true,
+    };
   const spec = findCommand(about.text === 'fault' ? (words[2]?.text ?? '') : about.text, specs);
   if (spec === null) {
-    if (findCommand(about.text, PROGRAM_COMMANDS) !== null) rejectCliOnlyCommand({}, about.text, `${about.text} --help`);
+    if (findCommand(about.text, PROGRAM_COMMANDS) !== null)
+      rejectCliOnlyCommand({}, about.text, `${about.text} --help`);
     const next = answerCommandGuess(about.text, undefined, context);
-    if (next !== null) throw new UsageError(`there is no command "${about.text}"`, { column: about.start, next });
+    if (next !== null)
+      throw new UsageError(`there is no command "${about.text}"`, { column: about.start, next });
     throw unknownCommandError(about.text, specs, about.start);
   }
-  return { lines: formatCommandHelp(spec), json: { help: formatCommandHelp(spec) }, exit: 0, prose: true };
+  return {
+    lines: formatCommandHelp(spec),
+    json: { help: formatCommandHelp(spec) },
+    exit: 0,
+    prose: true,
+  };
 }
 
 function fixedCommand(result: CommandResult): ParsedLine {
@@ -218,15 +305,23 @@ function errorResult(line: string, error: unknown): CommandResult {
   const result = commandResultFromError(error, false);
   if (!(error instanceof UsageError) || error.column === null) return result;
   const [first = '', ...others] = result.lines;
-  return { ...result, lines: [`${first} (column ${Math.min(error.column, line.length) + 1})`, ...others] };
+  return {
+    ...result,
+    lines: [`${first} (column ${Math.min(error.column, line.length) + 1})`, ...others],
+  };
 }
 
-/** Removes `-w FORMAT` (as in etcdctl), and returns the other words and the format. Throws a UsageError. */
+/**
+ * Removes `-w FORMAT` (as in etcdctl), and returns the other words and the format. Throws a
+ * UsageError.
+ */
 function extractOutputFormatFlag(
   words: readonly CommandLineWord[],
   { output }: Pick<CommandContext, 'output'>,
 ): { readonly words: readonly CommandLineWord[]; readonly format: OutputFormat } {
-  const at = words.findIndex(({ text, quoted }) => !quoted && (text === '-w' || text === '--write-out'));
+  const at = words.findIndex(
+    ({ text, quoted }) => !quoted && (text === '-w' || text === '--write-out'),
+  );
   const end = words.findIndex(({ text, quoted }) => !quoted && text === '--');
   const format = words[at + 1];
   if (at < 0 || (end >= 0 && end < at)) return { words, format: output?.format() ?? 'simple' };

@@ -1,4 +1,6 @@
-/** `sh`: runs commands from one line (-c), from a pipe, or from an interactive shell on a terminal. */
+/**
+ * `sh`: runs commands from one line (-c), from a pipe, or from an interactive shell on a terminal.
+ */
 
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
@@ -18,10 +20,16 @@ import { shellHistoryPath } from '../terminal/settings-file.ts';
 import { readLines } from '../terminal/standard-input.ts';
 import { runShellLine } from './run-line.ts';
 
-export async function runClusterShellCommand(invocation: CliCommandInvocation<'sh'>): Promise<number> {
+export async function runClusterShellCommand(
+  invocation: CliCommandInvocation<'sh'>,
+): Promise<number> {
   const { io, globals, flags } = invocation;
   const lines = flags.command;
-  const interactive = lines.length === 0 && io.input.isTTY === true && io.out.isTTY === true && io.env['TERM'] !== 'dumb';
+  const interactive =
+    lines.length === 0 &&
+    io.input.isTTY === true &&
+    io.out.isTTY === true &&
+    io.env['TERM'] !== 'dumb';
   const driver = await io.open(globals, { watch: interactive });
   try {
     await driver.refresh(1_000);
@@ -33,8 +41,11 @@ export async function runClusterShellCommand(invocation: CliCommandInvocation<'s
     }
     const before = new Set(driver.status().faults.map(({ id }) => id));
     const exit = await runScript(invocation, driver, lines);
-    const left = driver.status().faults.filter(({ id, until }) => until === null && !before.has(id));
-    if (left.length > 0 && !globals.quiet) io.err.write(`${escapeForTerminal(activeFaultsNotice(left, globals.clusterFlags))}\n`);
+    const left = driver
+      .status()
+      .faults.filter(({ id, until }) => until === null && !before.has(id));
+    if (left.length > 0 && !globals.quiet)
+      io.err.write(`${escapeForTerminal(activeFaultsNotice(left, globals.clusterFlags))}\n`);
     return exit;
   } finally {
     await driver.close();
@@ -49,7 +60,10 @@ function activeFaultsNotice(faults: readonly ActiveFault[], flags: TypedFlags): 
     : `faults ${listed} stay active. To end all: ${formatLine('argv', 'fault heal', [], flags)}`;
 }
 
-/** Runs the `given` lines, or reads standard input. Resolves with the exit code of the first that failed. */
+/**
+ * Runs the `given` lines, or reads standard input. Resolves with the exit code of the first that
+ * failed.
+ */
 async function runScript(
   { io, globals }: CliCommandInvocation<'sh'>,
   driver: ClusterDriver,
@@ -78,7 +92,11 @@ async function runScript(
       journal = updateJournal(journal, labelOfLine(line), result);
       lastFailure = toLastFailure(line, result, Date.now()) ?? lastFailure;
       if (result.lines.length === 0 && result.json === null) continue;
-      const code = await printCommandResult(io, globals, withFinalNewline(withFullWidthAdvice(result, line)));
+      const code = await printCommandResult(
+        io,
+        globals,
+        withFinalNewline(withFullWidthAdvice(result, line)),
+      );
       if (exit === 0) exit = code;
     }
     return interrupt.signal.aborted && exit === 0 ? 1 : exit;
@@ -87,7 +105,10 @@ async function runScript(
   }
 }
 
-/** Ends a text value with a newline, so that the next output begins on its own line. Binary values are not changed. */
+/**
+ * Ends a text value with a newline, so that the next output begins on its own line. Binary values
+ * are not changed.
+ */
 function withFinalNewline(result: CommandResult): CommandResult {
   const { raw = '' } = result;
   if (raw === '' || raw.endsWith('\n') || isNonUtf8ByteText(raw)) return result;

@@ -1,10 +1,18 @@
-/** The interactive shell: prompt, line editor, completion, history and results. It redraws only the line of the prompt. */
+/**
+ * The interactive shell: prompt, line editor, completion, history and results. It redraws only the
+ * line of the prompt.
+ */
 
 import stringWidth from 'string-width';
 import { escapeForTerminal } from '../../base/safe.ts';
 import { wrapWithHangingIndent } from '../../base/text/cell-width.ts';
 import { type ClusterDriver, isMembershipChangeAction } from '../cluster/driver.ts';
-import type { CommandContext, CommandResult, OutputFormatSetting, PartialCommandResult } from '../commands/command.ts';
+import type {
+  CommandContext,
+  CommandResult,
+  OutputFormatSetting,
+  PartialCommandResult,
+} from '../commands/command.ts';
 import { toLastFailure } from '../commands/failure.ts';
 import { withFullWidthAdvice } from '../commands/full-width.ts';
 import type { PreparedCommand } from '../commands/gate.ts';
@@ -17,7 +25,12 @@ import type { LastFailure } from '../explain/explanation-context.ts';
 import { editInExternalEditor } from '../terminal/external-editor.ts';
 import type { CliIo, GlobalCliOptions } from '../terminal/io.ts';
 import { styleDimText } from '../terminal/print.ts';
-import { completeCommandLine, completedWord, remainingArgumentsHint, suggestFromHistory } from './completion.ts';
+import {
+  completeCommandLine,
+  completedWord,
+  remainingArgumentsHint,
+  suggestFromHistory,
+} from './completion.ts';
 import { NO_PARENT_SHELL_MESSAGE, suspendProcessGroup } from './job-control.ts';
 import {
   applyLineEditorInput,
@@ -52,7 +65,10 @@ export interface ObservedCommand {
 }
 
 export interface InteractiveShellOptions extends Pick<CommandContext, 'readOnlyReason'> {
-  /** Screen-reader mode of the shell: no inline suggestions, and typed text is appended instead of redrawing the line. */
+  /**
+   * Screen-reader mode of the shell: no inline suggestions, and typed text is appended instead of
+   * redrawing the line.
+   */
   readonly spoken?: boolean;
   /** Answers a line that is not a command of the shell. Null leaves it to the shell. */
   readonly answerLine?: (line: string) => readonly string[] | null;
@@ -110,8 +126,12 @@ export class ShellSession {
     input.once('end', onEnd);
     process.once('SIGTERM', onSignal).once('SIGHUP', onSignal);
     this.#setRawMode(true);
-    const ends = this.#driver.ownsNodes?.() ? 'stops the nodes' : 'heals the faults that were set here';
-    this.#write(`${styleDimText(`help lists all commands. Ctrl-D quits and ${ends}.`, this.#color)}\n`);
+    const ends = this.#driver.ownsNodes?.()
+      ? 'stops the nodes'
+      : 'heals the faults that were set here';
+    this.#write(
+      `${styleDimText(`help lists all commands. Ctrl-D quits and ${ends}.`, this.#color)}\n`,
+    );
     this.#open = true;
     this.#flushPending();
     this.#draw();
@@ -129,7 +149,10 @@ export class ShellSession {
     }
   }
 
-  /** Prints a line above the shell's prompt. While a command runs or a question is open, the line is printed afterwards. */
+  /**
+   * Prints a line above the shell's prompt. While a command runs or a question is open, the line is
+   * printed afterwards.
+   */
   announce(text: string): void {
     if (!this.#open || this.#running !== null || this.#answer !== null) {
       if (this.#pendingLines.length < MAX_PENDING_LINES) this.#pendingLines.push(text);
@@ -140,7 +163,8 @@ export class ShellSession {
   }
 
   #flushPending(): void {
-    for (const text of this.#pendingLines.splice(0)) this.#write(`\r\x1b[K${escapeForTerminal(text)}\n`);
+    for (const text of this.#pendingLines.splice(0))
+      this.#write(`\r\x1b[K${escapeForTerminal(text)}\n`);
   }
 
   #setRawMode(on: boolean): void {
@@ -164,7 +188,11 @@ export class ShellSession {
 
   #edit(key: LineEditorInputEvent): void {
     const before = this.#line;
-    const { state, effect } = applyLineEditorInput(this.#acceptSuggestion(key) ?? before, key, this.#history.lines);
+    const { state, effect } = applyLineEditorInput(
+      this.#acceptSuggestion(key) ?? before,
+      key,
+      this.#history.lines,
+    );
     this.#line = state;
     if (effect === 'submit') void this.#submit();
     else if (effect === 'complete') void this.#complete();
@@ -178,21 +206,31 @@ export class ShellSession {
   }
 
   #listCommands(): void {
-    for (const row of listCommands(this.#line.text, MAX_PENDING_LINES)) this.#write(`\r\x1b[K${escapeForTerminal(row)}\n`);
+    for (const row of listCommands(this.#line.text, MAX_PENDING_LINES))
+      this.#write(`\r\x1b[K${escapeForTerminal(row)}\n`);
   }
 
-  /** For screen readers: appends typed text without redrawing the line. False if the line must be redrawn. */
+  /**
+   * For screen readers: appends typed text without redrawing the line. False if the line must be
+   * redrawn.
+   */
   #echo(before: LineEditorState): boolean {
     const { text, cursor } = this.#line;
     const added = text.slice(before.text.length);
-    const isAtEnd = before.cursor === before.text.length && cursor === text.length && text.startsWith(before.text);
+    const isAtEnd =
+      before.cursor === before.text.length &&
+      cursor === text.length &&
+      text.startsWith(before.text);
     if (!this.#spoken || added === '' || !isAtEnd || before.search !== null) return false;
     if (stringWidth(this.#shownPrompt + escapeForTerminal(text)) >= this.#columns()) return false;
     this.#write(escapeForTerminal(added));
     return true;
   }
 
-  /** Accepts the dimmed suggestion on the right arrow or End at the end of the line; otherwise returns null. */
+  /**
+   * Accepts the dimmed suggestion on the right arrow or End at the end of the line; otherwise
+   * returns null.
+   */
   #acceptSuggestion(key: LineEditorInputEvent): LineEditorState | null {
     const { text, cursor, search } = this.#line;
     const takes = key.type === 'key' && ['right', 'ctrl-f', 'end', 'ctrl-e'].includes(key.name);
@@ -224,7 +262,8 @@ export class ShellSession {
       if (word === 'quit' || word === 'exit') return this.#ended.resolve(0);
       const answer = this.#answerLine?.(word) ?? null;
       if (word === 'clear') this.#write('\x1b[H\x1b[2J');
-      else if (answer !== null) this.#write(answer.map((line) => `${escapeForTerminal(line)}\n`).join(''));
+      else if (answer !== null)
+        this.#write(answer.map((line) => `${escapeForTerminal(line)}\n`).join(''));
       else if (!(await this.#execute(text)) && i < commands.length - 1) {
         this.#write(`${describeSkipped(commands.length - i - 1)}\n`);
         break;
@@ -252,7 +291,8 @@ export class ShellSession {
         marked: [],
         cursor: null,
         signal: controller.signal,
-        emit: ({ lines }: PartialCommandResult) => this.#write(lines.map((line) => `${escapeForTerminal(line)}\n`).join('')),
+        emit: ({ lines }: PartialCommandResult) =>
+          this.#write(lines.map((line) => `${escapeForTerminal(line)}\n`).join('')),
         confirm: (lines: readonly string[], consequence: ActionConsequence) => {
           this.#write(lines.map((line) => `${escapeForTerminal(line)}\n`).join(''));
           return this.#confirm(consequence);
@@ -276,7 +316,12 @@ export class ShellSession {
         this.#write('nothing was done\n');
         return false;
       }
-      if (action !== null && isMembershipChangeAction(action) && question === null && consequence !== null)
+      if (
+        action !== null &&
+        isMembershipChangeAction(action) &&
+        question === null &&
+        consequence !== null
+      )
         this.#write(`${escapeForTerminal(consequence.text)}\n`);
       const result = await run();
       observed?.onResult(prepared.command, result);
@@ -316,7 +361,9 @@ export class ShellSession {
           const added = edited.slice(typed.length);
           const deleted = typed.slice(edited.length);
           typed = edited;
-          return this.#write('\b \b'.repeat(stringWidth(escapeForTerminal(deleted))) + escapeForTerminal(added));
+          return this.#write(
+            '\b \b'.repeat(stringWidth(escapeForTerminal(deleted))) + escapeForTerminal(added),
+          );
         }
         this.#answer = null;
         this.#write('\n');
@@ -327,13 +374,16 @@ export class ShellSession {
 
   #show(result: CommandResult): void {
     const cells = this.#columns();
-    // Whether to wrap a result line between words. Lines with a word wider than the screen are wrapped by the terminal, so that
-    // the word can be copied whole.
+    // Whether to wrap a result line between words. Lines with a word wider than the screen are
+    // wrapped by the terminal, so that the word can be copied whole.
     const breaks = (line: string): boolean =>
       result.prose === true && line.split(' ').every((word) => stringWidth(word) <= cells);
-    const lines = formatForTerminal(result).flatMap((line) => (breaks(line) ? wrapWithHangingIndent(line, cells, '') : [line]));
+    const lines = formatForTerminal(result).flatMap((line) =>
+      breaks(line) ? wrapWithHangingIndent(line, cells, '') : [line],
+    );
     for (const line of lines) this.#write(`${line}\n`);
-    if (result.trailer !== undefined) this.#write(styleDimText(`${escapeForTerminal(result.trailer)}\n`, this.#color));
+    if (result.trailer !== undefined)
+      this.#write(styleDimText(`${escapeForTerminal(result.trailer)}\n`, this.#color));
   }
 
   async #complete(): Promise<void> {
@@ -349,7 +399,8 @@ export class ShellSession {
       this.#endLine('');
       const words = found.candidates.map((candidate) => candidate.text);
       const isPart = found.candidates.some(({ isOneOfMore }) => isOneOfMore);
-      for (const row of arrangeWordsInColumns(words, this.#columns(), 8, isPart)) this.#write(`${row}\n`);
+      for (const row of arrangeWordsInColumns(words, this.#columns(), 8, isPart))
+        this.#write(`${row}\n`);
     } else {
       const hint = remainingArgumentsHint(text);
       if (hint !== '') {
@@ -367,11 +418,14 @@ export class ShellSession {
   #onStatus(): void {
     // The shell's prompt is not redrawn in screen-reader mode: each new prompt would be read aloud.
     if (this.#spoken) return;
-    if (this.#running === null && this.#answer === null && this.#prompt() !== this.#shownPrompt) this.#draw();
+    if (this.#running === null && this.#answer === null && this.#prompt() !== this.#shownPrompt)
+      this.#draw();
   }
 
   #prompt(): string {
-    return this.#line.search === null ? formatClusterPrompt(this.#driver.status()) : formatHistorySearchPrompt(this.#line.search);
+    return this.#line.search === null
+      ? formatClusterPrompt(this.#driver.status())
+      : formatHistorySearchPrompt(this.#line.search);
   }
 
   #draw(): void {
@@ -383,13 +437,23 @@ export class ShellSession {
     const left = cells - stringWidth(shown);
     const offers = !this.#spoken && search === null && cursor === text.length;
     const grey = offers
-      ? formatInlineSuggestion(text, suggestFromHistory(text, this.#history.lines), remainingArgumentsHint(text), left)
+      ? formatInlineSuggestion(
+          text,
+          suggestFromHistory(text, this.#history.lines),
+          remainingArgumentsHint(text),
+          left,
+        )
       : '';
     const ghost = fitLineAroundCursor(grey, 0, left).shown;
-    this.#write(`\r\x1b[K${this.#shownPrompt}${shown}${styleDimText(ghost, this.#color)}\r\x1b[${promptCells + cursorCell}C`);
+    this.#write(
+      `\r\x1b[K${this.#shownPrompt}${shown}${styleDimText(ghost, this.#color)}\r\x1b[${promptCells + cursorCell}C`,
+    );
   }
 
-  /** Redraws the shell's command line without its inline suggestion, and moves the cursor to the next line. */
+  /**
+   * Redraws the shell's command line without its inline suggestion, and moves the cursor to the
+   * next line.
+   */
   #endLine(mark: string): void {
     const prompt = this.#prompt();
     const { shown } = fitLineAroundCursor(
@@ -414,7 +478,8 @@ export class ShellSession {
     this.#setRawMode(false);
     void suspendProcessGroup().then((wasStopped) => {
       this.#setRawMode(true);
-      if (!wasStopped) this.#write(`\r\x1b[K${styleDimText(NO_PARENT_SHELL_MESSAGE, this.#color)}\n`);
+      if (!wasStopped)
+        this.#write(`\r\x1b[K${styleDimText(NO_PARENT_SHELL_MESSAGE, this.#color)}\n`);
       this.#draw();
     });
   }

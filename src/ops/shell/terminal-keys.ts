@@ -2,10 +2,15 @@
 import { emitKeypressEvents, type Key } from 'node:readline';
 import type { LineEditorInputEvent } from './line-editor.ts';
 
-/** Maximum length of text that is pasted into the terminal, in UTF-16 units; the rest is discarded. */
+/**
+ * Maximum length of text that is pasted into the terminal, in UTF-16 units; the rest is discarded.
+ */
 const MAX_PASTE_UNITS = 4_194_304;
 
-export function listenForTerminalKeys(input: NodeJS.ReadableStream, onInput: (key: LineEditorInputEvent) => void): () => void {
+export function listenForTerminalKeys(
+  input: NodeJS.ReadableStream,
+  onInput: (key: LineEditorInputEvent) => void,
+): () => void {
   let paste: string[] | null = null;
   const onKeypress = (text: string | undefined, key: Key): void => {
     if (key.name === 'paste-start') {
@@ -32,5 +37,7 @@ function toLineEditorInput(
   if (name === 'enter') return { type: 'key', name: 'ctrl-j' };
   if (name === 'escape') return { type: 'key', name };
   if (ctrl || meta) return { type: 'key', name: `${ctrl ? 'ctrl' : 'alt'}-${name}` };
-  return text === undefined || /\p{Cc}/u.test(text) ? { type: 'key', name } : { type: 'text', text };
+  return text === undefined || /\p{Cc}/u.test(text)
+    ? { type: 'key', name }
+    : { type: 'text', text };
 }

@@ -1,4 +1,7 @@
-/** Asks the user to confirm an action of a command. Without a terminal, most actions run without a question. */
+/**
+ * Asks the user to confirm an action of a command. Without a terminal, most actions run without a
+ * question.
+ */
 
 import { createInterface } from 'node:readline';
 import { escapeForTerminal } from '../../base/safe.ts';
@@ -11,7 +14,11 @@ export function canPromptUser(io: CliIo): boolean {
 }
 
 /** Null if the input ends or `signal` aborts. */
-export function promptForLine(io: CliIo, question: string, signal?: AbortSignal): Promise<string | null> {
+export function promptForLine(
+  io: CliIo,
+  question: string,
+  signal?: AbortSignal,
+): Promise<string | null> {
   io.err.write(escapeForTerminal(question));
   const lines = createInterface({ input: io.input, terminal: false, ...(signal && { signal }) });
   return new Promise((resolve) => {
@@ -27,7 +34,10 @@ export function promptForLine(io: CliIo, question: string, signal?: AbortSignal)
   });
 }
 
-/** At level 2 the user must type `name`. A command that handles Ctrl-C passes its `signal`, which declines. */
+/**
+ * At level 2 the user must type `name`. A command that handles Ctrl-C passes its `signal`, which
+ * declines.
+ */
 export async function confirm(
   io: CliIo,
   { level, text, details = [] }: ActionConsequence,
@@ -36,12 +46,22 @@ export async function confirm(
 ): Promise<boolean> {
   if (signal?.aborted) return false;
   for (const line of details) io.err.write(`${escapeForTerminal(line)}\n`);
-  if (level === 2) return (await promptForLine(io, `${text}. Type ${name} to confirm: `, signal))?.trim() === name;
-  return /^y(es)?$/i.test((await promptForLine(io, `${text}. Continue? y/N `, signal))?.trim() ?? '');
+  if (level === 2)
+    return (await promptForLine(io, `${text}. Type ${name} to confirm: `, signal))?.trim() === name;
+  return /^y(es)?$/i.test(
+    (await promptForLine(io, `${text}. Continue? y/N `, signal))?.trim() ?? '',
+  );
 }
 
-/** Confirms the loss of a cluster's data by `--yes` or by the typed name. Throws a UsageError without either a terminal or `--yes`. */
-export async function confirmLoss({ io, globals }: CliCommandInvocation, text: string, name: string): Promise<boolean> {
+/**
+ * Confirms the loss of a cluster's data by `--yes` or by the typed name. Throws a UsageError
+ * without either a terminal or `--yes`.
+ */
+export async function confirmLoss(
+  { io, globals }: CliCommandInvocation,
+  text: string,
+  name: string,
+): Promise<boolean> {
   if (globals.yes) return true;
   if (!canPromptUser(io)) throw new UsageError(text, { next: 'add --yes to confirm' });
   const isConfirmed = await confirm(io, { level: 2, text }, name);

@@ -1,4 +1,7 @@
-/** Selects an etcd cluster and its login. Options take precedence over etcdctl's environment variables. */
+/**
+ * Selects an etcd cluster and its login. Options take precedence over etcdctl's environment
+ * variables.
+ */
 import { readFile } from 'node:fs/promises';
 import { errorMessageOf } from '../../base/cluster-error.ts';
 import { editedText } from '../../base/text/edited-text.ts';
@@ -23,9 +26,13 @@ export const isEtcdUrl = (url: string): boolean => /^https?:\/\//.test(url);
 
 const HOST_AND_PORT = /^(?:[\w.-]+|\[[\da-f:.]+\]):\d+(?:[, ]|$)/i;
 
-export const isClusterUrl = (word: string): boolean => /^(?:wss?|https?):\/\//.test(word) || HOST_AND_PORT.test(word);
+export const isClusterUrl = (word: string): boolean =>
+  /^(?:wss?|https?):\/\//.test(word) || HOST_AND_PORT.test(word);
 
-/** Splits words into the URLs of nodes. One word may hold several, separated by commas, as in `$ETCDCTL_ENDPOINTS`. */
+/**
+ * Splits words into the URLs of nodes. One word may hold several, separated by commas, as in
+ * `$ETCDCTL_ENDPOINTS`.
+ */
 export function parseUrlList(words: readonly string[]): readonly string[] {
   return words.flatMap(splitTypedList).filter((url) => url !== '');
 }
@@ -35,26 +42,40 @@ export function readEtcdEndpoints(env: Environment): readonly string[] {
   return parseUrlList([env['ETCDCTL_ENDPOINTS'] || '127.0.0.1:2379']);
 }
 
-export function skipsTlsVerification(options: EtcdLoginOptions | undefined, env: Environment): boolean {
-  return options?.skipsVerification === true || /^(?:1|t|true)$/i.test(env['ETCDCTL_INSECURE_SKIP_TLS_VERIFY'] ?? '');
+export function skipsTlsVerification(
+  options: EtcdLoginOptions | undefined,
+  env: Environment,
+): boolean {
+  return (
+    options?.skipsVerification === true ||
+    /^(?:1|t|true)$/i.test(env['ETCDCTL_INSECURE_SKIP_TLS_VERIFY'] ?? '')
+  );
 }
 
-/** Completes `host:port` as etcdctl does: with TLS if an option for TLS is given. Throws a UsageError for an unusable URL. */
+/**
+ * Completes `host:port` as etcdctl does: with TLS if an option for TLS is given. Throws a
+ * UsageError for an unusable URL.
+ */
 export function completeEtcdUrls(
   urls: readonly string[],
   { caFile, etcd }: { readonly caFile: string | null; readonly etcd?: EtcdLoginOptions },
   env: Environment,
 ): readonly string[] {
   const hasTls =
-    Boolean(caFile ?? etcd?.certFile ?? (env['ETCDCTL_CACERT'] || env['ETCDCTL_CERT'])) || skipsTlsVerification(etcd, env);
+    Boolean(caFile ?? etcd?.certFile ?? (env['ETCDCTL_CACERT'] || env['ETCDCTL_CERT'])) ||
+    skipsTlsVerification(etcd, env);
   return urls.map((given) => {
     if (/^wss?:/.test(given)) return given;
     // The URL is not quoted, since it holds a password.
     if (given.includes('@'))
-      throw new UsageError('an etcd URL cannot contain a user or password', { next: 'give --user NAME --password-file FILE' });
+      throw new UsageError('an etcd URL cannot contain a user or password', {
+        next: 'give --user NAME --password-file FILE',
+      });
     const url = HOST_AND_PORT.test(given) ? `${hasTls ? 'https' : 'http'}://${given}` : given;
     if (isEtcdUrl(url) && URL.canParse(url)) return url;
-    throw new UsageError(`${given} is not an endpoint`, { next: 'write HOST:PORT, http://HOST:PORT or https://HOST:PORT' });
+    throw new UsageError(`${given} is not an endpoint`, {
+      next: 'write HOST:PORT, http://HOST:PORT or https://HOST:PORT',
+    });
   });
 }
 
@@ -70,13 +91,29 @@ export async function readEtcdCredentials(
     readPem(options?.keyFile ?? env['ETCDCTL_KEY'] ?? null, '--key'),
   ]);
   if ((cert === null) !== (key === null))
-    throw new UsageError(`${cert === null ? '--key' : '--cert'} needs ${cert === null ? '--cert' : '--key'}`, {
-      next: 'a client certificate needs both files: --cert FILE --key FILE',
-    });
-  const secret = password ?? (await readPassword(options?.passwordFile ?? null)) ?? env['ETCDCTL_PASSWORD'] ?? null;
+    throw new UsageError(
+      `${cert === null ? '--key' : '--cert'} needs ${cert === null ? '--cert' : '--key'}`,
+      {
+        next: 'a client certificate needs both files: --cert FILE --key FILE',
+      },
+    );
+  const secret =
+    password ??
+    (await readPassword(options?.passwordFile ?? null)) ??
+    env['ETCDCTL_PASSWORD'] ??
+    null;
   if (user !== null && secret === null)
-    throw new UsageError(`the password of ${user} is missing`, { next: 'give --password-file FILE, or set ETCDCTL_PASSWORD' });
-  return { ca, cert, key, user, password: secret, ...(skipsTlsVerification(options, env) && { skipsVerification: true }) };
+    throw new UsageError(`the password of ${user} is missing`, {
+      next: 'give --password-file FILE, or set ETCDCTL_PASSWORD',
+    });
+  return {
+    ca,
+    cert,
+    key,
+    user,
+    password: secret,
+    ...(skipsTlsVerification(options, env) && { skipsVerification: true }),
+  };
 }
 
 function splitUser(text: string | null): readonly [string | null, string | null] {
@@ -89,7 +126,9 @@ async function readPem(path: string | null, option: string): Promise<string | nu
   if (path === null || path === '') return null;
   const text = await readText(path, option);
   if (text.includes('-----BEGIN ')) return text;
-  throw new UsageError(`${path} is not a PEM file`, { next: `${option} takes a file with -----BEGIN …-----` });
+  throw new UsageError(`${path} is not a PEM file`, {
+    next: `${option} takes a file with -----BEGIN …-----`,
+  });
 }
 
 async function readPassword(path: string | null): Promise<string | null> {

@@ -1,4 +1,7 @@
-/** Edits a text in `$VISUAL`, `$EDITOR` or vi (Notepad on Windows), in that order. The caller releases the terminal meanwhile. */
+/**
+ * Edits a text in `$VISUAL`, `$EDITOR` or vi (Notepad on Windows), in that order. The caller
+ * releases the terminal meanwhile.
+ */
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,11 +15,18 @@ import { POSIX_SHELL } from '../../base/platform.ts';
 import type { EditorOutcome } from '../commands/keys/value-edit.ts';
 
 const NOT_FOUND = 127;
-/** An editor that returns sooner than a person could close it has probably opened a window and not waited for it. */
+/**
+ * An editor that returns sooner than a person could close it has probably opened a window and not
+ * waited for it.
+ */
 const AT_ONCE_MS = 1_500;
 
 /** Never rejects. The file is private, and is deleted afterwards: values may be secrets. */
-export async function editInExternalEditor(text: string, env: NodeJS.ProcessEnv, signal?: AbortSignal): Promise<EditorOutcome> {
+export async function editInExternalEditor(
+  text: string,
+  env: NodeJS.ProcessEnv,
+  signal?: AbortSignal,
+): Promise<EditorOutcome> {
   const editor = env['VISUAL'] || env['EDITOR'] || (POSIX_SHELL === null ? 'notepad' : 'vi');
   // Ctrl-C in the editor reaches the whole process group.
   const ignore = (): void => {};
@@ -34,11 +44,17 @@ export async function editInExternalEditor(text: string, env: NodeJS.ProcessEnv,
         ? spawn(`${editor} "${file}"`, { ...options, shell: true })
         : spawn(POSIX_SHELL, ['-c', `${editor} "$@"`, 'sh', file], options);
     const [code, killedBy] = await once(child, 'exit');
-    if (code === NOT_FOUND) return { problem: `The editor "${editor}" was not found: set VISUAL or EDITOR.` };
-    if (code !== 0) return { problem: `The editor "${editor}" ended with ${killedBy ?? `exit code ${code}`}.` };
-    const edited = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(await readFile(file));
+    if (code === NOT_FOUND)
+      return { problem: `The editor "${editor}" was not found: set VISUAL or EDITOR.` };
+    if (code !== 0)
+      return { problem: `The editor "${editor}" ended with ${killedBy ?? `exit code ${code}`}.` };
+    const edited = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(
+      await readFile(file),
+    );
     if (edited === text && performance.now() - startedAt < AT_ONCE_MS)
-      return { problem: 'The editor returned at once. If it opens a window, add --wait to VISUAL.' };
+      return {
+        problem: 'The editor returned at once. If it opens a window, add --wait to VISUAL.',
+      };
     // Editors end the last line, which must not change a value without a final newline.
     return { text: text.endsWith('\n') ? edited : edited.replace(/\r?\n$/, '') };
   } catch (error) {

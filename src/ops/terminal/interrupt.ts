@@ -1,15 +1,24 @@
 import { constants } from 'node:os';
 
-/** Handles Ctrl-C during a command: the first one cancels it, so that it can report what is known; the second one kills it. */
+/**
+ * Handles Ctrl-C during a command: the first one cancels it, so that it can report what is known;
+ * the second one kills it.
+ */
 export interface InterruptHandler {
   readonly signal: AbortSignal;
-  /** Resolves with the first signal (SIGINT, SIGTERM or SIGHUP) that this process receives while the command runs. */
+  /**
+   * Resolves with the first signal (SIGINT, SIGTERM or SIGHUP) that this process receives while the
+   * command runs.
+   */
   readonly interrupted: Promise<NodeJS.Signals>;
   readonly done: () => void;
 }
 
 const SIGNALS: readonly NodeJS.Signals[] = ['SIGINT', 'SIGTERM', 'SIGHUP'];
-/** A parent such as `timeout` signals both this process and its group, so one interruption can arrive twice. */
+/**
+ * A parent such as `timeout` signals both this process and its group, so one interruption can
+ * arrive twice.
+ */
 const DUPLICATE_WINDOW_MS = 200;
 
 export function installInterruptHandler(): InterruptHandler {
@@ -30,7 +39,10 @@ export function installInterruptHandler(): InterruptHandler {
   return { signal: controller.signal, interrupted, done };
 }
 
-/** For work that cannot be cancelled halfway: a signal still ends the process at once, but `explain` runs first. */
+/**
+ * For work that cannot be cancelled halfway: a signal still ends the process at once, but `explain`
+ * runs first.
+ */
 export function explainOnInterrupt(explain: () => void): Disposable {
   const { done, interrupted } = installInterruptHandler();
   void interrupted.then((signal) => {

@@ -14,7 +14,10 @@ export interface TextSink {
   readonly rows?: number;
 }
 
-/** Selects a local cluster by name, one on several machines by its `init` folder, or any by its URLs. */
+/**
+ * Selects a local cluster by name, one on several machines by its `init` folder, or any by its
+ * URLs.
+ */
 export interface ClusterTarget {
   readonly home: string | null;
   readonly cluster: string;
@@ -33,7 +36,10 @@ export interface CliDriverOptions {
   readonly isReadOnly?: boolean;
   /** Whether the folder of `init` opens its cluster even if no node answers. Default false. */
   readonly mayBeSilent?: boolean;
-  /** The node whose own data the command reads, even if a restore or a recovery has replaced its cluster. */
+  /**
+   * The node whose own data the command reads, even if a restore or a recovery has replaced its
+   * cluster.
+   */
   readonly readsNode?: string | undefined;
 }
 
@@ -53,7 +59,10 @@ export interface GlobalCliOptions extends ClusterTarget {
   readonly color: boolean;
   readonly quiet: boolean;
   readonly yes: boolean;
-  /** The error of a preferences file that may select a cluster but cannot be read; null if there is none. */
+  /**
+   * The error of a preferences file that may select a cluster but cannot be read; null if there is
+   * none.
+   */
   readonly unclear?: string | null;
 }
 
@@ -84,35 +93,60 @@ export function createProcessIo(): CliIo {
   };
 }
 
-/** Opens the cluster that a command acts on, behind a write gate, which refuses changes to read-only clusters. */
-async function openTarget(target: ClusterTarget, options: CliDriverOptions): Promise<ClusterDriver> {
+/**
+ * Opens the cluster that a command acts on, behind a write gate, which refuses changes to read-only
+ * clusters.
+ */
+async function openTarget(
+  target: ClusterTarget,
+  options: CliDriverOptions,
+): Promise<ClusterDriver> {
   const { protectWrites, findPinnedLocalName } = await import('./write-access.ts');
-  const name = target.urls.some(isEtcdUrl) ? await findPinnedLocalName(process.env, target.home, target.urls) : undefined;
+  const name = target.urls.some(isEtcdUrl)
+    ? await findPinnedLocalName(process.env, target.home, target.urls)
+    : undefined;
   const driver = await openUnprotected(target, options);
   return protectWrites(driver, { env: process.env, isOpen: options.isReadOnly !== true, name });
 }
 
-async function openUnprotected(target: ClusterTarget, options: CliDriverOptions): Promise<ClusterDriver> {
+async function openUnprotected(
+  target: ClusterTarget,
+  options: CliDriverOptions,
+): Promise<ClusterDriver> {
   if (target.urls.some(isEtcdUrl)) return openEtcdUrls(target, options);
   const { connectByFolder, connectByUrls } = await import('../cluster/open-driver.ts');
   const { mayBeSilent, readsNode, watch } = options;
   if (target.urls.length > 0) {
     const { UsageError } = await import('../../base/usage-error.ts');
     if (target.tokenFile === null)
-      throw new UsageError('a token is required to connect by URL', { next: 'add --token-file FILE' });
+      throw new UsageError('a token is required to connect by URL', {
+        next: 'add --token-file FILE',
+      });
     const caFile = target.caFile === null ? {} : { caFile: target.caFile };
     return connectByUrls(target.urls, target.tokenFile, { watch, readsNode, ...caFile });
   }
-  if (isPath(target.cluster)) return connectByFolder(target.cluster, { watch, mayBeSilent, readsNode });
+  if (isPath(target.cluster))
+    return connectByFolder(target.cluster, { watch, mayBeSilent, readsNode });
   const home = target.home === null ? {} : { home: target.home };
   const { isInNodeFolder } = await import('../cluster/files/find-cluster.ts');
-  if (options.ownsNodes !== true && target.named?.cluster === null && isInNodeFolder({ ...home, name: target.cluster }))
+  if (
+    options.ownsNodes !== true &&
+    target.named?.cluster === null &&
+    isInNodeFolder({ ...home, name: target.cluster })
+  )
     return connectByFolder('.', { watch, mayBeSilent, readsNode });
   const { openAnyLocalCluster } = await import('./open-local.ts');
-  return openAnyLocalCluster(target.cluster, { ...home, watch: options.watch, ownsNodes: options.ownsNodes ?? false });
+  return openAnyLocalCluster(target.cluster, {
+    ...home,
+    watch: options.watch,
+    ownsNodes: options.ownsNodes ?? false,
+  });
 }
 
-async function openEtcdUrls({ caFile, etcd, urls }: ClusterTarget, { watch }: CliDriverOptions): Promise<ClusterDriver> {
+async function openEtcdUrls(
+  { caFile, etcd, urls }: ClusterTarget,
+  { watch }: CliDriverOptions,
+): Promise<ClusterDriver> {
   const other = urls.find((url) => !isEtcdUrl(url));
   if (other !== undefined) {
     const { UsageError } = await import('../../base/usage-error.ts');
@@ -121,7 +155,10 @@ async function openEtcdUrls({ caFile, etcd, urls }: ClusterTarget, { watch }: Cl
     });
   }
   const { openEtcdCluster } = await import('../etcd/open-etcd.ts');
-  return openEtcdCluster(urls, { watch, credentials: await readEtcdCredentials(etcd, caFile, process.env) });
+  return openEtcdCluster(urls, {
+    watch,
+    credentials: await readEtcdCredentials(etcd, caFile, process.env),
+  });
 }
 
 export function writeWithBackpressure(sink: TextSink, text: string | Uint8Array): Promise<void> {

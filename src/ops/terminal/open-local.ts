@@ -4,7 +4,10 @@ import { readClusterConfig } from '../cluster/files/directory.ts';
 import { resolveClusterDir } from '../cluster/files/find-cluster.ts';
 import { type OpenLocalClusterOptions, openLocalCluster } from '../cluster/open-driver.ts';
 
-export async function openAnyLocalCluster(name: string, options: OpenLocalClusterOptions): Promise<ClusterDriver> {
+export async function openAnyLocalCluster(
+  name: string,
+  options: OpenLocalClusterOptions,
+): Promise<ClusterDriver> {
   const dir = resolveClusterDir({ name, home: options.home });
   const file = await readClusterConfig(dir);
   if (file?.engine !== 'etcd') return openLocalCluster(name, options);

@@ -1,25 +1,41 @@
-/** Prints the results and errors of commands. With --json, standard output has one JSON document and nothing else. */
+/**
+ * Prints the results and errors of commands. With --json, standard output has one JSON document and
+ * nothing else.
+ */
 
 import { isNonUtf8ByteText, textToBytes } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
 import type { CommandResult, PartialCommandResult } from '../commands/command.ts';
 import { commandResultFromError, ERROR_MARK, isFailedCommandResult } from '../commands/failure.ts';
 import { withFullWidthAdvice } from '../commands/full-width.ts';
-import { formatAsJson, formatForPipe, formatForTerminal, stringifyTerminalSafeJson } from '../commands/render-result.ts';
+import {
+  formatAsJson,
+  formatForPipe,
+  formatForTerminal,
+  stringifyTerminalSafeJson,
+} from '../commands/render-result.ts';
 import { type CliIo, type GlobalCliOptions, writeWithBackpressure } from './io.ts';
 
 type Style = Pick<GlobalCliOptions, 'json' | 'color'>;
 
-export async function printCommandResult(io: CliIo, style: Style, result: CommandResult): Promise<number> {
+export async function printCommandResult(
+  io: CliIo,
+  style: Style,
+  result: CommandResult,
+): Promise<number> {
   // An empty result means that the command printed its lines while it ran.
-  if (result.json === null && result.lines.length === 0 && result.exit === 0) return result.programExit ?? 0;
+  if (result.json === null && result.lines.length === 0 && result.exit === 0)
+    return result.programExit ?? 0;
   if (style.json) await writeWithBackpressure(io.out, formatAsJson(result));
   else if (isFailedCommandResult(result)) printFailure(io, result);
-  else if (io.out.isTTY === true) await writeWithBackpressure(io.out, terminalText(result, style.color));
+  else if (io.out.isTTY === true)
+    await writeWithBackpressure(io.out, terminalText(result, style.color));
   else {
     await writeWithBackpressure(io.out, toOutputBytes(formatForPipe(result)));
-    if (result.raw === '' && result.exit !== 0) io.err.write(`${formatForTerminal(result).join('\n')}\n`);
-    if (result.notice !== undefined) io.err.write(`raftkv-tui: ${escapeForTerminal(result.notice)}\n`);
+    if (result.raw === '' && result.exit !== 0)
+      io.err.write(`${formatForTerminal(result).join('\n')}\n`);
+    if (result.notice !== undefined)
+      io.err.write(`raftkv-tui: ${escapeForTerminal(result.notice)}\n`);
   }
   return result.exit;
 }
@@ -30,30 +46,57 @@ export async function printPartialResult(
   { lines, json, notice, raw }: PartialCommandResult,
 ): Promise<void> {
   const isForPeople = io.out.isTTY === true && !style.json;
-  if (notice !== undefined && !isForPeople && style.quiet !== true) io.err.write(`raftkv-tui: ${escapeForTerminal(notice)}\n`);
-  if (style.json) return json === null ? undefined : writeWithBackpressure(io.out, `${stringifyTerminalSafeJson(json)}\n`);
+  if (notice !== undefined && !isForPeople && style.quiet !== true)
+    io.err.write(`raftkv-tui: ${escapeForTerminal(notice)}\n`);
+  if (style.json)
+    return json === null
+      ? undefined
+      : writeWithBackpressure(io.out, `${stringifyTerminalSafeJson(json)}\n`);
   await writeWithBackpressure(
     io.out,
     isForPeople ? lines.map((line) => `${escapeForTerminal(line)}\n`).join('') : toOutputBytes(raw),
   );
 }
 
-/** Converts a stored value that is not UTF-8 from its text form back to its bytes. Other text stays text. */
+/**
+ * Converts a stored value that is not UTF-8 from its text form back to its bytes. Other text stays
+ * text.
+ */
 function toOutputBytes(text: string): string | Uint8Array {
   return isNonUtf8ByteText(text) ? textToBytes(text) : text;
 }
 
-/** Prints the result of a command that exists only on the command line: lines of text, or with --json a JSON object. */
-export async function printLinesOrJson(io: CliIo, style: Style, lines: readonly string[], json: unknown): Promise<void> {
+/**
+ * Prints the result of a command that exists only on the command line: lines of text, or with
+ * --json a JSON object.
+ */
+export async function printLinesOrJson(
+  io: CliIo,
+  style: Style,
+  lines: readonly string[],
+  json: unknown,
+): Promise<void> {
   await writeWithBackpressure(
     io.out,
-    style.json ? `${stringifyTerminalSafeJson(json)}\n` : lines.map((line) => `${escapeForTerminal(line)}\n`).join(''),
+    style.json
+      ? `${stringifyTerminalSafeJson(json)}\n`
+      : lines.map((line) => `${escapeForTerminal(line)}\n`).join(''),
   );
 }
 
-export async function printCommandError(io: CliIo, style: Style, error: unknown, argv: readonly string[] = []): Promise<number> {
-  if (io.env['RAFTKV_DEBUG'] === '1' && error instanceof Error) io.err.write(`${error.stack ?? error.message}\n`);
-  return printCommandResult(io, style, withFullWidthAdvice(commandResultFromError(error, false), argv));
+export async function printCommandError(
+  io: CliIo,
+  style: Style,
+  error: unknown,
+  argv: readonly string[] = [],
+): Promise<number> {
+  if (io.env['RAFTKV_DEBUG'] === '1' && error instanceof Error)
+    io.err.write(`${error.stack ?? error.message}\n`);
+  return printCommandResult(
+    io,
+    style,
+    withFullWidthAdvice(commandResultFromError(error, false), argv),
+  );
 }
 
 function printFailure(io: CliIo, result: CommandResult): void {
@@ -63,7 +106,10 @@ function printFailure(io: CliIo, result: CommandResult): void {
 }
 
 function terminalText(result: CommandResult, color: boolean): string {
-  const trailer = result.trailer === undefined ? '' : styleDimText(`${escapeForTerminal(result.trailer)}\n`, color);
+  const trailer =
+    result.trailer === undefined
+      ? ''
+      : styleDimText(`${escapeForTerminal(result.trailer)}\n`, color);
   return (
     formatForTerminal(result)
       .map((line) => `${line}\n`)

@@ -1,4 +1,7 @@
-/** Shows the progress of long commands: a bar on a terminal, or a line every few seconds. --json and --quiet hide it. */
+/**
+ * Shows the progress of long commands: a bar on a terminal, or a line every few seconds. --json and
+ * --quiet hide it.
+ */
 
 import { renderProgressBar } from '../../base/text/columns.ts';
 import { formatPreciseTime } from '../../base/text/measured-time.ts';
@@ -10,10 +13,15 @@ const LIVE_MS = 100;
 const PLAIN_MS = 3_000;
 
 export interface ProgressBarState {
-  /** Work that a long command has finished, in the same unit as `total`, which is null if unknown. */
+  /**
+   * Work that a long command has finished, in the same unit as `total`, which is null if unknown.
+   */
   readonly done: number;
   readonly total: number | null;
-  /** The number that a command's progress bar shows, such as records; `noun` names its unit, and begins with a regular plural. */
+  /**
+   * The number that a command's progress bar shows, such as records; `noun` names its unit, and
+   * begins with a regular plural.
+   */
   readonly count: number;
   readonly noun: string;
 }
@@ -52,7 +60,8 @@ export class ProgressBar {
 
   #text({ done, total, count, noun }: ProgressBarState, now: number, first: Sample): string {
     const elapsedMs = now - first.at;
-    const rate = elapsedMs > 0 ? `  ${formatWithCommas(((count - first.count) / elapsedMs) * 1_000)}/s` : '';
+    const rate =
+      elapsedMs > 0 ? `  ${formatWithCommas(((count - first.count) / elapsedMs) * 1_000)}/s` : '';
     const head = `${formatCountWithNoun(count, noun.replace(/s\b/, ''), noun)}${rate}`;
     if (total === null || total <= 0) return `${head}  ${formatPreciseTime(now - this.#startedAt)}`;
     const part = Math.min(1, done / total);

@@ -1,4 +1,7 @@
-/** Reads the user's preferences without the library that writes them, since every command reads them and few change them. */
+/**
+ * Reads the user's preferences without the library that writes them, since every command reads them
+ * and few change them.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
@@ -19,8 +22,8 @@ export interface UserSettings {
   readonly readOnly?: (cluster: string) => boolean;
   readonly keys: ReadonlyMap<string, string>;
   /**
-   * Position (FILE:LINE) and error of a damaged preferences file that may select the cluster or its home; undefined if there is
-   * none. Commands then refuse to guess the cluster.
+   * Position (FILE:LINE) and error of a damaged preferences file that may select the cluster or its
+   * home; undefined if there is none. Commands then refuse to guess the cluster.
    */
   readonly problem?: string;
   /** Says why the file, or its protection of clusters, has no effect. */
@@ -28,26 +31,43 @@ export interface UserSettings {
 }
 
 export const USER_SETTING_SCHEMAS = {
-  theme: { type: 'string', enum: [...THEME_NAMES], summary: `colours of the console: ${THEME_NAMES.join(', ')}` },
+  theme: {
+    type: 'string',
+    enum: [...THEME_NAMES],
+    summary: `colours of the console: ${THEME_NAMES.join(', ')}`,
+  },
   ascii: { type: 'boolean', summary: 'draw with ASCII characters only: true or false' },
-  mouse: { type: 'boolean', summary: 'true (default): clicks select tabs and rows; false: the terminal selects text' },
+  mouse: {
+    type: 'boolean',
+    summary: 'true (default): clicks select tabs and rows; false: the terminal selects text',
+  },
   colon: {
     type: 'string',
     enum: ['optional', 'required'],
-    summary: 'optional (default) or required: commands in the console need their colon, and every key acts at once',
+    summary:
+      'optional (default) or required: commands in the console need their colon, and every key acts at once',
   },
   lang: {
     type: 'string',
     enum: [...LESSON_LANGUAGES],
     summary: 'language of lessons: en or zh (default: as $LC_ALL or $LANG says)',
   },
-  cluster: { type: 'string', pattern: '^[a-z0-9][a-z0-9_-]{0,63}$', summary: 'the default for --cluster' },
+  cluster: {
+    type: 'string',
+    pattern: '^[a-z0-9][a-z0-9_-]{0,63}$',
+    summary: 'the default for --cluster',
+  },
   'read-only': {
     type: 'string',
     pattern: '^[A-Za-z0-9_-][A-Za-z0-9_.-]*(,[A-Za-z0-9_-][A-Za-z0-9_.-]*)*$',
-    summary: 'clusters in which this program changes nothing, separated by commas: the names that status and the console show',
+    summary:
+      'clusters in which this program changes nothing, separated by commas: the names that status and the console show',
   },
-  home: { type: 'string', minLength: 1, summary: 'the default for --home, if $RAFTKV_HOME is not set' },
+  home: {
+    type: 'string',
+    minLength: 1,
+    summary: 'the default for --home, if $RAFTKV_HOME is not set',
+  },
 } as const;
 
 export const CLI_CONFIG_FILE_BASENAME = 'config';
@@ -56,19 +76,29 @@ type Environment = Readonly<Record<string, string | undefined>>;
 
 export function userConfigDir(env: Environment): string {
   const xdg = env['XDG_CONFIG_HOME'];
-  return join(xdg !== undefined && isAbsolute(xdg) ? xdg : join(homedir(), '.config'), 'raftkv-tui');
+  return join(
+    xdg !== undefined && isAbsolute(xdg) ? xdg : join(homedir(), '.config'),
+    'raftkv-tui',
+  );
 }
 
 export function userStateDir(env: Environment): string {
   const xdg = env['XDG_STATE_HOME'];
-  return join(xdg !== undefined && isAbsolute(xdg) ? xdg : join(homedir(), '.local', 'state'), 'raftkv-tui');
+  return join(
+    xdg !== undefined && isAbsolute(xdg) ? xdg : join(homedir(), '.local', 'state'),
+    'raftkv-tui',
+  );
 }
 
 export const shellHistoryPath = (env: Environment): string => join(userStateDir(env), 'history');
 
-export const userSettingsPath = (env: Environment): string => join(userConfigDir(env), `${CLI_CONFIG_FILE_BASENAME}.json`);
+export const userSettingsPath = (env: Environment): string =>
+  join(userConfigDir(env), `${CLI_CONFIG_FILE_BASENAME}.json`);
 
-/** Position (FILE:LINE) and description of the syntax error in a JSON file; null if there is none, or if the file is empty. */
+/**
+ * Position (FILE:LINE) and description of the syntax error in a JSON file; null if there is none,
+ * or if the file is empty.
+ */
 export function findJsonFileProblem(path: string, text: string): string | null {
   const found = text.trim() === '' ? null : findJsonSyntaxProblem(text);
   return found === null ? null : `${path}:${found.line}: ${found.problem}`;
@@ -90,13 +120,16 @@ export function readUserSettings(env: Environment): UserSettings {
   try {
     content = readPreferenceFile(path);
   } catch (error) {
-    return { keys: new Map(), warning: `the preferences are ignored, because ${errorMessageOf(error)}` };
+    return {
+      keys: new Map(),
+      warning: `the preferences are ignored, because ${errorMessageOf(error)}`,
+    };
   }
   const damage = findJsonFileProblem(path, content);
   if (damage !== null || content.trim() === '') {
     const isHarmless = damage === null || !/"(cluster|home)"/.test(content);
-    // A damaged preferences file that contains `read-only` makes all clusters read-only, since the names of the protected ones
-    // are unknown.
+    // A damaged preferences file that contains `read-only` makes all clusters read-only, since the
+    // names of the protected ones are unknown.
     const readOnly = content.includes('"read-only"') ? { readOnly: () => true } : {};
     return { keys: new Map(), ...readOnly, ...(isHarmless ? {} : { problem: damage }) };
   }
@@ -122,11 +155,15 @@ export function readUserSettings(env: Environment): UserSettings {
   const wrong = ['cluster', 'home'].find((name) => found.has(name) && text(name) === undefined);
   return {
     ...defined({ theme, cluster, home, lang }),
-    ...(readOnly === undefined ? {} : { readOnly: (cluster: string) => readOnly.includes(cluster) }),
+    ...(readOnly === undefined
+      ? {}
+      : { readOnly: (cluster: string) => readOnly.includes(cluster) }),
     ...(found.get('mouse') === false ? { mouse: false } : {}),
     ...(text('colon') === 'required' ? { isColonRequired: true } : {}),
     ...(typeof ascii === 'boolean' ? { ascii } : {}),
-    ...(wrong === undefined ? {} : { problem: `${path}:${settingLineNumber(content, wrong)}: ${wrong} must be text` }),
+    ...(wrong === undefined
+      ? {}
+      : { problem: `${path}:${settingLineNumber(content, wrong)}: ${wrong} must be text` }),
     ...(found.get('read-only') === true && {
       warning: `${path}:${settingLineNumber(content, 'read-only')}: read-only takes the names of clusters. Write: "read-only": "${cluster ?? 'default'}"`,
     }),
@@ -138,8 +175,14 @@ export function settingLineNumber(content: string, name: string): number {
   return content.slice(0, Math.max(0, content.indexOf(`"${name}"`))).split('\n').length;
 }
 
-/** Reads the console's key bindings from the preferences. Values that are not strings are ignored. */
+/**
+ * Reads the console's key bindings from the preferences. Values that are not strings are ignored.
+ */
 export function keyBindingsFromSetting(value: unknown): ReadonlyMap<string, string> {
   if (typeof value !== 'object' || value === null) return new Map();
-  return new Map(Object.entries(value).flatMap(([name, keys]) => (typeof keys === 'string' ? [[name, keys] as const] : [])));
+  return new Map(
+    Object.entries(value).flatMap(([name, keys]) =>
+      typeof keys === 'string' ? [[name, keys] as const] : [],
+    ),
+  );
 }

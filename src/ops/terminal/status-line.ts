@@ -1,7 +1,10 @@
 import { escapeForTerminal } from '../../base/safe.ts';
 import type { TextSink } from './io.ts';
 
-/** A command's progress line on standard error: updated in place on a terminal, one line per update elsewhere. */
+/**
+ * A command's progress line on standard error: updated in place on a terminal, one line per update
+ * elsewhere.
+ */
 export class StatusLine {
   readonly #sink: TextSink;
   readonly #quiet: boolean;

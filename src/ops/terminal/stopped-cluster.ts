@@ -7,10 +7,16 @@ import type { CliCommandInvocation } from './io.ts';
 
 /** Whether the nodes are processes of this machine, and none of them runs. */
 export function isStopped(driver: ClusterDriver): boolean {
-  return driver.actionGroups?.includes('process-faults') === true && driver.status().nodes.every(({ state }) => state === 'down');
+  return (
+    driver.actionGroups?.includes('process-faults') === true &&
+    driver.status().nodes.every(({ state }) => state === 'down')
+  );
 }
 
-/** Fails a command on keys at once when no node of the cluster runs, instead of waiting for its deadline. */
+/**
+ * Fails a command on keys at once when no node of the cluster runs, instead of waiting for its
+ * deadline.
+ */
 export function refuseStopped(driver: ClusterDriver): void {
   if (!isStopped(driver)) return;
   const { name, dir } = driver.status();
@@ -21,11 +27,15 @@ export function refuseStopped(driver: ClusterDriver): void {
 }
 
 /** For a long job, which outlasts a restart of the nodes and so does not fail at once. */
-export function warnIfStopped({ globals, io }: Pick<CliCommandInvocation, 'globals' | 'io'>, driver: ClusterDriver): void {
+export function warnIfStopped(
+  { globals, io }: Pick<CliCommandInvocation, 'globals' | 'io'>,
+  driver: ClusterDriver,
+): void {
   if (globals.quiet || globals.json || !isStopped(driver)) return;
   const { name, dir } = driver.status();
   const text = `No node of '${name}' runs, so this command waits for a while. Start the cluster with: ${startLine(dir)}`;
   io.err.write(`${escapeForTerminal(text)}\n`);
 }
 
-const startLine = (dir: string | null): string => (dir === null ? 'raftkv-tui start' : cliCommandForCluster(dir, 'start'));
+const startLine = (dir: string | null): string =>
+  dir === null ? 'raftkv-tui start' : cliCommandForCluster(dir, 'start');

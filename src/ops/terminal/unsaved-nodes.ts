@@ -1,4 +1,7 @@
-/** Stops a whole cluster after its last copies were saved, and tells the user what was saved and how to continue. */
+/**
+ * Stops a whole cluster after its last copies were saved, and tells the user what was saved and how
+ * to continue.
+ */
 import { escapeForTerminal } from '../../base/safe.ts';
 import type { LastCopies } from '../cluster/driver.ts';
 import { askAboutUnsaved, warnOfUnsaved } from '../commands/before-stop.ts';
@@ -15,10 +18,16 @@ interface ClusterStop {
 }
 
 /** Resolves with whether the nodes were stopped. */
-export async function stopAfterSaving(copies: LastCopies, { io, mayAsk, signal, stop }: ClusterStop): Promise<boolean> {
+export async function stopAfterSaving(
+  copies: LastCopies,
+  { io, mayAsk, signal, stop }: ClusterStop,
+): Promise<boolean> {
   let isGivenUp = true;
   try {
-    isGivenUp = signal?.aborted === true || !(await mayStopAfter(copies, io, mayAsk)) || Boolean(signal?.aborted);
+    isGivenUp =
+      signal?.aborted === true ||
+      !(await mayStopAfter(copies, io, mayAsk)) ||
+      Boolean(signal?.aborted);
     if (!isGivenUp) await stop();
     return !isGivenUp;
   } finally {
@@ -27,7 +36,10 @@ export async function stopAfterSaving(copies: LastCopies, { io, mayAsk, signal, 
   }
 }
 
-/** If a node could not be saved, a user at a terminal decides whether the cluster may stop, and a script gets a warning. */
+/**
+ * If a node could not be saved, a user at a terminal decides whether the cluster may stop, and a
+ * script gets a warning.
+ */
 async function mayStopAfter(copies: LastCopies, io: CliIo, mayAsk: boolean): Promise<boolean> {
   if (copies.failures.length > 0 && mayAsk && canPromptUser(io)) {
     const interrupt = installInterruptHandler();

@@ -1,4 +1,6 @@
-/** Protects clusters from changes: `config set read-only NAME` refuses all writes to that cluster. */
+/**
+ * Protects clusters from changes: `config set read-only NAME` refuses all writes to that cluster.
+ */
 import type { ClusterDriver, WriteProtection } from '../cluster/driver.ts';
 import { createWriteProtection, withWriteGate } from '../cluster/write-gate.ts';
 import { readUserSettings } from './settings-file.ts';
@@ -6,16 +8,23 @@ import { readUserSettings } from './settings-file.ts';
 type Environment = Readonly<Record<string, string | undefined>>;
 
 function protectionOf(env: Environment, name: string, isOpen = true): WriteProtection {
-  return createWriteProtection({ isOpen, pinned: readUserSettings(env).readOnly?.(name) === true ? name : null });
+  return createWriteProtection({
+    isOpen,
+    pinned: readUserSettings(env).readOnly?.(name) === true ? name : null,
+  });
 }
 
 export const readOnlyReasonOf = (env: Environment, name: string): string | undefined =>
   protectionOf(env, name).pinned ?? undefined;
 
 /** For `start`, which finds out only while it runs whether it changes the cluster. */
-export const assertClusterNotReadOnly = (env: Environment, name: string): void => protectionOf(env, name).setOpen(true);
+export const assertClusterNotReadOnly = (env: Environment, name: string): void =>
+  protectionOf(env, name).setOpen(true);
 
-/** Finds the read-only cluster of this machine that serves one of `urls`. Members of etcd do not report that name. */
+/**
+ * Finds the read-only cluster of this machine that serves one of `urls`. Members of etcd do not
+ * report that name.
+ */
 export async function findPinnedLocalName(
   env: Environment,
   home: string | null,
@@ -26,7 +35,9 @@ export async function findPinnedLocalName(
   const { listClusters } = await import('../cluster/launch/lifecycle.ts');
   const origins = urls.map((url) => URL.parse(url)?.origin.replace('//localhost:', '//127.0.0.1:'));
   const clusters = await listClusters(home ?? undefined);
-  return clusters.find(({ name, nodes }) => readOnly(name) && nodes.some(({ url }) => origins.includes(url)))?.name;
+  return clusters.find(
+    ({ name, nodes }) => readOnly(name) && nodes.some(({ url }) => origins.includes(url)),
+  )?.name;
 }
 
 export function protectWrites(

@@ -1,4 +1,7 @@
-/** `import --dry-run`: compares the whole file with the store. It changes neither keys nor checkpoints. */
+/**
+ * `import --dry-run`: compares the whole file with the store. It changes neither keys nor
+ * checkpoints.
+ */
 
 import { isNonUtf8ByteText } from '../../base/byte-text.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
@@ -47,7 +50,11 @@ class Comparison {
 export async function dryRun(
   invocation: CliCommandInvocation<'import'>,
   { kv, dialect }: ClusterDriver,
-  { reader, tally, start }: { readonly reader: ImportReader; readonly tally: Tally; readonly start: ImportPosition },
+  {
+    reader,
+    tally,
+    start,
+  }: { readonly reader: ImportReader; readonly tally: Tally; readonly start: ImportPosition },
   signal: AbortSignal,
 ): Promise<number> {
   const { io, globals, flags } = invocation;
@@ -73,7 +80,9 @@ export async function dryRun(
   );
   const lines = [
     `read as ${format} (${encoding}); a dry run writes nothing`,
-    ...first.map(({ change, key, value }) => `  ${change.padEnd(9)}  ${excerpt(key)} = ${show(value)}`),
+    ...first.map(
+      ({ change, key, value }) => `  ${change.padEnd(9)}  ${excerpt(key)} = ${show(value)}`,
+    ),
     `${formatCountWithNoun(tally.read, 'record')}: ${figures.join(', ')}`,
     ...tally.lines(),
   ];
@@ -92,16 +101,23 @@ export async function dryRun(
   });
   printWarnings(invocation, warnings);
   if (start.records > 0)
-    io.err.write(`the import would continue after line ${formatWithCommas(start.line)}; these counts are those of --restart\n`);
+    io.err.write(
+      `the import would continue after line ${formatWithCommas(start.line)}; these counts are those of --restart\n`,
+    );
   if (complete) return 0;
   const skip = tally.canSkip ? '; --skip-bad skips bad records' : '';
-  const why = stoppedBy === null ? 'interrupted' : `the import would stop at ${describeBad(stoppedBy)}${skip}`;
+  const why =
+    stoppedBy === null
+      ? 'interrupted'
+      : `the import would stop at ${describeBad(stoppedBy)}${skip}`;
   io.err.write(`raftkv-tui: ${escapeForTerminal(why)}\n`);
   return 1;
 }
 
 const show = (value: string): string =>
-  isNonUtf8ByteText(value) || parseKubernetesObjectName(value) !== null ? describeStoredBinaryValue(value) : excerpt(value);
+  isNonUtf8ByteText(value) || parseKubernetesObjectName(value) !== null
+    ? describeStoredBinaryValue(value)
+    : excerpt(value);
 
 /** The records that an import would write, at most `size` at a time. */
 async function* groups(

@@ -56,20 +56,34 @@ const SHAPES: Readonly<Record<ExportFormat, ExportFileSyntax>> = {
 };
 
 /** Used if a value is not UTF-8: a plain object of keys and values could not mark it as base64. */
-const JSON_ARRAY: ExportFileSyntax = { head: '[', row: (kv) => `\n${jsonRecordOf(kv)}`, between: ',', tail: '\n]\n' };
+const JSON_ARRAY: ExportFileSyntax = {
+  head: '[',
+  row: (kv) => `\n${jsonRecordOf(kv)}`,
+  between: ',',
+  tail: '\n]\n',
+};
 
-/** `key` has lone surrogates for bytes that are not UTF-8. Tools such as jq replace those, so `keyBase64` has the bytes too. */
+/**
+ * `key` has lone surrogates for bytes that are not UTF-8. Tools such as jq replace those, so
+ * `keyBase64` has the bytes too.
+ */
 function jsonRecordOf({ key, value }: KeyValue): string {
   const bytes = isNonUtf8ByteText(key) && { keyBase64: textToBytes(key).toString('base64') };
   return JSON.stringify({ key, ...bytes, ...encodeWireValue(value) });
 }
 
-/** Returns a value as text for an export format without binary values. Throws a UsageError if it is not UTF-8. */
+/**
+ * Returns a value as text for an export format without binary values. Throws a UsageError if it is
+ * not UTF-8.
+ */
 function textOf({ key, value }: KeyValue, format: string): string {
   if (isNonUtf8ByteText(key))
-    throw new UsageError(`the key ${quoteConsoleShellWord(key)} is not text, and ${format} holds only text`, {
-      next: 'add --format ndjson, which holds any key',
-    });
+    throw new UsageError(
+      `the key ${quoteConsoleShellWord(key)} is not text, and ${format} holds only text`,
+      {
+        next: 'add --format ndjson, which holds any key',
+      },
+    );
   if (!isNonUtf8ByteText(value)) return value;
   throw new UsageError(
     `the value of ${quoteConsoleShellWord(key)} is not text (${describeStoredBinaryValue(value)}), and ${format} holds only text`,
@@ -79,7 +93,10 @@ function textOf({ key, value }: KeyValue, format: string): string {
   );
 }
 
-/** A third column marks the cells that are protected with an apostrophe, so that an import removes only those. */
+/**
+ * A third column marks the cells that are protected with an apostrophe, so that an import removes
+ * only those.
+ */
 const PROTECTED_CSV: ExportFileSyntax = {
   ...SHAPES.csv,
   head: `key,value,${MARK_COLUMN}\n`,
@@ -93,7 +110,10 @@ export function selectExportLayout(format: ExportFormat, isSpecial: boolean): Ex
   return format === 'json' ? JSON_ARRAY : SHAPES[format];
 }
 
-/** Whether an export in this format must read all keys before it writes the first: the beginning of the file depends on them. */
+/**
+ * Whether an export in this format must read all keys before it writes the first: the beginning of
+ * the file depends on them.
+ */
 export function needsAllKeysBeforeExport(format: ExportFormat): boolean {
   return format === 'csv' || format === 'json';
 }
@@ -111,7 +131,11 @@ function csvRow(kv: KeyValue): string {
   return `${cellOf(kv.key)},${cellOf(textOf(kv, 'CSV'))}\n`;
 }
 
-function protectedRow(kv: KeyValue, against: (text: string) => Protection, maxLength = Number.POSITIVE_INFINITY): string {
+function protectedRow(
+  kv: KeyValue,
+  against: (text: string) => Protection,
+  maxLength = Number.POSITIVE_INFINITY,
+): string {
   const text = textOf(kv, 'CSV');
   const key = protect('key', kv.key, against(kv.key));
   const value = protect('value', text, against(text));

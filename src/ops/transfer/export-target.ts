@@ -1,4 +1,7 @@
-/** Writes an export: to a file that appears only when it is complete, or directly to a pipe, a device or standard output. */
+/**
+ * Writes an export: to a file that appears only when it is complete, or directly to a pipe, a
+ * device or standard output.
+ */
 import { constants, openSync, readlinkSync, realpathSync, type Stats, statSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
 import { Socket } from 'node:net';
@@ -13,9 +16,15 @@ import { type CliIo, writeWithBackpressure } from '../terminal/io.ts';
 
 export interface ExportTarget {
   write(data: string | Uint8Array): Promise<unknown>;
-  /** Discards the output of the export so far, so that it can start again; null when the output cannot be taken back. */
+  /**
+   * Discards the output of the export so far, so that it can start again; null when the output
+   * cannot be taken back.
+   */
   readonly restart: (() => Promise<void>) | null;
-  /** Completes the export. Resolves when all output is written; only then does an exported file appear. */
+  /**
+   * Completes the export. Resolves when all output is written; only then does an exported file
+   * appear.
+   */
   finish(): Promise<void>;
   /** Discards an incomplete export: an existing file with that name stays unchanged. */
   discard(): Promise<void>;
@@ -23,16 +32,30 @@ export interface ExportTarget {
 
 const STANDARD_OUTPUT: readonly string[] = ['-', '/dev/stdout', '/dev/fd/1', '/proc/self/fd/1'];
 const READER_POLL_MS = 50;
-/** After an interruption, the reader of a pipe has this long to take the line that marks the export as incomplete. */
+/**
+ * After an interruption, the reader of a pipe has this long to take the line that marks the export
+ * as incomplete.
+ */
 const LAST_WRITE_MS = 1_000;
 
 export const isStandardOutputPath = (path: string): boolean => STANDARD_OUTPUT.includes(path);
 
-export async function openExportTarget(path: string, { out, err }: CliIo, signal: AbortSignal): Promise<ExportTarget> {
+export async function openExportTarget(
+  path: string,
+  { out, err }: CliIo,
+  signal: AbortSignal,
+): Promise<ExportTarget> {
   if (isStandardOutputPath(path)) {
     if (POSIX_SHELL === null && out.isTTY !== true)
-      err.write('warning: PowerShell can damage data that passes through > or a pipe. Name a file instead of -.\n');
-    return { write: (data) => writeWithBackpressure(out, data), restart: null, finish: done, discard: done };
+      err.write(
+        'warning: PowerShell can damage data that passes through > or a pipe. Name a file instead of -.\n',
+      );
+    return {
+      write: (data) => writeWithBackpressure(out, data),
+      restart: null,
+      finish: done,
+      discard: done,
+    };
   }
   try {
     const stats = statSync(path, { throwIfNoEntry: false }) ?? null;
@@ -40,7 +63,12 @@ export async function openExportTarget(path: string, { out, err }: CliIo, signal
     if (stats.isFIFO()) return pipeTarget(await openPipe(path, signal), signal);
     const device = await open(path, 'w');
     const close = (): Promise<void> => device.close();
-    return { write: (data) => device.appendFile(data), restart: null, finish: close, discard: close };
+    return {
+      write: (data) => device.appendFile(data),
+      restart: null,
+      finish: close,
+      discard: close,
+    };
   } catch (error) {
     if (signal.aborted) throw error;
     throw new UsageError(`cannot write ${path}`, { next: describeWriteError(error) });
@@ -51,7 +79,10 @@ export const openExportFile = (path: string): Promise<ExportTarget> => fileTarge
 
 async function done(): Promise<void> {}
 
-/** Resolves the symbolic links in an export's path to their target, even if the target does not exist yet. */
+/**
+ * Resolves the symbolic links in an export's path to their target, even if the target does not
+ * exist yet.
+ */
 function resolveLinks(path: string): string {
   try {
     return realpathSync(path);
@@ -61,7 +92,8 @@ function resolveLinks(path: string): string {
   try {
     return resolveLinks(resolve(dirname(path), readlinkSync(path)));
   } catch (error) {
-    // EINVAL: the export's path is not a symbolic link; another process created it after the ENOENT above.
+    // EINVAL: the export's path is not a symbolic link; another process created it after the ENOENT
+    // above.
     if (systemErrorCodeOf(error) === 'ENOENT' || systemErrorCodeOf(error) === 'EINVAL') return path;
     throw error;
   }
@@ -95,16 +127,24 @@ async function fileTarget(path: string, old: Stats | null): Promise<ExportTarget
 
 /** Copies mode and owner of the file that an export replaces to the new file. */
 async function keepAccess(file: FileHandle, { uid, gid, mode }: Stats): Promise<void> {
-  // Errors are ignored, since only root can change a file's owner: for other users, the exported file keeps their own.
+  // Errors are ignored, since only root can change a file's owner: for other users, the exported
+  // file keeps their own.
   await file.chown(uid, gid).catch(() => {});
   await file.chmod(mode & 0o777);
 }
 
-/** Waits until another program reads the pipe. An open() that blocks a thread would keep this process from exiting. */
+/**
+ * Waits until another program reads the pipe. An open() that blocks a thread would keep this
+ * process from exiting.
+ */
 async function openPipe(path: string, signal: AbortSignal): Promise<Socket> {
   for (;;) {
     try {
-      return new Socket({ fd: openSync(path, constants.O_WRONLY | constants.O_NONBLOCK), readable: false, writable: true });
+      return new Socket({
+        fd: openSync(path, constants.O_WRONLY | constants.O_NONBLOCK),
+        readable: false,
+        writable: true,
+      });
     } catch (error) {
       if (systemErrorCodeOf(error) !== 'ENXIO') throw error;
     }
@@ -115,13 +155,21 @@ async function openPipe(path: string, signal: AbortSignal): Promise<Socket> {
 
 function pipeTarget(pipe: Socket, signal: AbortSignal): ExportTarget {
   // On abort, the export's pipe is destroyed: a stalled reader would delay the end of this process.
-  signal.addEventListener('abort', () => setTimeout(() => pipe.destroy(), LAST_WRITE_MS).unref(), { once: true });
+  signal.addEventListener('abort', () => setTimeout(() => pipe.destroy(), LAST_WRITE_MS).unref(), {
+    once: true,
+  });
   // Error events of the export's pipe are ignored: each write reports its own error.
   pipe.on('error', () => {});
   const settled = (send: (done: (error?: Error | null) => void) => void): Promise<void> =>
     new Promise((resolve, reject) => {
       send((error) =>
-        error ? reject(new Error(signal.aborted ? 'interrupted' : `the reader closed the pipe (${error.message})`)) : resolve(),
+        error
+          ? reject(
+              new Error(
+                signal.aborted ? 'interrupted' : `the reader closed the pipe (${error.message})`,
+              ),
+            )
+          : resolve(),
       );
     });
   return {

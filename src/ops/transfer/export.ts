@@ -15,7 +15,12 @@ import type { KvClient } from '../../client/kv-client.ts';
 import { readRangePages } from '../../client/range-pages.ts';
 import type { KeyValue } from '../../store/kv/commands.ts';
 import { describeReadablePart } from '../cluster/readable-prefixes.ts';
-import { copyRevision, describeLostRevision, PAGE_DEADLINE_MS, type Pages } from '../cluster/saving/revision-reader.ts';
+import {
+  copyRevision,
+  describeLostRevision,
+  PAGE_DEADLINE_MS,
+  type Pages,
+} from '../cluster/saving/revision-reader.ts';
 import { EXPORT_FORMATS } from '../commands/programs/data.ts';
 import { describeWriteError, expandHome } from '../commands/typed-path.ts';
 import { installInterruptHandler } from '../terminal/interrupt.ts';
@@ -23,21 +28,35 @@ import type { CliCommandInvocation } from '../terminal/io.ts';
 import { printLinesOrJson } from '../terminal/print.ts';
 import { ProgressBar } from '../terminal/progress-bar.ts';
 import { warnIfStopped } from '../terminal/stopped-cluster.ts';
-import { type ExportFormat, needsAllKeysBeforeExport, needsEscaping, selectExportLayout } from './export-formats.ts';
-import { type ExportTarget, isStandardOutputPath, openExportFile, openExportTarget } from './export-target.ts';
+import {
+  type ExportFormat,
+  needsAllKeysBeforeExport,
+  needsEscaping,
+  selectExportLayout,
+} from './export-formats.ts';
+import {
+  type ExportTarget,
+  isStandardOutputPath,
+  openExportFile,
+  openExportTarget,
+} from './export-target.ts';
 import { byteOrderMarkIfNeeded } from './formats/decode.ts';
 import { FAILED_EXPORT_LINE } from './formats/failed-export.ts';
 import { describeMisleadingName, keepReplacedFile } from './misleading-name.ts';
 
 const SECRETS_NOTICE = 'It may hold secrets, and Git may not ignore it under that name.';
 
-export async function runExportCommand(invocation: CliCommandInvocation<'export'>): Promise<number> {
+export async function runExportCommand(
+  invocation: CliCommandInvocation<'export'>,
+): Promise<number> {
   const { io, globals, args, flags } = invocation;
   const path = args[0] ?? '-';
   const format = formatFor(path, flags.format);
   const toOutput = isStandardOutputPath(path);
   if (toOutput && globals.json) {
-    throw new UsageError('--json and the data cannot share standard output', { next: 'name a file' });
+    throw new UsageError('--json and the data cannot share standard output', {
+      next: 'name a file',
+    });
   }
   const driver = await io.open(globals, { watch: false });
   warnIfStopped(invocation, driver);
@@ -46,23 +65,32 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
   try {
     const target = await openExportTarget(path, io, interrupt.signal);
     const warning = describeMisleadingName(invocation, path);
-    const { keys, leased, firstLeased, skipped, oversized, revision, kept } = await copy(invocation, {
-      kv: driver.kv,
-      format,
-      target,
-      signal: interrupt.signal,
-      keepsOldFile: warning !== null && flags.format === null,
-      skipsLeased: flags.skipLeased,
-    });
+    const { keys, leased, firstLeased, skipped, oversized, revision, kept } = await copy(
+      invocation,
+      {
+        kv: driver.kv,
+        format,
+        target,
+        signal: interrupt.signal,
+        keepsOldFile: warning !== null && flags.format === null,
+        skipsLeased: flags.skipLeased,
+      },
+    );
     if (warning !== null) io.err.write(`warning: ${escapeForTerminal(warning)}\n`);
     if (kept !== null)
-      io.err.write(`warning: ${escapeForTerminal(`the previous ${path} was kept as ${kept}`)}\n  ${SECRETS_NOTICE}\n`);
+      io.err.write(
+        `warning: ${escapeForTerminal(`the previous ${path} was kept as ${kept}`)}\n  ${SECRETS_NOTICE}\n`,
+      );
     const elapsedMs = performance.now() - startedAt;
     const rate = Math.round((keys / elapsedMs) * 1_000);
-    const moment = revision === null ? ', each page at its own revision' : ` at revision ${revision}`;
+    const moment =
+      revision === null ? ', each page at its own revision' : ` at revision ${revision}`;
     const summary = `exported ${formatCountWithNoun(keys, 'key')}${moment} in ${formatPreciseTime(elapsedMs)} (${formatWithCommas(rate)}/s)`;
     const limited = describeReadablePart(driver.status().limitedToken, flags.prefix ?? '');
-    const notes = [...notesOf(leased, firstLeased, skipped, oversized), ...(limited === null ? [] : [limited])];
+    const notes = [
+      ...notesOf(leased, firstLeased, skipped, oversized),
+      ...(limited === null ? [] : [limited]),
+    ];
     const json = {
       exported: keys,
       file: path,
@@ -76,7 +104,8 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
       ...(limited === null ? {} : { limited }),
       ...(kept === null ? {} : { kept }),
     };
-    if (!toOutput) await printLinesOrJson(io, globals, [`${summary} to ${path}, as ${format}`, ...notes], json);
+    if (!toOutput)
+      await printLinesOrJson(io, globals, [`${summary} to ${path}, as ${format}`, ...notes], json);
     else if (!globals.quiet) io.err.write([summary, ...notes].map((line) => `${line}\n`).join(''));
     return 0;
   } finally {
@@ -85,8 +114,15 @@ export async function runExportCommand(invocation: CliCommandInvocation<'export'
   }
 }
 
-/** Writes keys that are already read, in the format of the name's extension. Resolves with the absolute path. */
-export async function exportToNewFile(name: string, kvs: readonly KeyValue[], signal: AbortSignal): Promise<string> {
+/**
+ * Writes keys that are already read, in the format of the name's extension. Resolves with the
+ * absolute path.
+ */
+export async function exportToNewFile(
+  name: string,
+  kvs: readonly KeyValue[],
+  signal: AbortSignal,
+): Promise<string> {
   const path = resolve(expandHome(name));
   try {
     await writeNewFile(path, kvs, signal);
@@ -97,7 +133,11 @@ export async function exportToNewFile(name: string, kvs: readonly KeyValue[], si
   }
 }
 
-async function writeNewFile(path: string, kvs: readonly KeyValue[], signal: AbortSignal): Promise<void> {
+async function writeNewFile(
+  path: string,
+  kvs: readonly KeyValue[],
+  signal: AbortSignal,
+): Promise<void> {
   const format = formatFor(path, null);
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined)
     throw new UsageError(`${path} exists`, { next: 'choose another name' });
@@ -121,11 +161,20 @@ async function writeNewFile(path: string, kvs: readonly KeyValue[], signal: Abor
   }
 }
 
-function notesOf(leased: number, firstLeased: string | null, skipped: number, oversized: number): readonly string[] {
+function notesOf(
+  leased: number,
+  firstLeased: string | null,
+  skipped: number,
+  oversized: number,
+): readonly string[] {
   const leases = `${formatCountWithNoun(leased, 'key')} will expire with a lease; an export has no leases, so these keys will not expire after an import (the first is ${escapeForTerminal(firstLeased ?? '')}); --skip-leased leaves them out`;
   const skips = `left out ${formatCountWithNoun(skipped, 'key')} with a lease`;
   const sizes = `import will refuse ${formatCountWithNoun(oversized, 'value')} of over 1 MiB; backup keeps such values`;
-  return [...(leased === 0 ? [] : [leases]), ...(skipped === 0 ? [] : [skips]), ...(oversized === 0 ? [] : [sizes])];
+  return [
+    ...(leased === 0 ? [] : [leases]),
+    ...(skipped === 0 ? [] : [skips]),
+    ...(oversized === 0 ? [] : [sizes]),
+  ];
 }
 
 function formatFor(path: string, wanted: ExportFormat | null): ExportFormat {
@@ -157,7 +206,10 @@ interface ExportTotals {
   readonly skipped: number;
   /** Number of values above the limit of `import`. Clients of etcd's API can write them. */
   readonly oversized: number;
-  /** The store revision of all exported keys; null with --any-revision, where each page is read at its own revision. */
+  /**
+   * The store revision of all exported keys; null with --any-revision, where each page is read at
+   * its own revision.
+   */
   readonly revision: number | null;
 }
 
@@ -169,9 +221,18 @@ async function copy(
   const { anyRevision, prefix } = invocation.flags;
   const progress = new ProgressBar(invocation.io.err, invocation.globals.quiet);
   try {
-    const write = (pages: Pages): Promise<ExportTotals> => writePages(work, pages, !anyRevision, progress);
+    const write = (pages: Pages): Promise<ExportTotals> =>
+      writePages(work, pages, !anyRevision, progress);
     const exported = await (anyRevision
-      ? write(() => readRangePages(kv, { prefix }, { deadlineMs: PAGE_DEADLINE_MS, signal }, undefined, false))
+      ? write(() =>
+          readRangePages(
+            kv,
+            { prefix },
+            { deadlineMs: PAGE_DEADLINE_MS, signal },
+            undefined,
+            false,
+          ),
+        )
       : copyRevision(kv, { prefix, revision: null, signal }, target, write));
     const kept = work.keepsOldFile ? await keepReplacedFile(invocation.args[0] ?? '-') : null;
     await target.finish();
@@ -180,9 +241,12 @@ async function copy(
     await markAsFailed(work);
     await target.discard();
     const lost = target.restart === null ? describeLostRevision(error) : null;
-    if (lost !== null) throw new Error(`the output is incomplete: ${lost}; export to a file, or add --any-revision`);
+    if (lost !== null)
+      throw new Error(`the output is incomplete: ${lost}; export to a file, or add --any-revision`);
     const isOfSystem = error instanceof Error && 'syscall' in error;
-    throw isOfSystem ? new Error(`cannot write ${invocation.args[0] ?? '-'}: ${error.message}`) : error;
+    throw isOfSystem
+      ? new Error(`cannot write ${invocation.args[0] ?? '-'}: ${error.message}`)
+      : error;
   } finally {
     progress.end();
   }
@@ -202,7 +266,8 @@ async function writePages(
   progress: ProgressBar | null,
 ): Promise<ExportTotals> {
   const isWanted = ({ lease }: KeyValue): boolean => !skipsLeased || lease === undefined;
-  const hasSpecial = needsAllKeysBeforeExport(format) && (await hasSpecialKey(format, pages, isWanted));
+  const hasSpecial =
+    needsAllKeysBeforeExport(format) && (await hasSpecialKey(format, pages, isWanted));
   const shape = selectExportLayout(format, hasSpecial || (format === 'csv' && !isPinned));
   let keys = 0;
   let leased = 0;
@@ -218,7 +283,9 @@ async function writePages(
     skipped += page.kvs.length - kvs.length;
     if (kvs.length === 0) continue;
     const rows = kvs
-      .map((each, i) => (keys + i === 0 ? (shape.firstRow ?? shape.row)(each) : shape.between + shape.row(each)))
+      .map((each, i) =>
+        keys + i === 0 ? (shape.firstRow ?? shape.row)(each) : shape.between + shape.row(each),
+      )
       .join('');
     const text = keys === 0 ? shape.head + rows : rows;
     await target.write(keys === 0 && shape.head === '' ? byteOrderMarkIfNeeded(text) + text : text);
@@ -226,7 +293,8 @@ async function writePages(
     for (const { lease } of kvs) if (lease !== undefined) leased += 1;
     firstLeased ??= kvs.find(({ lease }) => lease !== undefined)?.key ?? null;
     oversized += kvs.filter(
-      ({ value }) => 3 * value.length > LIMITS.valueBytes && storedByteLength(value) > LIMITS.valueBytes,
+      ({ value }) =>
+        3 * value.length > LIMITS.valueBytes && storedByteLength(value) > LIMITS.valueBytes,
     ).length;
     progress?.update({ done: keys + skipped, total, count: keys, noun: 'keys' });
   }
@@ -234,7 +302,12 @@ async function writePages(
   return { keys, leased, firstLeased, skipped, oversized, revision: isPinned ? revision : null };
 }
 
-async function hasSpecialKey(format: ExportFormat, pages: Pages, isWanted: (kv: KeyValue) => boolean): Promise<boolean> {
-  for await (const { kvs } of pages()) if (kvs.some((kv) => isWanted(kv) && needsEscaping(format, kv))) return true;
+async function hasSpecialKey(
+  format: ExportFormat,
+  pages: Pages,
+  isWanted: (kv: KeyValue) => boolean,
+): Promise<boolean> {
+  for await (const { kvs } of pages())
+    if (kvs.some((kv) => isWanted(kv) && needsEscaping(format, kv))) return true;
   return false;
 }

@@ -47,8 +47,9 @@ async function* gunzip(source: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
 }
 
 /**
- * zlib takes a zero byte after a member for the padding at the end of the file, and silently ignores the rest. So this watches how
- * much of each chunk zlib consumes, and checks that the rest is only zeros.
+ * zlib takes a zero byte after a member for the padding at the end of the file, and silently
+ * ignores the rest. So this watches how much of each chunk zlib consumes, and checks that the rest
+ * is only zeros.
  */
 async function feed(source: AsyncIterable<Buffer>, unpacker: Gunzip): Promise<void> {
   let isPadding = false;
@@ -63,8 +64,11 @@ async function feed(source: AsyncIterable<Buffer>, unpacker: Gunzip): Promise<vo
 /** Resolves with the bytes that zlib has left over. */
 async function consume(chunk: Buffer, unpacker: Gunzip): Promise<Buffer> {
   const before = unpacker.bytesWritten;
-  await new Promise<void>((resolve, reject) => unpacker.write(chunk, (error) => (error ? reject(error) : resolve())));
+  await new Promise<void>((resolve, reject) =>
+    unpacker.write(chunk, (error) => (error ? reject(error) : resolve())),
+  );
   return chunk.subarray(unpacker.bytesWritten - before);
 }
 
-const damageError = (cause: string): GzipError => new GzipError(`the gzip file is cut off or damaged (${cause})`);
+const damageError = (cause: string): GzipError =>
+  new GzipError(`the gzip file is cut off or damaged (${cause})`);

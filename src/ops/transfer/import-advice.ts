@@ -9,9 +9,19 @@ const COMPRESSED_ENDING = /\.(?:gz|zst|xz|bz2|lz4)$/i;
 /** The name whose ending tells the format of a compressed file. */
 export const unpackedName = (path: string): string => basename(path).replace(COMPRESSED_ENDING, '');
 
-/** Without its flags, a repeated import would write where a dry run, a prefix or another cluster was meant. */
-export function formatAdvice(advice: Advice, { file, isGzipped }: ImportByteSource, flagWords: readonly string[]): string {
-  const template = typeof advice === 'string' ? advice : importOutputOf(advice.converter, flagWords.includes('--prune'));
+/**
+ * Without its flags, a repeated import would write where a dry run, a prefix or another cluster was
+ * meant.
+ */
+export function formatAdvice(
+  advice: Advice,
+  { file, isGzipped }: ImportByteSource,
+  flagWords: readonly string[],
+): string {
+  const template =
+    typeof advice === 'string'
+      ? advice
+      : importOutputOf(advice.converter, flagWords.includes('--prune'));
   const readsFileItself = template.includes('import FILE');
   const path = file?.path ?? (readsFileItself ? '-' : 'FILE');
   const flags = flagWords
@@ -25,10 +35,17 @@ export function formatAdvice(advice: Advice, { file, isGzipped }: ImportByteSour
     ' FLAGS': flags.map((word) => ` ${word}`).join(''),
   };
   const line = template.replace(/FILE|OUTPUT| FLAGS/g, (found) => words[found] ?? found);
-  return needsUnpacking ? `run gzip -dc < ${quoteForUserShell(path)} > ${input}, and if that succeeds, ${line}` : line;
+  return needsUnpacking
+    ? `run gzip -dc < ${quoteForUserShell(path)} > ${input}, and if that succeeds, ${line}`
+    : line;
 }
 
-/** A shell ignores the failure of a program in `<( )`, and --prune would delete the keys that it did not print. */
+/**
+ * A shell ignores the failure of a program in `<( )`, and --prune would delete the keys that it did
+ * not print.
+ */
 function importOutputOf(converter: string, prunes: boolean): string {
-  return prunes ? `${converter} > OUTPUT && raftkv-tui import OUTPUT FLAGS` : `raftkv-tui import <(${converter}) FLAGS`;
+  return prunes
+    ? `${converter} > OUTPUT && raftkv-tui import OUTPUT FLAGS`
+    : `raftkv-tui import <(${converter}) FLAGS`;
 }

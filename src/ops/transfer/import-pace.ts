@@ -1,8 +1,10 @@
 /**
- * Fits an import to the speed of the cluster, so that other clients get their turn on narrow links. The leader cannot do that
- * alone: it does not know the speed of idle links, and it cannot split a transaction.
+ * Fits an import to the speed of the cluster, so that other clients get their turn on narrow links.
+ * The leader cannot do that alone: it does not know the speed of idle links, and it cannot split a
+ * transaction.
  *
- * `Importer` reports each acknowledged write, and asks for the two limits. All sizes are in UTF-16 units.
+ * `Importer` reports each acknowledged write, and asks for the two limits. All sizes are in UTF-16
+ * units.
  */
 
 import { LIMITS } from '../../base/limits.ts';
@@ -10,10 +12,16 @@ import { clamp } from '../../base/numbers.ts';
 import { RecentRate } from '../../base/recent-rate.ts';
 
 const FIRST_WINDOW_UNITS = 32 * 1_024;
-/** Large values leave fewer writes in flight, so that they do not fill the memory or wait beyond their deadline. */
+/**
+ * Large values leave fewer writes in flight, so that they do not fill the memory or wait beyond
+ * their deadline.
+ */
 const MAX_WINDOW_UNITS = 8 * 1_024 * 1_024;
 const MIN_TRANSACTION_UNITS = 8 * 1_024;
-/** The transactions in flight then last longer than the leader's backlog, so the import keeps its share beside a greedy client. */
+/**
+ * The transactions in flight then last longer than the leader's backlog, so the import keeps its
+ * share beside a greedy client.
+ */
 const TRANSACTION_MS = 400;
 
 export class ImportPace {
@@ -31,7 +39,11 @@ export class ImportPace {
 
   /** The size of one transaction or batch. */
   get groupUnits(): number {
-    return clamp((this.#acknowledged.perSecond * TRANSACTION_MS) / 1_000, MIN_TRANSACTION_UNITS, LIMITS.batchUnits);
+    return clamp(
+      (this.#acknowledged.perSecond * TRANSACTION_MS) / 1_000,
+      MIN_TRANSACTION_UNITS,
+      LIMITS.batchUnits,
+    );
   }
 
   acknowledged(now: number, units: number): void {

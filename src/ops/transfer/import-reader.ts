@@ -57,7 +57,10 @@ export interface ImportReader {
   readonly settings: string;
   /** Whether 0.1.0, whose checkpoints have no settings, can have read the file in this way. */
   readonly isPlain: boolean;
-  /** After a warning, the only item is a problem. A resumed import has already written those rows, and continues. */
+  /**
+   * After a warning, the only item is a problem. A resumed import has already written those rows,
+   * and continues.
+   */
   items(isResumed: boolean, dialect: Dialect | undefined): Batches;
 }
 
@@ -65,15 +68,31 @@ export function readOptions(flags: ProgramFlags['import']): ReadOptions {
   const { format, raw, flatten, document, skipBad, headerRows } = flags;
   const separator = flags.separator?.replace(/^(\\t|tab)$/i, '\t') ?? null;
   if (separator !== null && !/^[^"\r\n]$/u.test(separator)) {
-    throw new UsageError(`--separator cannot be "${separator}"`, { next: 'write one character, or tab' });
+    throw new UsageError(`--separator cannot be "${separator}"`, {
+      next: 'write one character, or tab',
+    });
   }
   const columns = { key: flags.keyColumn, value: flags.valueColumn };
   if (headerRows === 0 && hasNames(columns)) {
-    throw new UsageError('--key-column and --value-column need a header', { next: 'remove --header-rows 0' });
+    throw new UsageError('--key-column and --value-column need a header', {
+      next: 'remove --header-rows 0',
+    });
   }
   const encoding = flags.encoding === null ? null : encodingName(flags.encoding);
   const prefix = flags.fullKeys ? '' : (flags.prefix ?? '');
-  return { format, encoding, separator, raw, flatten, document, prunes: flags.prune, prefix, columns, headerRows, skipBad };
+  return {
+    format,
+    encoding,
+    separator,
+    raw,
+    flatten,
+    document,
+    prunes: flags.prune,
+    prefix,
+    columns,
+    headerRows,
+    skipBad,
+  };
 }
 
 function encodingName(label: string): string {
@@ -86,8 +105,15 @@ function encodingName(label: string): string {
   }
 }
 
-/** Throws a UsageError if the file is not text, its format is unclear, or a flag does not apply to the format. */
-export async function openReader(path: string, source: ImportByteSource, options: ReadOptions): Promise<ImportReader> {
+/**
+ * Throws a UsageError if the file is not text, its format is unclear, or a flag does not apply to
+ * the format.
+ */
+export async function openReader(
+  path: string,
+  source: ImportByteSource,
+  options: ReadOptions,
+): Promise<ImportReader> {
   const { head, isComplete } = source;
   const name = path === '-' ? 'standard input' : path;
   const advise = (advice: Advice): string => formatAdvice(advice, source, options.flagWords ?? []);
@@ -95,28 +121,35 @@ export async function openReader(path: string, source: ImportByteSource, options
   const encoding = markBytes > 0 ? detected : (options.encoding ?? detected);
   const given = options.format ?? (isBackup(head) ? 'backup' : null);
   const binary = given === 'backup' ? null : identifyBinary(head, encoding);
-  if (binary !== null) throw new UsageError(`${name} is not text: it is ${binary[0]}`, { next: advise(binary[1]) });
+  if (binary !== null)
+    throw new UsageError(`${name} is not text: it is ${binary[0]}`, { next: advise(binary[1]) });
   const sample = { text: new TextDecoder(encoding).decode(head, { stream: true }), isComplete };
   const baseName = source.isGzipped ? unpackedName(path) : basename(path);
   const format = given ?? detectFormat({ name, baseName }, sample, advise);
   refuseUnusedOptions(format, options);
   const parser = await openParser(format, { source, sample, encoding, markBytes }, options);
-  const guessesUtf8 = format !== 'backup' && encoding === 'utf-8' && options.encoding === null && !options.skipBad;
-  const warning = (guessesUtf8 ? findInvalidUtf8(head, isComplete) : null) ?? parser.warning ?? null;
+  const guessesUtf8 =
+    format !== 'backup' && encoding === 'utf-8' && options.encoding === null && !options.skipBad;
+  const warning =
+    (guessesUtf8 ? findInvalidUtf8(head, isComplete) : null) ?? parser.warning ?? null;
   const { raw, columns, separator, prefix, headerRows } = options;
   // Without these two flags, the settings equal those that 0.2.0 stores.
   const extra = prefix === '' && headerRows === null ? [] : [prefix, headerRows];
   // Release 0.3.0 counted such a header as a record, so its checkpoints do not apply.
-  if (parser.hasPlainHeader === true && headerRows === null && !hasNames(columns)) extra.push('header');
+  if (parser.hasPlainHeader === true && headerRows === null && !hasNames(columns))
+    extra.push('header');
   if (options.flatten) extra.push('flatten');
   if (options.document !== null) extra.push(`document ${options.document}`);
   return {
     format,
     encoding,
     settings: JSON.stringify([format, encoding, raw, columns, separator, ...extra]),
-    isPlain: ['ndjson', 'tsv', 'json'].includes(format) && encoding === 'utf-8' && extra.length === 0,
+    isPlain:
+      ['ndjson', 'tsv', 'json'].includes(format) && encoding === 'utf-8' && extra.length === 0,
     items: (isResumed, { hasByteKeys = false } = {}) =>
-      warning === null || isResumed ? finish(parser.batches, prefix, hasByteKeys) : [[stopAt(warning)]],
+      warning === null || isResumed
+        ? finish(parser.batches, prefix, hasByteKeys)
+        : [[stopAt(warning)]],
   };
 }
 
@@ -132,7 +165,9 @@ function refuseUnusedOptions(format: ImportFormat, options: ReadOptions): void {
   ];
   const violated = rules.find(([isGiven, formats]) => isGiven && !formats.includes(format));
   if (violated !== undefined)
-    throw new UsageError(violated[2], { next: `the file is read as ${format}; use --format to change that` });
+    throw new UsageError(violated[2], {
+      next: `the file is read as ${format}; use --format to change that`,
+    });
 }
 
 interface Input extends TextEncoding {
@@ -144,14 +179,23 @@ async function openParser(
   format: ImportFormat,
   { source, sample, encoding, markBytes }: Input,
   options: ReadOptions,
-): Promise<{ readonly batches: Batches; readonly warning?: ImportWarning | null; readonly hasPlainHeader?: boolean }> {
+): Promise<{
+  readonly batches: Batches;
+  readonly warning?: ImportWarning | null;
+  readonly hasPlainHeader?: boolean;
+}> {
   const bytes = source.bytes(markBytes);
   const zeroCheck = chooseZeroCheck(format, options.prunes);
   const decoded = decode(bytes, encoding);
   const text = zeroCheck === null ? decoded : refuseZeros(decoded, zeroCheck);
   const lineEnd = sample.text.includes('\r') && !sample.text.includes('\n') ? '\r' : '\n';
   const lines = (parser: LineParser): Batches =>
-    readLines(encoding === 'utf-8' && zeroCheck === null ? bytes : toUtf8(text), parser, lineEnd, markBytes);
+    readLines(
+      encoding === 'utf-8' && zeroCheck === null ? bytes : toUtf8(text),
+      parser,
+      lineEnd,
+      markBytes,
+    );
   switch (format) {
     case 'backup':
       return { batches: (await import('./formats/backup.ts')).readBackup(source.bytes(0)) };
@@ -159,7 +203,12 @@ async function openParser(
       return { batches: lines({ parse: parseRecord }) };
     case 'env':
     case 'properties':
-      return { batches: readLines(toUtf8(withLineFeeds(text)), format === 'env' ? envParser(options.raw) : propertiesParser) };
+      return {
+        batches: readLines(
+          toUtf8(withLineFeeds(text)),
+          format === 'env' ? envParser(options.raw) : propertiesParser,
+        ),
+      };
     case 'tsv': {
       const table = sampleTsv(sample, options.raw);
       return {
@@ -192,13 +241,22 @@ async function* toUtf8(pieces: AsyncIterable<string>): AsyncGenerator<Uint8Array
 async function* withLineFeeds(pieces: AsyncIterable<string>): AsyncGenerator<string> {
   let previous = '';
   for await (const piece of pieces) {
-    yield piece.slice(previous.endsWith('\r') && piece.startsWith('\n') ? 1 : 0).replace(/\r\n?/g, '\n');
+    yield piece
+      .slice(previous.endsWith('\r') && piece.startsWith('\n') ? 1 : 0)
+      .replace(/\r\n?/g, '\n');
     previous = piece || previous;
   }
 }
 
-/** Adds the prefix, admits records beyond this store's limits if the target takes them, and ends an unreadable file with a problem. */
-async function* finish(batches: Batches, prefix: string, hasByteKeys: boolean): AsyncGenerator<readonly Item[]> {
+/**
+ * Adds the prefix, admits records beyond this store's limits if the target takes them, and ends an
+ * unreadable file with a problem.
+ */
+async function* finish(
+  batches: Batches,
+  prefix: string,
+  hasByteKeys: boolean,
+): AsyncGenerator<readonly Item[]> {
   let lastLine = 0;
   try {
     for await (const read of batches) {
@@ -208,18 +266,23 @@ async function* finish(batches: Batches, prefix: string, hasByteKeys: boolean): 
     }
   } catch (error) {
     if (error instanceof UnreadableError) yield [stopAt(error)];
-    else if (error instanceof GzipError) yield [stopAt({ line: lastLine + 1, message: error.message })];
+    else if (error instanceof GzipError)
+      yield [stopAt({ line: lastLine + 1, message: error.message })];
     else throw error;
   }
 }
 
 function admitBeyondLimits(item: Item): Item {
-  return item.type === 'problem' && item.forEtcd !== undefined ? { ...item.forEtcd, line: item.line, end: item.end } : item;
+  return item.type === 'problem' && item.forEtcd !== undefined
+    ? { ...item.forEtcd, line: item.line, end: item.end }
+    : item;
 }
 
 function withPrefix(item: Item, prefix: string, hasByteKeys: boolean): Item {
   if (item.type !== 'record') return item;
   const { key, line, end } = item;
   const refusal = hasByteKeys ? null : findKeyProblem(prefix + key);
-  return refusal === null ? { ...item, key: prefix + key } : { ...problem(`with the prefix, ${refusal.detail}`, key), line, end };
+  return refusal === null
+    ? { ...item, key: prefix + key }
+    : { ...problem(`with the prefix, ${refusal.detail}`, key), line, end };
 }

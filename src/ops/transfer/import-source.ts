@@ -9,13 +9,19 @@ import { MAX_RECORD_LENGTH } from './formats/items.ts';
 import { GzipError, unpackIfGzipped } from './gzip.ts';
 
 export interface ImportByteSource {
-  /** Identifies the import file so that an interrupted import can be resumed; null for pipes, devices and standard input. */
+  /**
+   * Identifies the import file so that an interrupted import can be resumed; null for pipes,
+   * devices and standard input.
+   */
   readonly file: { readonly path: string; readonly stats: Stats } | null;
   /** If so, `bytes` and `head` are the unpacked bytes. */
   readonly isGzipped: boolean;
   /** Reads the source once, from an offset within `head`. */
   bytes(from: number): AsyncIterable<Uint8Array>;
-  /** The first bytes: enough for the longest record, or fewer from a slow pipe. `isComplete` if no more follow. */
+  /**
+   * The first bytes: enough for the longest record, or fewer from a slow pipe. `isComplete` if no
+   * more follow.
+   */
   readonly head: Buffer;
   readonly isComplete: boolean;
   close(): void;
@@ -44,7 +50,8 @@ export async function openImportSource(
   input: Readable,
   signal: AbortSignal,
 ): Promise<ImportByteSource> {
-  const open = (isPipe: boolean): Readable => (isPipe ? openPipe(path) : createReadStream(path, { highWaterMark: PIECE_BYTES }));
+  const open = (isPipe: boolean): Readable =>
+    isPipe ? openPipe(path) : createReadStream(path, { highWaterMark: PIECE_BYTES });
   const stream = stats === null ? input : open(stats.isFIFO());
   const stop = (): void => {
     stream.destroy();
@@ -54,17 +61,28 @@ export async function openImportSource(
   const file = stats?.isFile() === true ? { path, stats } : null;
   const refuse = (error: unknown): never => {
     stop();
-    throw error instanceof GzipError ? new Error(`${error.message}, so nothing was written`) : unreadable(path, error);
+    throw error instanceof GzipError
+      ? new Error(`${error.message}, so nothing was written`)
+      : unreadable(path, error);
   };
   const unpacked = await unpackIfGzipped(untilDestroyed(stream, signal)).catch(refuse);
   // To gzip, an interrupted stream looks like a file that is cut off.
   const chunks = untilDestroyed(unpacked.chunks, signal);
   const { head, pending } = await readHead(chunks, file === null).catch(refuse);
   async function* bytes(from: number): AsyncGenerator<Uint8Array> {
-    for (let at = from; at < head.length; at += PIECE_BYTES) yield head.subarray(at, at + PIECE_BYTES);
-    for (let next = await pending; next !== null && next.done !== true; next = await chunks.next()) yield next.value;
+    for (let at = from; at < head.length; at += PIECE_BYTES)
+      yield head.subarray(at, at + PIECE_BYTES);
+    for (let next = await pending; next !== null && next.done !== true; next = await chunks.next())
+      yield next.value;
   }
-  return { file, isGzipped: unpacked.isGzipped, bytes, head, isComplete: pending === null, close: stop };
+  return {
+    file,
+    isGzipped: unpacked.isGzipped,
+    bytes,
+    head,
+    isComplete: pending === null,
+    close: stop,
+  };
 }
 
 /** `pending` is the read after the head; null if the source has ended. */
@@ -80,12 +98,19 @@ async function readHead(
       const pending = chunks.next();
       // An import that is refused closes the stream and never awaits this read.
       pending.catch(() => {});
-      const next = length > MAX_RECORD_LENGTH ? null : await Promise.race([timeout ?? pending, pending]);
-      if (next === null || next.done === true) return { head: Buffer.concat(pieces), pending: next === null ? pending : null };
+      const next =
+        length > MAX_RECORD_LENGTH ? null : await Promise.race([timeout ?? pending, pending]);
+      if (next === null || next.done === true)
+        return { head: Buffer.concat(pieces), pending: next === null ? pending : null };
       const piece = next.value;
       pieces.push(piece);
       length += piece.length;
-      if (isPipe && timeout === null && piece.includes('\n') && (length > PIECE_BYTES || hasRecordLine(Buffer.concat(pieces)))) {
+      if (
+        isPipe &&
+        timeout === null &&
+        piece.includes('\n') &&
+        (length > PIECE_BYTES || hasRecordLine(Buffer.concat(pieces)))
+      ) {
         timeout = pause(HEAD_WAIT_MS, done.signal).then(() => null);
       }
     }
@@ -94,7 +119,10 @@ async function readHead(
   }
 }
 
-/** False while only comments or the opening of a JSON document have arrived: they do not show the format. */
+/**
+ * False while only comments or the opening of a JSON document have arrived: they do not show the
+ * format.
+ */
 function hasRecordLine(head: Buffer): boolean {
   const line = head
     .toString()
@@ -120,8 +148,14 @@ function openPipe(path: string): Socket {
   }
 }
 
-/** Yields the chunks of an import stream until it ends or the user interrupts. An interruption is not an error. */
-async function* untilDestroyed(stream: AsyncIterable<unknown>, signal: AbortSignal): AsyncGenerator<Buffer> {
+/**
+ * Yields the chunks of an import stream until it ends or the user interrupts. An interruption is
+ * not an error.
+ */
+async function* untilDestroyed(
+  stream: AsyncIterable<unknown>,
+  signal: AbortSignal,
+): AsyncGenerator<Buffer> {
   try {
     for await (const chunk of stream) yield toBytes(chunk);
   } catch (error) {

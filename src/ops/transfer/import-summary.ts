@@ -33,7 +33,10 @@ export async function printImportSummary(
   const complete = !importer.stopped && tally.stoppedBy === null;
   const rate = (imported / elapsedMs) * 1_000;
   const summary = `imported ${formatCountWithNoun(imported, 'record')} in ${formatPreciseTime(elapsedMs)} (${formatWithCommas(rate)}/s), read as ${reader.format}`;
-  const lines = [`${summary}${tally.bad === 0 ? '' : `, ${formatWithCommas(tally.bad)} bad`}`, ...tally.lines()];
+  const lines = [
+    `${summary}${tally.bad === 0 ? '' : `, ${formatWithCommas(tally.bad)} bad`}`,
+    ...tally.lines(),
+  ];
   const warnings = warnOfMissingSlash(invocation, tally);
   await printLinesOrJson(io, globals, lines, {
     imported,
@@ -44,7 +47,9 @@ export async function printImportSummary(
     format: reader.format,
     seconds: elapsedMs / 1_000,
     rate: Math.round(rate),
-    ...(error && { error: error.outcome === 'unknown' ? { ...error, next: 'repeat the import' } : error }),
+    ...(error && {
+      error: error.outcome === 'unknown' ? { ...error, next: 'repeat the import' } : error,
+    }),
     ...(warnings.length > 0 && { warnings }),
   });
   printWarnings(invocation, warnings);
@@ -59,22 +64,33 @@ function describeError({ message, next, outcome }: CommandErrorJson['error']): s
   return next === null ? text : `${text} (${next})`;
 }
 
-/** Says where and why an incomplete import stopped, how many records it imported, and how to continue. */
-function stopText({ importer, tally: { stoppedBy, canSkip }, canResume }: ImportSummaryInput): string {
+/**
+ * Says where and why an incomplete import stopped, how many records it imported, and how to
+ * continue.
+ */
+function stopText({
+  importer,
+  tally: { stoppedBy, canSkip },
+  canResume,
+}: ImportSummaryInput): string {
   const { failure, failedRecord, imported, isCancelled, position } = importer;
   const place =
     failedRecord === null
       ? ''
       : `the write of line ${formatWithCommas(failedRecord.line)} (key ${excerpt(failedRecord.key)}) failed: `;
   const stopped = `stopped after line ${formatWithCommas(position.line)}`;
-  const error = failure === null || isCancelled ? null : failureOf(commandResultFromError(failure, true));
+  const error =
+    failure === null || isCancelled ? null : failureOf(commandResultFromError(failure, true));
   let why = `${stopped}: interrupted`;
   if (error !== null) why = `${stopped}: ${place}${describeError(error)}`;
   else if (stoppedBy !== null) why = describeBad(stoppedBy);
   const resume = canResume ? 'the same command continues from there' : 'a pipe cannot be resumed';
-  const unknown = isCancelled || error?.outcome === 'unknown' ? ', and perhaps some that were in flight' : '';
+  const unknown =
+    isCancelled || error?.outcome === 'unknown' ? ', and perhaps some that were in flight' : '';
   const written = `${formatCountWithNoun(imported, 'record')} ${imported === 1 ? 'was' : 'were'} written${unknown}; ${resume}`;
-  const result = failure === null && position.records === 0 && imported === 0 ? 'nothing was written' : written;
-  const skip = failure === null && stoppedBy !== null && canSkip ? '; --skip-bad skips bad records' : '';
+  const result =
+    failure === null && position.records === 0 && imported === 0 ? 'nothing was written' : written;
+  const skip =
+    failure === null && stoppedBy !== null && canSkip ? '; --skip-bad skips bad records' : '';
   return `raftkv-tui: ${why}; ${result}${skip}`;
 }

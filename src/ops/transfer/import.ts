@@ -22,7 +22,9 @@ const CHECKPOINT_MS = 1_000;
 const STALL_SECONDS = 5;
 const STALL_NOTICE = `The cluster has acknowledged no write for ${STALL_SECONDS} s. The import keeps trying until its --deadline, and \`doctor\` can tell you the cause.`;
 
-export async function runImportCommand(invocation: CliCommandInvocation<'import'>): Promise<number> {
+export async function runImportCommand(
+  invocation: CliCommandInvocation<'import'>,
+): Promise<number> {
   const { io, globals, flags } = invocation;
   const { inFlight, transactions, deadline: deadlineMs } = flags;
   checkPruneFlags(flags);
@@ -32,7 +34,8 @@ export async function runImportCommand(invocation: CliCommandInvocation<'import'
   let source: ImportByteSource | null = null;
   let driver: ClusterDriver | null = null;
   try {
-    // The import file is opened first, so that its errors are reported before connecting to a cluster.
+    // The import file is opened first, so that its errors are reported before connecting to a
+    // cluster.
     source = await openImportSource(path, statImportFile(path), io.input, interrupt.signal);
     const reader = await openReader(path, source, wanted);
     driver = await io.open(globals, { watch: false });
@@ -40,16 +43,40 @@ export async function runImportCommand(invocation: CliCommandInvocation<'import'
     if (flags.prune) return await prune(invocation, driver, reader, interrupt.signal);
     const tally = new Tally(flags.skipBad, (line) => io.err.write(`${escapeForTerminal(line)}\n`));
     const checkpoint = checkpointOf(invocation, source, driver);
-    const resume = await loadImportResumeState(driver.kv, flags.restart ? null : checkpoint, reader);
-    if (flags.dryRun) return await dryRun(invocation, driver, { reader, tally, start: resume.start }, interrupt.signal);
+    const resume = await loadImportResumeState(
+      driver.kv,
+      flags.restart ? null : checkpoint,
+      reader,
+    );
+    if (flags.dryRun)
+      return await dryRun(
+        invocation,
+        driver,
+        { reader, tally, start: resume.start },
+        interrupt.signal,
+      );
     if (flags.restart && checkpoint !== null) removeImportCheckpoint(checkpoint);
     if (resume.remark !== null) io.err.write(`${resume.remark}\n`);
     const { start, witness } = resume;
-    const importer = new Importer(driver.kv, { inFlight, transactions, deadlineMs, signal: interrupt.signal, start, witness });
+    const importer = new Importer(driver.kv, {
+      inFlight,
+      transactions,
+      deadlineMs,
+      signal: interrupt.signal,
+      start,
+      witness,
+    });
     const startedAt = performance.now();
     await copy(invocation, { driver, source, reader, tally, resume, checkpoint }, importer);
     const elapsedMs = performance.now() - startedAt;
-    return await printImportSummary(invocation, { importer, tally, reader, start, canResume: checkpoint !== null, elapsedMs });
+    return await printImportSummary(invocation, {
+      importer,
+      tally,
+      reader,
+      start,
+      canResume: checkpoint !== null,
+      elapsedMs,
+    });
   } finally {
     interrupt.done();
     source?.close();
@@ -65,7 +92,12 @@ function checkpointOf(
 ): string | null {
   if (file === null) return null;
   const { dir, name } = driver.status();
-  return checkpointPath(dir ?? join(userStateDir(io.env), 'imports'), file.path, file.stats, globals.urls.join(' ') || name);
+  return checkpointPath(
+    dir ?? join(userStateDir(io.env), 'imports'),
+    file.path,
+    file.stats,
+    globals.urls.join(' ') || name,
+  );
 }
 
 interface ImportJob {
@@ -77,19 +109,27 @@ interface ImportJob {
   readonly checkpoint: string | null;
 }
 
-/** Calls `onStall` once each time that writes have waited for STALL_SECONDS, and none was acknowledged. */
+/**
+ * Calls `onStall` once each time that writes have waited for STALL_SECONDS, and none was
+ * acknowledged.
+ */
 function watchForStalls(importer: Importer, onStall: () => void): Disposable {
   let { imported } = importer;
   let stalledSeconds = 0;
   const timer = setInterval(() => {
-    stalledSeconds = importer.hasWritesInFlight && importer.imported === imported ? stalledSeconds + 1 : 0;
+    stalledSeconds =
+      importer.hasWritesInFlight && importer.imported === imported ? stalledSeconds + 1 : 0;
     imported = importer.imported;
     if (stalledSeconds === STALL_SECONDS) onStall();
   }, 1_000);
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }
 
-async function copy({ io, globals }: CliCommandInvocation<'import'>, work: ImportJob, importer: Importer): Promise<void> {
+async function copy(
+  { io, globals }: CliCommandInvocation<'import'>,
+  work: ImportJob,
+  importer: Importer,
+): Promise<void> {
   const { source, reader, checkpoint, tally } = work;
   const { start } = work.resume;
   const progress = new ProgressBar(io.err, globals.quiet);
@@ -97,7 +137,8 @@ async function copy({ io, globals }: CliCommandInvocation<'import'>, work: Impor
     progress.end();
     if (!globals.quiet) io.err.write(`${STALL_NOTICE}\n`);
   });
-  const size = reader.encoding === 'utf-8' && !source.isGzipped ? (source.file?.stats.size ?? null) : null;
+  const size =
+    reader.encoding === 'utf-8' && !source.isGzipped ? (source.file?.stats.size ?? null) : null;
   let savedAt = performance.now();
   const save = (): void => {
     savedAt = performance.now();
@@ -108,7 +149,8 @@ async function copy({ io, globals }: CliCommandInvocation<'import'>, work: Impor
   const isStopped = (): boolean => importer.stopped || tally.stoppedBy !== null;
   // A resumed import reads the finished part again, so that its summary covers the whole file.
   const take = (item: Item): Promise<void> | void => {
-    const isDone = item.end > 0 && start.offset > 0 ? item.end <= start.offset : tally.read < start.records;
+    const isDone =
+      item.end > 0 && start.offset > 0 ? item.end <= start.offset : tally.read < start.records;
     tally.add(item, isDone);
     if (isDone || item.type === 'note' || isStopped()) return;
     return item.type === 'record' ? importer.put(item) : importer.skip(item);
@@ -119,7 +161,12 @@ async function copy({ io, globals }: CliCommandInvocation<'import'>, work: Impor
     // A pipe may send nothing more for a long time.
     if (source.file === null) await importer.flush();
     const done = importer.position.offset;
-    progress.update({ done, total: done > 0 ? size : null, count: importer.imported, noun: 'records' });
+    progress.update({
+      done,
+      total: done > 0 ? size : null,
+      count: importer.imported,
+      noun: 'records',
+    });
     if (performance.now() - savedAt > CHECKPOINT_MS) save();
   }
   await importer.drain();

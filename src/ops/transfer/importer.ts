@@ -1,6 +1,7 @@
 /**
- * Writes imported records with many in flight, and tracks up to which position of the file all of them are acknowledged. Each
- * write is a group of consecutive records: a batch of puts, a transaction, or a single put.
+ * Writes imported records with many in flight, and tracks up to which position of the file all of
+ * them are acknowledged. Each write is a group of consecutive records: a batch of puts, a
+ * transaction, or a single put.
  */
 
 import { RpcError } from '../../base/errors.ts';
@@ -20,7 +21,10 @@ export interface KeyValueImportOptions {
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
   readonly start: ImportPosition;
-  /** A key written by the interrupted import that is being resumed. It shows that the cluster is still the same. */
+  /**
+   * A key written by the interrupted import that is being resumed. It shows that the cluster is
+   * still the same.
+   */
   readonly witness?: VerificationKey | null;
 }
 
@@ -45,7 +49,10 @@ type Outcome = PromiseSettledResult<{ readonly revision: number }>;
 export class Importer {
   readonly #kv: KvClient;
   readonly #options: KeyValueImportOptions;
-  /** In file order, from the oldest unacknowledged record on. Finished records after it are included. */
+  /**
+   * In file order, from the oldest unacknowledged record on. Finished records after it are
+   * included.
+   */
   readonly #slots: Slot[] = [];
   #head = 0;
   readonly #groupSize: number;
@@ -71,9 +78,14 @@ export class Importer {
     this.#kv = kv;
     this.#options = options;
     // The next batch is under way while the nodes write one.
-    const batchSize = kv.putBatch === undefined ? 1 : clamp(Math.floor(options.inFlight / 2), 1, LIMITS.batchWrites);
+    const batchSize =
+      kv.putBatch === undefined
+        ? 1
+        : clamp(Math.floor(options.inFlight / 2), 1, LIMITS.batchWrites);
     this.#groupSize = options.transactions ? LIMITS.transactionOperations : batchSize;
-    this.#maxInFlight = options.transactions ? Math.min(options.inFlight, MAX_TRANSACTIONS_IN_FLIGHT) : options.inFlight;
+    this.#maxInFlight = options.transactions
+      ? Math.min(options.inFlight, MAX_TRANSACTIONS_IN_FLIGHT)
+      : options.inFlight;
     this.#pace = new ImportPace(kv.runtime.clock.now());
     this.#position = options.start ?? IMPORT_START_POSITION;
     this.#witness = options.witness ?? null;
@@ -84,7 +96,10 @@ export class Importer {
     return this.#position;
   }
 
-  /** The import's newest write up to `position`, saved in the checkpoint to identify the cluster; null before the first write. */
+  /**
+   * The import's newest write up to `position`, saved in the checkpoint to identify the cluster;
+   * null before the first write.
+   */
   get witness(): VerificationKey | null {
     return this.#witness;
   }
@@ -93,7 +108,10 @@ export class Importer {
     return this.#imported;
   }
 
-  /** The error of the first write of the import that failed, after which no record is sent; null if none failed. */
+  /**
+   * The error of the first write of the import that failed, after which no record is sent; null if
+   * none failed.
+   */
   get failure(): unknown {
     return this.#failure;
   }
@@ -125,7 +143,8 @@ export class Importer {
     this.#group ??= { first: item, records: new Map(), units: 0 };
     this.#group.records.set(item.key, { record: item, slot });
     this.#group.units += unitsOf(item);
-    // Its lease may expire between two puts of a batch, and only the later ones would then need a new one.
+    // Its lease may expire between two puts of a batch, and only the later ones would then need a
+    // new one.
     const isSingle = item.lease !== undefined && !this.#options.transactions;
     if (isSingle || this.#group.records.size === this.#groupSize) await this.flush();
   }
@@ -136,12 +155,18 @@ export class Importer {
     if (group === null) return;
     this.#group = null;
     const writes = this.#options.transactions ? 1 : group.records.size;
-    while (this.#inFlight + writes > this.#maxInFlight || this.#inFlightUnits >= this.#pace.windowUnits)
+    while (
+      this.#inFlight + writes > this.#maxInFlight ||
+      this.#inFlightUnits >= this.#pace.windowUnits
+    )
       await this.#waitForSlot();
     if (!this.stopped) void this.#write(group, writes);
   }
 
-  /** Marks an invalid record of the import file as finished, so that the checkpoint's position can advance past it. */
+  /**
+   * Marks an invalid record of the import file as finished, so that the checkpoint's position can
+   * advance past it.
+   */
   skip(item: Place): void {
     this.#slots.push({ position: { offset: item.end, line: item.line }, done: true });
     this.#advance();
@@ -157,7 +182,9 @@ export class Importer {
     this.#inFlight += writes;
     this.#inFlightUnits += units;
     for (const key of records.keys()) this.#busyKeys.add(key);
-    const outcomes = await this.#outcomesOf(group).catch((reason: unknown): Outcome[] => [{ status: 'rejected', reason }]);
+    const outcomes = await this.#outcomesOf(group).catch((reason: unknown): Outcome[] => [
+      { status: 'rejected', reason },
+    ]);
     for (const [at, { record, slot }] of [...records.values()].entries()) {
       const outcome = outcomes[at] ?? outcomes[0];
       this.#busyKeys.delete(record.key);
@@ -174,7 +201,10 @@ export class Importer {
     this.#waiting?.();
   }
 
-  /** Groups fail in any order, and the summary names the earliest record. An interruption does not hide an earlier failure. */
+  /**
+   * Groups fail in any order, and the summary names the earliest record. An interruption does not
+   * hide an earlier failure.
+   */
   #noteFailure(record: ImportRecord & Place, error: unknown): void {
     const { aborted } = this.#options.signal;
     if (this.#failedRecord !== null && (aborted || this.#failedRecord.line <= record.line)) return;
@@ -183,29 +213,48 @@ export class Importer {
     this.#failedRecord = record;
   }
 
-  /** Resolves with an outcome for each record of a batch, and otherwise with one for the whole group. */
+  /**
+   * Resolves with an outcome for each record of a batch, and otherwise with one for the whole
+   * group.
+   */
   async #outcomesOf(group: Group): Promise<readonly Outcome[]> {
     const { first, records } = group;
     const { deadlineMs, signal, transactions } = this.#options;
     const { putBatch } = this.#kv;
     if (putBatch !== undefined && !transactions && records.size > 1) {
-      const puts = [...records.values()].map(({ record }) => ({ key: record.key, ...encodeWireValue(record.value) }));
+      const puts = [...records.values()].map(({ record }) => ({
+        key: record.key,
+        ...encodeWireValue(record.value),
+      }));
       return putBatch(puts, { deadlineMs, signal });
     }
-    const value = await (first.lease === undefined ? this.#send(group, {}) : this.#sendWithLease(group, first.lease));
+    const value = await (first.lease === undefined
+      ? this.#send(group, {})
+      : this.#sendWithLease(group, first.lease));
     return [{ status: 'fulfilled', value }];
   }
 
-  #send({ first, records }: Group, attached: { readonly lease?: GrantedLease }): Promise<{ readonly revision: number }> {
+  #send(
+    { first, records }: Group,
+    attached: { readonly lease?: GrantedLease },
+  ): Promise<{ readonly revision: number }> {
     const { deadlineMs, signal } = this.#options;
-    if (records.size === 1) return this.#kv.put(first.key, first.value, { deadlineMs, signal, ...attached });
-    const success = [...records].map(([put, { record }]) => ({ put, value: record.value, ...attached }));
+    if (records.size === 1)
+      return this.#kv.put(first.key, first.value, { deadlineMs, signal, ...attached });
+    const success = [...records].map(([put, { record }]) => ({
+      put,
+      value: record.value,
+      ...attached,
+    }));
     // The client need not track the keys, since no two writes in flight share one.
     const options: RouteOptions = { deadlineMs, signal, ordered: false };
     return this.#kv.transaction({ success }, options);
   }
 
-  async #sendWithLease(group: Group, lease: NonNullable<ImportRecord['lease']>): Promise<{ readonly revision: number }> {
+  async #sendWithLease(
+    group: Group,
+    lease: NonNullable<ImportRecord['lease']>,
+  ): Promise<{ readonly revision: number }> {
     const { deadlineMs, signal } = this.#options;
     for (;;) {
       const known = this.#leases.get(lease.id);
@@ -215,7 +264,8 @@ export class Importer {
         return await this.#send(group, { lease: await granted });
       } catch (error) {
         // The lease of an earlier key may have expired during the import.
-        if (known === undefined || !(error instanceof RpcError) || error.kind !== 'LEASE_NOT_FOUND') throw error;
+        if (known === undefined || !(error instanceof RpcError) || error.kind !== 'LEASE_NOT_FOUND')
+          throw error;
         if (this.#leases.get(lease.id) === known) this.#leases.delete(lease.id);
       }
     }
@@ -246,5 +296,9 @@ export class Importer {
 const unitsOf = ({ key, value }: ImportRecord): number => key.length + value.length;
 
 function fits(record: ImportRecord, { first, records, units }: Group, maxUnits: number): boolean {
-  return !records.has(record.key) && record.lease?.id === first.lease?.id && units + unitsOf(record) <= maxUnits;
+  return (
+    !records.has(record.key) &&
+    record.lease?.id === first.lease?.id &&
+    units + unitsOf(record) <= maxUnits
+  );
 }

@@ -4,10 +4,14 @@ import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { fsyncFile, removeFile } from '../../base/file-system.ts';
 
 /**
- * Gives a file a second name, so that it outlasts its replacement, and resolves with that name. If the name with `suffix` is taken,
- * and `mayReplace` does not allow to reuse it, a number is added.
+ * Gives a file a second name, so that it outlasts its replacement, and resolves with that name. If
+ * the name with `suffix` is taken, and `mayReplace` does not allow to reuse it, a number is added.
  */
-export async function keepFile(path: string, suffix: string, mayReplace?: (file: string) => Promise<boolean>): Promise<string> {
+export async function keepFile(
+  path: string,
+  suffix: string,
+  mayReplace?: (file: string) => Promise<boolean>,
+): Promise<string> {
   const source = await realpath(path);
   for (let attempt = 1; ; attempt += 1) {
     const file = `${source}.${suffix}${attempt === 1 ? '' : `-${attempt}`}`;

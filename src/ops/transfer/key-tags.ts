@@ -4,8 +4,9 @@ import { textToBytes } from '../../base/byte-text.ts';
 const TAG_MASK = 3n;
 
 /**
- * Remembers a tag from 1 to 3 for each key of an import. A Map of millions of keys would fill the heap, so this hash table holds
- * only 62 bits of each key's SHA-256, outside the heap. A collision would miscount one key; it changes no write.
+ * Remembers a tag from 1 to 3 for each key of an import. A Map of millions of keys would fill the
+ * heap, so this hash table holds only 62 bits of each key's SHA-256, outside the heap. A collision
+ * would miscount one key; it changes no write.
  */
 export class KeyTags {
   #slots = new BigUint64Array(1_024);
@@ -13,7 +14,9 @@ export class KeyTags {
 
   /** Sets the key's tag and returns its previous one; 0 for a new key. */
   swap(key: string, tag: 1 | 2 | 3): number {
-    const previous = this.#store((BigInt(`0x${hash('sha256', textToBytes(key)).slice(0, 16)}`) & ~TAG_MASK) | BigInt(tag));
+    const previous = this.#store(
+      (BigInt(`0x${hash('sha256', textToBytes(key)).slice(0, 16)}`) & ~TAG_MASK) | BigInt(tag),
+    );
     if (previous === 0) this.#size += 1;
     if (this.#size * 2 > this.#slots.length) {
       const old = this.#slots;

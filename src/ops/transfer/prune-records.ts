@@ -1,4 +1,7 @@
-/** Reads the whole file of `import --prune`. A missing record would delete its key, so anything doubtful refuses the file. */
+/**
+ * Reads the whole file of `import --prune`. A missing record would delete its key, so anything
+ * doubtful refuses the file.
+ */
 
 import { formatByteSize } from '../../base/text/byte-size.ts';
 import { formatWithCommas } from '../../base/text/wording.ts';
@@ -43,7 +46,8 @@ export async function readPruneRecords(
       // An interruption cuts the last record short.
       if (signal.aborted) break;
       refuseIfIncomplete(item, tally);
-      if (item.type === 'note') for (const key of item.otherKeys ?? []) otherKeys.add(addedPrefix + key);
+      if (item.type === 'note')
+        for (const key of item.otherKeys ?? []) otherKeys.add(addedPrefix + key);
       if (item.type !== 'record') continue;
       first ??= item;
       checkRecord(invocation, item);
@@ -60,9 +64,12 @@ export async function readPruneRecords(
   }
   if (signal.aborted) throw new Error('interrupted; nothing was written');
   if (first === null)
-    throw new Error('the file holds no records, so nothing was written; to delete all keys of a prefix, use del --prefix');
+    throw new Error(
+      'the file holds no records, so nothing was written; to delete all keys of a prefix, use del --prefix',
+    );
   // With --flatten, one section among others may have the name of the prefix.
-  if ([...records.keys()].every((key) => repeatsPrefix(invocation, key))) throw repeatedPrefixError(invocation, first);
+  if ([...records.keys()].every((key) => repeatsPrefix(invocation, key)))
+    throw repeatedPrefixError(invocation, first);
   return { records, otherKeys, tally };
 }
 
@@ -74,9 +81,16 @@ function refuseIfIncomplete(item: Item, { stoppedBy }: Tally): void {
 }
 
 /** The reader has added the prefix, unless --full-keys is given. */
-function recordError({ flags }: Invocation, { key, line }: ImportRecord & Place, problem: string, next: string): UsageError {
+function recordError(
+  { flags }: Invocation,
+  { key, line }: ImportRecord & Place,
+  problem: string,
+  next: string,
+): UsageError {
   const written = flags.fullKeys ? key : key.slice(flags.prefix?.length);
-  return new UsageError(`line ${formatWithCommas(line)}: the key ${excerpt(written)} ${problem}`, { next });
+  return new UsageError(`line ${formatWithCommas(line)}: the key ${excerpt(written)} ${problem}`, {
+    next,
+  });
 }
 
 function checkRecord(invocation: Invocation, record: ImportRecord & Place): void {
@@ -89,9 +103,15 @@ function checkRecord(invocation: Invocation, record: ImportRecord & Place): void
       `does not begin with ${excerpt(prefix)}`,
       'with --full-keys, write the prefix before every key of the file',
     );
-  if (!flatten && repeatsPrefix(invocation, record.key)) throw repeatedPrefixError(invocation, record);
+  if (!flatten && repeatsPrefix(invocation, record.key))
+    throw repeatedPrefixError(invocation, record);
   if (record.lease !== undefined)
-    throw recordError(invocation, record, 'has a lease, and --prune writes no such keys', 'import the file without --prune');
+    throw recordError(
+      invocation,
+      record,
+      'has a lease, and --prune writes no such keys',
+      'import the file without --prune',
+    );
 }
 
 function repeatsPrefix({ flags: { fullKeys, prefix } }: Invocation, key: string): boolean {

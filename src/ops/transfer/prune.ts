@@ -1,4 +1,7 @@
-/** `import --prune`: makes the keys of a prefix equal to a file. It plans the change as `copy` does, and needs no checkpoint. */
+/**
+ * `import --prune`: makes the keys of a prefix equal to a file. It plans the change as `copy` does,
+ * and needs no checkpoint.
+ */
 
 import { escapeForTerminal } from '../../base/safe.ts';
 import { quoteWordIfNeeded } from '../../base/text/quote.ts';
@@ -8,8 +11,21 @@ import type { CallOptions } from '../../client/kv-client.ts';
 import type { ClusterDriver } from '../cluster/driver.ts';
 import { describeReadablePart } from '../cluster/readable-prefixes.ts';
 import type { CommandContext } from '../commands/command.ts';
-import { checkRevert, EXIT_CODES, formatRevert, warnOfLoss } from '../commands/keys/change/advice.ts';
-import { advance, conclude, countDone, isOver, type Outcome, type Run, startRun } from '../commands/keys/change/executor.ts';
+import {
+  checkRevert,
+  EXIT_CODES,
+  formatRevert,
+  warnOfLoss,
+} from '../commands/keys/change/advice.ts';
+import {
+  advance,
+  conclude,
+  countDone,
+  isOver,
+  type Outcome,
+  type Run,
+  startRun,
+} from '../commands/keys/change/executor.ts';
 import { type Batch, countKeys, type PlannedChange } from '../commands/keys/change/plan.ts';
 import { type PrunePlan, planPrune } from '../commands/keys/change/prune-plan.ts';
 import { describeNewKeys, describeProgress } from '../commands/keys/change/wording.ts';
@@ -48,11 +64,20 @@ interface Report {
   readonly failure: { readonly exit: number; readonly text: string } | null;
 }
 
-export function checkPruneFlags({ prune, fullKeys, prefix, maxDeletes }: Invocation['flags']): void {
+export function checkPruneFlags({
+  prune,
+  fullKeys,
+  prefix,
+  maxDeletes,
+}: Invocation['flags']): void {
   if (maxDeletes !== null && !prune)
-    throw new UsageError('--max-deletes needs --prune', { next: 'an import without --prune deletes nothing' });
+    throw new UsageError('--max-deletes needs --prune', {
+      next: 'an import without --prune deletes nothing',
+    });
   if (fullKeys && !prune)
-    throw new UsageError('--full-keys needs --prune', { next: 'to import keys as they are, leave out --prefix' });
+    throw new UsageError('--full-keys needs --prune', {
+      next: 'to import keys as they are, leave out --prefix',
+    });
   // A script with an empty variable would delete every other key of the store.
   if (prune && !prefix)
     throw new UsageError('--prune needs a --prefix that is not empty', {
@@ -82,9 +107,17 @@ export async function prune(
     throw new UsageError(`--prune needs all keys of the prefix, but ${limited}`, {
       next: 'use a longer prefix, or another token',
     });
-  const { records, otherKeys, tally } = await readPruneRecords(invocation, reader, driver.dialect, signal);
+  const { records, otherKeys, tally } = await readPruneRecords(
+    invocation,
+    reader,
+    driver.dialect,
+    signal,
+  );
   const readPlan = (): Promise<PrunePlan> =>
-    noticeIfSlow(invocation, planPrune(requireTransactionalStore(context), prefix, records, options));
+    noticeIfSlow(
+      invocation,
+      planPrune(requireTransactionalStore(context), prefix, records, options),
+    );
   const plan = await readPlan();
   refuseNeighbours(invocation, prefix, plan, records);
   const loss = await warnOfLoss(context, plan.changes, plan.selections ?? []);
@@ -97,13 +130,22 @@ export async function prune(
   printWarnings(invocation, mismatches);
   const refusal = findRefusal(invocation, plan, loss);
   if (refusal !== null && !flags.dryRun) throw refusal;
-  const report = flags.dryRun ? preview(plan, loss, refusal) : await apply(invocation, context, plan, options);
+  const report = flags.dryRun
+    ? preview(plan, loss, refusal)
+    : await apply(invocation, context, plan, options);
   const { run } = report;
   const otherWrites = await warnOfOtherWriters(run, readPlan);
   const warnings = [...mismatches, ...otherWrites];
   const keys = { new: [], changed: [], deleted: [], ...Object.groupBy(report.changes, effectOf) };
-  const counts = { new: keys.new.length, changed: keys.changed.length, deleted: keys.deleted.length, unchanged: plan.unchanged };
-  const figures = Object.entries(counts).map(([name, count]) => `${formatWithCommas(count)} ${name}`);
+  const counts = {
+    new: keys.new.length,
+    changed: keys.changed.length,
+    deleted: keys.deleted.length,
+    unchanged: plan.unchanged,
+  };
+  const figures = Object.entries(counts).map(
+    ([name, count]) => `${formatWithCommas(count)} ${name}`,
+  );
   const blocked = plan.leased.filter(({ hasRecord }) => hasRecord).length;
   const failure =
     report.failure ??
@@ -137,16 +179,24 @@ export async function prune(
   return failure?.exit ?? 0;
 }
 
-function noticeIfSlow<T>({ io, globals }: Invocation, step: Promise<T>, progress?: ProgressBar): Promise<T> {
+function noticeIfSlow<T>(
+  { io, globals }: Invocation,
+  step: Promise<T>,
+  progress?: ProgressBar,
+): Promise<T> {
   const timer = setTimeout(() => {
     progress?.end();
-    if (!globals.quiet) io.err.write('The import is waiting for the cluster, and keeps trying until its --deadline.\n');
+    if (!globals.quiet)
+      io.err.write(
+        'The import is waiting for the cluster, and keeps trying until its --deadline.\n',
+      );
   }, SLOW_MS);
   return step.finally(() => clearTimeout(timer));
 }
 
 function listChanges(changes: Batch, { leased }: PrunePlan): readonly string[] {
-  const row = (change: PlannedChange): string => `  ${effectOf(change).padEnd(7)}  ${quoteWordIfNeeded(change.key)}`;
+  const row = (change: PlannedChange): string =>
+    `  ${effectOf(change).padEnd(7)}  ${quoteWordIfNeeded(change.key)}`;
   const puts = changes.filter((change) => effectOf(change) !== 'deleted');
   const more = puts.length - MAX_LISTED_PUTS;
   return [
@@ -167,7 +217,12 @@ function preview(plan: PrunePlan, loss: readonly string[], refusal: UsageError |
   };
 }
 
-async function apply(invocation: Invocation, context: CommandContext, plan: PrunePlan, options: CallOptions): Promise<Report> {
+async function apply(
+  invocation: Invocation,
+  context: CommandContext,
+  plan: PrunePlan,
+  options: CallOptions,
+): Promise<Report> {
   const { kv } = context.driver;
   const progress = new ProgressBar(invocation.io.err, invocation.globals.quiet);
   let run = startRun(plan);
@@ -193,9 +248,15 @@ async function apply(invocation: Invocation, context: CommandContext, plan: Prun
       revert,
       ...(warning !== undefined && { warning }),
       ...(newKeys.length > 0 && { newKeys }),
-      ...(stop !== null && { problem: stop.problem, unknown: stop.type === 'unknown' ? countKeys(pending[0] ?? []) : 0 }),
+      ...(stop !== null && {
+        problem: stop.problem,
+        unknown: stop.type === 'unknown' ? countKeys(pending[0] ?? []) : 0,
+      }),
     },
-    failure: stop && { exit: EXIT_CODES[stop.type], text: `${describeProgress(outcome)} To finish, run the same command again.` },
+    failure: stop && {
+      exit: EXIT_CODES[stop.type],
+      text: `${describeProgress(outcome)} To finish, run the same command again.`,
+    },
   };
 }
 
@@ -210,7 +271,12 @@ async function findRevert(
   const check = await checkRevert(context, outcome, scope, options);
   if ('problem' in check) return { revert: null, warning: check.problem };
   const revert = formatRevert(context, scope, { to: check.to, until: check.until });
-  if (outcome.stop?.type === 'unknown') return { revert, warning: 'The revert leaves out the keys whose outcome is unknown.' };
+  if (outcome.stop?.type === 'unknown')
+    return { revert, warning: 'The revert leaves out the keys whose outcome is unknown.' };
   if (check.hasOnlyOwnWrites) return { revert };
-  return { revert, warning: 'The revert may include what other clients wrote meanwhile, so check it with --dry-run first.' };
+  return {
+    revert,
+    warning:
+      'The revert may include what other clients wrote meanwhile, so check it with --dry-run first.',
+  };
 }

@@ -62,19 +62,24 @@ export class Tally {
     if (item.type === 'record') this.firstKey ??= item.key;
     if (item.type === 'record' && this.#keys.swap(item.key, 1) !== 0)
       this.#remark({ kind: 'duplicate', names: [item.key] }, line);
-    if (item.type !== 'problem') for (const remark of item.remarks ?? []) this.#remark(remark, line);
+    if (item.type !== 'problem')
+      for (const remark of item.remarks ?? []) this.#remark(remark, line);
     else if (!isDone || item.isFatal === true) this.#addBad(item);
   }
 
   end(isComplete: boolean): void {
-    if (this.bad > MAX_REPORTED) this.#report(`and ${formatWithCommas(this.bad - MAX_REPORTED)} more bad records`);
+    if (this.bad > MAX_REPORTED)
+      this.#report(`and ${formatWithCommas(this.bad - MAX_REPORTED)} more bad records`);
     if (isComplete && this.read === 0) this.#remark({ kind: 'empty', names: [] }, 1);
   }
 
   lines(): readonly string[] {
     return [...this.#remarks.values()].map(({ line, records, message, names }) => {
       const more = records > 1 ? ` and ${formatWithCommas(records - 1)} more` : '';
-      const listed = names.length === 0 ? '' : ` (${names.map(excerpt).join(', ')}${names.length === MAX_NAMES ? ', …' : ''})`;
+      const listed =
+        names.length === 0
+          ? ''
+          : ` (${names.map(excerpt).join(', ')}${names.length === MAX_NAMES ? ', …' : ''})`;
       return `line ${formatWithCommas(line)}${more}: ${message}${listed}`;
     });
   }
@@ -102,7 +107,13 @@ export class Tally {
   }
 
   #remark({ kind, names }: Remark, line: number): void {
-    const count = this.#remarks.get(kind) ?? { kind, line, records: 0, message: REMARKS[kind], names: [] };
+    const count = this.#remarks.get(kind) ?? {
+      kind,
+      line,
+      records: 0,
+      message: REMARKS[kind],
+      names: [],
+    };
     this.#remarks.set(kind, count);
     count.records += 1;
     for (const name of names.slice(0, MAX_NAMES).map(shorten)) {

@@ -1,9 +1,23 @@
-/** etcd's messages as protocol buffers. protobufjs does the wire format; this file gives the fields their declared types. */
+/**
+ * etcd's messages as protocol buffers. protobufjs does the wire format; this file gives the fields
+ * their declared types.
+ */
 import type { Long } from 'protobufjs';
 import type { Int64, Messages } from './generated/messages.ts';
-import { type Field, type Fields, type Init, isOmitted, type MessageName, schemaOf, toInt64 } from './schema.ts';
+import {
+  type Field,
+  type Fields,
+  type Init,
+  isOmitted,
+  type MessageName,
+  schemaOf,
+  toInt64,
+} from './schema.ts';
 
-export function encodeMessage<Name extends MessageName>(name: Name, message: Init<Messages[Name]>): Buffer {
+export function encodeMessage<Name extends MessageName>(
+  name: Name,
+  message: Init<Messages[Name]>,
+): Buffer {
   return schemaOf(name)
     .type.encode(toWire(name, message as Fields))
     .finish() as Buffer;
@@ -11,7 +25,10 @@ export function encodeMessage<Name extends MessageName>(name: Name, message: Ini
 
 /** Throws for malformed bytes. The `bytes` fields of the result share memory with `bytes`. */
 export function decodeMessage<Name extends MessageName>(name: Name, bytes: Buffer): Messages[Name] {
-  return fromWire(name, schemaOf(name).type.decode(bytes) as unknown as Fields) as unknown as Messages[Name];
+  return fromWire(
+    name,
+    schemaOf(name).type.decode(bytes) as unknown as Fields,
+  ) as unknown as Messages[Name];
 }
 
 function toWire(name: MessageName, message: Fields): Fields {
@@ -39,7 +56,8 @@ function fromWire(name: MessageName, wire: Fields): Fields {
     const value = wire[field.name];
     if (!Object.hasOwn(wire, field.name)) {
       if (field.absent !== undefined) message[field.name] = field.absent;
-    } else if (field.isRepeated) message[field.name] = (value as unknown[]).map((item) => valueFromWire(field, item));
+    } else if (field.isRepeated)
+      message[field.name] = (value as unknown[]).map((item) => valueFromWire(field, item));
     else message[field.name] = valueFromWire(field, value);
   }
   return message;

@@ -22,7 +22,10 @@ export interface Field {
   readonly isRepeated: boolean;
   /** The group of which at most one field is set; null for other fields. */
   readonly oneof: string | null;
-  /** The value of a field that was not sent. Undefined for messages and members of a `oneof`, whose presence counts. */
+  /**
+   * The value of a field that was not sent. Undefined for messages and members of a `oneof`, whose
+   * presence counts.
+   */
   readonly absent: unknown;
   /** The name of the message, if the field holds one. */
   readonly message: MessageName;
@@ -35,7 +38,15 @@ export interface Schema {
   readonly fields: readonly Field[];
 }
 
-const ABSENT = { bool: false, bytes: Buffer.alloc(0), string: '', uint32: 0, int64: 0, uint64: 0, message: undefined };
+const ABSENT = {
+  bool: false,
+  bytes: Buffer.alloc(0),
+  string: '',
+  uint32: 0,
+  int64: 0,
+  uint64: 0,
+  message: undefined,
+};
 const NO_ITEMS = Object.freeze([]);
 const root = protobuf.Root.fromJSON({ nested: DESCRIPTOR });
 const schemas = new Map<MessageName, Schema>();
@@ -52,7 +63,8 @@ export function schemaOf(name: MessageName): Schema {
 
 function fieldOf(field: protobuf.Field): Field {
   const { name, type, resolvedType, repeated, partOf } = field.resolve() as protobuf.Field;
-  const { values = {}, valuesById = {} } = resolvedType instanceof protobuf.Enum ? resolvedType : {};
+  const { values = {}, valuesById = {} } =
+    resolvedType instanceof protobuf.Enum ? resolvedType : {};
   const namedKind = resolvedType instanceof protobuf.Enum ? 'enum' : 'message';
   const kind = resolvedType === null ? (type as Field['kind']) : namedKind;
   const single = kind === 'enum' ? valuesById[0] : ABSENT[kind];
@@ -74,7 +86,11 @@ function fieldOf(field: protobuf.Field): Field {
 /** Whether a value is left out when its message is sent. */
 export function isOmitted({ absent, isRepeated, kind }: Field, value: unknown): boolean {
   if (value === undefined || value === absent) return true;
-  return absent !== undefined && (isRepeated || kind === 'bytes') && (value as ArrayLike<unknown>).length === 0;
+  return (
+    absent !== undefined &&
+    (isRepeated || kind === 'bytes') &&
+    (value as ArrayLike<unknown>).length === 0
+  );
 }
 
 export function toInt64(value: bigint): Int64 {

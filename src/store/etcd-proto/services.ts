@@ -11,7 +11,8 @@ export type ResponseOf<M extends MethodName> = Messages[(typeof METHODS)[M]['res
 
 export const METHOD_NAMES = Object.keys(METHODS) as readonly MethodName[];
 
-export interface GrpcMethod<M extends MethodName> extends MethodDefinition<RequestOf<M>, ResponseOf<M>> {
+export interface GrpcMethod<M extends MethodName>
+  extends MethodDefinition<RequestOf<M>, ResponseOf<M>> {
   readonly requestSerialize: (request: RequestOf<M> | Init<RequestOf<M>>) => Buffer;
   readonly responseSerialize: (response: ResponseOf<M> | Init<ResponseOf<M>>) => Buffer;
 }
@@ -30,7 +31,9 @@ export function grpcMethod<M extends MethodName>(name: M): GrpcMethod<M> {
 }
 
 const BY_GATEWAY_PATH: ReadonlyMap<string, MethodName> = new Map([
-  ...METHOD_NAMES.toReversed().flatMap((name) => METHODS[name].gatewayPaths.map((path) => [path, name] as const)),
+  ...METHOD_NAMES.toReversed().flatMap((name) =>
+    METHODS[name].gatewayPaths.map((path) => [path, name] as const),
+  ),
   // The definitions give HashKV the path of Hash. etcd has this one from 3.5.10.
   ['/v3/maintenance/hashkv', 'HashKV'],
 ]);

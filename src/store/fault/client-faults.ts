@@ -1,4 +1,7 @@
-/** Faults of the link between clients and nodes. They are kinds of their own, so that nothing takes them for a cut between nodes. */
+/**
+ * Faults of the link between clients and nodes. They are kinds of their own, so that nothing takes
+ * them for a cut between nodes.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import { defined } from '../../base/defined.ts';
@@ -51,7 +54,9 @@ export const CLIENT_FAULTS = {
     formatCommand: formatClientLinkCommand,
     clientEffects: ({ bothWays, delayMs, direction: given, seed }) =>
       (bothWays ? (['requests', 'replies'] as const) : [given]).map((direction) =>
-        delayMs === null ? { effect: 'cut', direction } : { effect: 'delay', direction, delayMs, ...defined({ seed }) },
+        delayMs === null
+          ? { effect: 'cut', direction }
+          : { effect: 'delay', direction, delayMs, ...defined({ seed }) },
       ),
     torture: {
       'cut-clients': (targets) => ({
@@ -101,7 +106,15 @@ export const CLIENT_FAULTS = {
 
 function linkOfAllClients(nodes: readonly NodeId[], random: RandomSource): ClientLinkFaultAction {
   const direction = random.next() < 0.5 ? 'requests' : 'replies';
-  return { type: 'client-link', client: null, nodes, direction, bothWays: false, delayMs: null, forMs: null };
+  return {
+    type: 'client-link',
+    client: null,
+    nodes,
+    direction,
+    bothWays: false,
+    delayMs: null,
+    forMs: null,
+  };
 }
 
 export function isClientFaultAction<Action extends { readonly type: string }>(
@@ -119,7 +132,14 @@ export function parseClientEnd(word: string): Pick<ClientFaultScope, 'client'> |
   return word.startsWith('client:') ? { client: word.slice('client:'.length) } : null;
 }
 
-function formatClientLinkCommand({ bothWays, client, delayMs, direction, nodes, seed }: ClientLinkFaultAction): string {
+function formatClientLinkCommand({
+  bothWays,
+  client,
+  delayMs,
+  direction,
+  nodes,
+  seed,
+}: ClientLinkFaultAction): string {
   const ends = [formatClientEnd(client), nodes.join(',')];
   const path = (direction === 'requests' ? ends : ends.toReversed()).join(' ');
   const both = bothWays ? ' --both' : '';

@@ -1,9 +1,14 @@
-/** Decides what becomes of each message between a node and its clients while faults are injected. */
+/**
+ * Decides what becomes of each message between a node and its clients while faults are injected.
+ */
 import { createSeededRandom, type RandomSource } from '../../base/random.ts';
 import { type ClientWrite, describeWrite } from './client-write.ts';
 import type { ClientDirection, ClientFault } from './plan.ts';
 
-/** Gives `write` a number among a fault's writes. Returns false if another node, or an earlier process of this one, has taken it. */
+/**
+ * Gives `write` a number among a fault's writes. Returns false if another node, or an earlier
+ * process of this one, has taken it.
+ */
 export type ClaimWrite = (fault: string, number: number, write: string) => boolean;
 
 type LoseReplyRule = Extract<ClientFault, { effect: 'lose-reply' }>;
@@ -40,21 +45,32 @@ export class ClientFilter {
     this.onChange();
   }
 
-  has(client: string, effect: ClientFault['effect'], direction?: ClientDirection, connection?: number): boolean {
+  has(
+    client: string,
+    effect: ClientFault['effect'],
+    direction?: ClientDirection,
+    connection?: number,
+  ): boolean {
     return this.#rules.some(
       (rule) =>
         appliesTo(rule, client, connection) &&
         rule.effect === effect &&
-        (rule.effect === 'lose-reply' ? this.#hasBegun(rule) : rule.effect === 'hold' || rule.direction === direction),
+        (rule.effect === 'lose-reply'
+          ? this.#hasBegun(rule)
+          : rule.effect === 'hold' || rule.direction === direction),
     );
   }
 
   /** Unlike `has`, this includes a rule that still counts the writes before its `nth`. */
   mayLoseReplies(client: string): boolean {
-    return this.#rules.some((rule) => (rule.effect === 'lose-reply' || rule.effect === 'hold') && appliesTo(rule, client));
+    return this.#rules.some(
+      (rule) => (rule.effect === 'lose-reply' || rule.effect === 'hold') && appliesTo(rule, client),
+    );
   }
 
-  /** A rule that still waits for its `nth` write has lost no reply, so no caller waits for its end. */
+  /**
+   * A rule that still waits for its `nth` write has lost no reply, so no caller waits for its end.
+   */
   #hasBegun({ id, nth = 0 }: LoseReplyRule): boolean {
     return (this.#taken.get(id) ?? 0) >= nth;
   }
@@ -62,7 +78,12 @@ export class ClientFilter {
   /** Draws the delay of one message. The delays of several rules add up. */
   delayMs(client: string, direction: ClientDirection, connection?: number): number {
     return this.#rules.reduce((sum, rule) => {
-      if (rule.effect !== 'delay' || rule.direction !== direction || !appliesTo(rule, client, connection)) return sum;
+      if (
+        rule.effect !== 'delay' ||
+        rule.direction !== direction ||
+        !appliesTo(rule, client, connection)
+      )
+        return sum;
       const [least, most] = rule.delayMs;
       return sum + least + this.#draw(rule) * (most - least);
     }, 0);
@@ -72,8 +93,10 @@ export class ClientFilter {
   losesReply(client: string, write: ClientWrite): boolean {
     let isLost = false;
     for (const rule of this.#rules) {
-      if (rule.effect !== 'lose-reply' || !appliesTo(rule, client) || !selects(rule, write)) continue;
-      // A write that is already lost still counts for `nth`, so that one fault does not shift the target of another.
+      if (rule.effect !== 'lose-reply' || !appliesTo(rule, client) || !selects(rule, write))
+        continue;
+      // A write that is already lost still counts for `nth`, so that one fault does not shift the
+      // target of another.
       if (isLost && rule.nth === undefined) continue;
       if (this.#draw(rule) < rule.share && this.#isDue(rule, client, write)) isLost = true;
     }
@@ -95,7 +118,8 @@ export class ClientFilter {
 }
 
 function appliesTo(rule: ClientFault, client: string, connection?: number): boolean {
-  if ('connection' in rule && rule.connection !== undefined && rule.connection !== connection) return false;
+  if ('connection' in rule && rule.connection !== undefined && rule.connection !== connection)
+    return false;
   return rule.client === null || rule.client === client;
 }
 

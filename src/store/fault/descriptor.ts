@@ -3,7 +3,10 @@ import type { NodeId } from '../../base/brand.ts';
 import type { RandomSource } from '../../base/random.ts';
 import type { ClientFaultEffect, LinkFault } from './plan.ts';
 
-/** The nodes of a cluster from which a torture run draws the target of a fault. Their order is random. */
+/**
+ * The nodes of a cluster from which a torture run draws the target of a fault. Their order is
+ * random.
+ */
 export interface TortureFaultTargets {
   readonly leader: NodeId;
   readonly followers: readonly NodeId[];
@@ -12,7 +15,10 @@ export interface TortureFaultTargets {
   /** Nodes whose logs this torture run has damaged before. Together they must stay a minority. */
   readonly damaged: ReadonlySet<NodeId>;
   readonly random: RandomSource;
-  /** Seed for the random choices that the fault makes itself, such as which unsynced data a power loss discards. */
+  /**
+   * Seed for the random choices that the fault makes itself, such as which unsynced data a power
+   * loss discards.
+   */
   readonly seed: number;
 }
 
@@ -27,14 +33,24 @@ export interface FaultCommandDescriptor<Action> {
   readonly affectedNodes: (action: Action) => readonly NodeId[];
   readonly formatCommand: (action: Action) => string;
   /** Creates the rules for messages that implement the fault in a cluster with the nodes `all`. */
-  readonly linkRules?: (action: Action, all: readonly NodeId[], until: number | null) => readonly LinkFault[];
+  readonly linkRules?: (
+    action: Action,
+    all: readonly NodeId[],
+    until: number | null,
+  ) => readonly LinkFault[];
   /** What the fault does between its clients and its nodes. */
   readonly clientEffects?: (action: Action) => readonly ClientFaultEffect[];
-  /** Variants by name. Each returns null if the cluster is too small, or no further node may be damaged. */
+  /**
+   * Variants by name. Each returns null if the cluster is too small, or no further node may be
+   * damaged.
+   */
   readonly torture: Readonly<Record<string, (targets: TortureFaultTargets) => Action | null>>;
 }
 
-/** Picks the node that a fault of a torture run hits. Half of the time it is the leader, where faults have the largest effect. */
+/**
+ * Picks the node that a fault of a torture run hits. Half of the time it is the leader, where
+ * faults have the largest effect.
+ */
 export function pickTortureFaultTarget({ leader, followers, random }: TortureFaultTargets): NodeId {
   return random.next() < 0.5 ? leader : (followers[0] ?? leader);
 }

@@ -1,4 +1,6 @@
-/** A transport that loses, delays and duplicates Raft messages as the plan of injected faults says. */
+/**
+ * A transport that loses, delays and duplicates Raft messages as the plan of injected faults says.
+ */
 import { asMillis } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { RaftMessage } from '../raft/messages.ts';
@@ -16,7 +18,12 @@ export class FaultyTransport implements RaftTransport {
   onDrop: (message: RaftMessage) => void = () => {};
 
   /** While `maxHeld` messages are delayed, a further one that is to be delayed is dropped. */
-  constructor(inner: RaftTransport, filter: LinkFilter, clock: ReplicaClock, maxHeld: number = LIMITS.heldMessages) {
+  constructor(
+    inner: RaftTransport,
+    filter: LinkFilter,
+    clock: ReplicaClock,
+    maxHeld: number = LIMITS.heldMessages,
+  ) {
     this.#inner = inner;
     this.#filter = filter;
     this.#clock = clock;
@@ -57,7 +64,10 @@ export class FaultyTransport implements RaftTransport {
     this.#inner.flush?.();
   }
 
-  /** Drops all delayed messages, and sends no further ones. The inner transport belongs to the caller and stays open. */
+  /**
+   * Drops all delayed messages, and sends no further ones. The inner transport belongs to the
+   * caller and stays open.
+   */
   close(): void {
     this.#closed = true;
     for (const cancel of this.#held.keys()) cancel();

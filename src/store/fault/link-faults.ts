@@ -1,6 +1,7 @@
 /**
- * Faults of links, each described once: its command, its rules for messages, and the kinds that a torture run draws. A new one is an entry
- * here and its command in ops/commands/faults/fault-commands.ts.
+ * Faults of links, each described once: its command, its rules for messages, and the kinds that a
+ * torture run draws. A new one is an entry here and its command in
+ * ops/commands/faults/fault-commands.ts.
  */
 import type { NodeId } from '../../base/brand.ts';
 import type { MessageKind } from '../replica/trace.ts';
@@ -20,7 +21,10 @@ export interface IsolateNodesFaultAction {
   readonly forMs: number | null;
 }
 
-/** Fault action: cuts the links between groups of nodes. A node in two groups keeps its links with both. */
+/**
+ * Fault action: cuts the links between groups of nodes. A node in two groups keeps its links with
+ * both.
+ */
 export interface PartitionNodesFaultAction {
   readonly type: 'partition';
   readonly groups: readonly (readonly NodeId[])[];
@@ -37,11 +41,17 @@ export interface ImpairLinkFaultAction {
   readonly duplicate: number;
   readonly only?: MessageKind;
   readonly forMs: number | null;
-  /** Whether this link fault replaces the newest one on the same link; `undo` then restores the replaced fault. */
+  /**
+   * Whether this link fault replaces the newest one on the same link; `undo` then restores the
+   * replaced fault.
+   */
   readonly instead?: boolean;
 }
 
-export type LinkFaultAction = IsolateNodesFaultAction | PartitionNodesFaultAction | ImpairLinkFaultAction;
+export type LinkFaultAction =
+  | IsolateNodesFaultAction
+  | PartitionNodesFaultAction
+  | ImpairLinkFaultAction;
 
 export const formatGroups = (groups: readonly (readonly NodeId[])[]): string =>
   groups.map((group) => group.join(',')).join(' / ');
@@ -53,7 +63,8 @@ export const LINK_FAULTS = {
     needs: 'link-faults',
     affectedNodes: ({ nodes }) => nodes,
     formatCommand: ({ nodes }) => `isolate ${nodes.join(',')}`,
-    linkRules: ({ nodes }, all, until) => nodes.flatMap((node) => createNodeIsolationFaults(node, all, until)),
+    linkRules: ({ nodes }, all, until) =>
+      nodes.flatMap((node) => createNodeIsolationFaults(node, all, until)),
     torture: {
       'isolate-leader': ({ followers, leader }) =>
         followers.length === 0 ? null : { type: 'isolate', nodes: [leader], forMs: null },
@@ -75,9 +86,14 @@ export const LINK_FAULTS = {
     torture: {
       'partition-leader': ({ all, followers, leader, minority }) =>
         minority < 1 ? null : splitOff([leader, ...followers.slice(0, minority - 1)], all),
-      'partition-follower': ({ all, followers, minority }) => (minority < 1 ? null : splitOff(followers.slice(0, minority), all)),
-      // A torture run partitions at least four nodes into a ring: in a smaller one, each node is a neighbour of every other.
-      ring: ({ all }) => (all.length < 4 ? null : { type: 'partition', groups: ringPartitionGroups(all), forMs: null }),
+      'partition-follower': ({ all, followers, minority }) =>
+        minority < 1 ? null : splitOff(followers.slice(0, minority), all),
+      // A torture run partitions at least four nodes into a ring: in a smaller one, each node is a
+      // neighbour of every other.
+      ring: ({ all }) =>
+        all.length < 4
+          ? null
+          : { type: 'partition', groups: ringPartitionGroups(all), forMs: null },
       bridge: ({ all }) => {
         const middle = all[Math.floor(all.length / 2)];
         if (all.length < 3 || middle === undefined) return null;
@@ -98,18 +114,32 @@ export const LINK_FAULTS = {
     affectedNodes: ({ from, to }) => [from, to],
     formatCommand: formatLinkCommand,
     linkRules: ({ bothWays, delayMs, drop, duplicate, from, only, to }, _, until) => {
-      const rule = createLinkFault(from, to, { drop, delayMs, duplicate, ...(only && { only }), until });
+      const rule = createLinkFault(from, to, {
+        drop,
+        delayMs,
+        duplicate,
+        ...(only && { only }),
+        until,
+      });
       return bothWays ? toBidirectionalLinkFaults(rule) : [rule];
     },
     torture: {
       'one-way': ({ followers: [one], leader, random }) =>
-        one === undefined ? null : impair(leader, one, random.next() < 0.5, { drop: 1, bothWays: false }),
+        one === undefined
+          ? null
+          : impair(leader, one, random.next() < 0.5, { drop: 1, bothWays: false }),
       loss: ({ followers: [one], leader, random }) =>
         one === undefined ? null : impair(leader, one, true, { drop: 0.1 + random.next() * 0.4 }),
       delay: ({ followers: [one], leader, random }) =>
-        one === undefined ? null : impair(leader, one, true, { delayMs: [random.integer(5, 50), random.integer(50, 250)] }),
+        one === undefined
+          ? null
+          : impair(leader, one, true, {
+              delayMs: [random.integer(5, 50), random.integer(50, 250)],
+            }),
       duplication: ({ followers: [, two], leader, random }) =>
-        two === undefined ? null : impair(leader, two, true, { duplicate: 0.3 + random.next() * 0.7, delayMs: [0, 20] }),
+        two === undefined
+          ? null
+          : impair(leader, two, true, { duplicate: 0.3 + random.next() * 0.7, delayMs: [0, 20] }),
     },
   } satisfies FaultCommandDescriptor<ImpairLinkFaultAction>,
 };
@@ -118,7 +148,10 @@ function splitOff(side: readonly NodeId[], all: readonly NodeId[]): PartitionNod
   return { type: 'partition', groups: [side, all.filter((id) => !side.includes(id))], forMs: null };
 }
 
-/** Creates a link fault between the leader and another node, in both directions unless `effect` says otherwise. */
+/**
+ * Creates a link fault between the leader and another node, in both directions unless `effect` says
+ * otherwise.
+ */
 function impair(
   leader: NodeId,
   other: NodeId,
@@ -126,10 +159,28 @@ function impair(
   effect: Partial<ImpairLinkFaultAction>,
 ): ImpairLinkFaultAction {
   const [from, to] = isFromLeader ? [leader, other] : [other, leader];
-  return { type: 'link', from, to, bothWays: true, drop: 0, delayMs: [0, 0], duplicate: 0, forMs: null, ...effect };
+  return {
+    type: 'link',
+    from,
+    to,
+    bothWays: true,
+    drop: 0,
+    delayMs: [0, 0],
+    duplicate: 0,
+    forMs: null,
+    ...effect,
+  };
 }
 
-function formatLinkCommand({ bothWays, delayMs: [least, most], drop, duplicate, from, only, to }: ImpairLinkFaultAction): string {
+function formatLinkCommand({
+  bothWays,
+  delayMs: [least, most],
+  drop,
+  duplicate,
+  from,
+  only,
+  to,
+}: ImpairLinkFaultAction): string {
   return [
     `link ${from} ${to}`,
     drop > 0 ? `--drop ${drop}` : '',

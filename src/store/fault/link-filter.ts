@@ -5,7 +5,10 @@ import type { ReplicaClock } from '../replica/ports.ts';
 import type { MessageKind } from '../replica/trace.ts';
 import { type ActiveFaultRules, cutsLink, type LinkFault } from './plan.ts';
 
-/** What link faults do to one message: drop it, or deliver copies, each after its delay in milliseconds. 0 delivers at once. */
+/**
+ * What link faults do to one message: drop it, or deliver copies, each after its delay in
+ * milliseconds. 0 delivers at once.
+ */
 export type MessageDeliveryDecision = 'drop' | { readonly delaysMs: readonly number[] };
 
 type LinkPlan = Pick<ActiveFaultRules, 'links'>;
@@ -39,13 +42,16 @@ export class LinkFilter {
   }
 
   /**
-   * Decides what link faults do to the next message on a link. A node asks for the messages that it sends, and for the replies
-   * to calls that it has forwarded, which the leader cannot tell from a client's. Forwarded calls and replies have no `kind`.
+   * Decides what link faults do to the next message on a link. A node asks for the messages that it
+   * sends, and for the replies to calls that it has forwarded, which the leader cannot tell from a
+   * client's. Forwarded calls and replies have no `kind`.
    */
   fate(from: NodeId, to: NodeId, kind?: MessageKind): MessageDeliveryDecision {
     const { links } = this.#plan;
     if (links.length === 0) return DELIVER_IMMEDIATELY;
-    const rules = links.filter((rule) => this.#appliesTo(rule, from, to) && (rule.only === undefined || rule.only === kind));
+    const rules = links.filter(
+      (rule) => this.#appliesTo(rule, from, to) && (rule.only === undefined || rule.only === kind),
+    );
     if (rules.length === 0) return DELIVER_IMMEDIATELY;
     if (rules.some(({ drop }) => this.#happens(drop))) return 'drop';
     const copies = 1 + rules.filter(({ duplicate }) => this.#happens(duplicate)).length;
@@ -57,7 +63,11 @@ export class LinkFilter {
   }
 
   #appliesTo(rule: LinkFault, from: NodeId, to: NodeId): boolean {
-    return (rule.from === '*' || rule.from === from) && (rule.to === '*' || rule.to === to) && this.#isActive(rule);
+    return (
+      (rule.from === '*' || rule.from === from) &&
+      (rule.to === '*' || rule.to === to) &&
+      this.#isActive(rule)
+    );
   }
 
   #isActive({ until }: LinkFault): boolean {

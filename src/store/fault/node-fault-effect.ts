@@ -13,7 +13,9 @@ import {
 
 type Values = Readonly<Record<string, unknown>>;
 
-const optionsOf = (kind: NodeFaultKind): readonly (readonly [name: string, option: NodeFaultOption])[] =>
+const optionsOf = (
+  kind: NodeFaultKind,
+): readonly (readonly [name: string, option: NodeFaultOption])[] =>
   Object.entries<NodeFaultOption>(NODE_FAULTS[kind].options);
 
 function neutralValue({ type }: NodeFaultOption): unknown {
@@ -23,16 +25,24 @@ function neutralValue({ type }: NodeFaultOption): unknown {
   return type === 'factor' ? 1 : 0;
 }
 
-/** Creates a complete node fault effect from some options. The options that are not given have no effect. */
+/**
+ * Creates a complete node fault effect from some options. The options that are not given have no
+ * effect.
+ */
 export function withNodeFaultDefaults<Kind extends NodeFaultKind>(
   kind: Kind,
   options: Partial<NodeFaultEffect<Kind>> | Values,
 ): NodeFaultEffect<Kind> {
-  const neutral = Object.fromEntries(optionsOf(kind).map(([name, option]) => [name, neutralValue(option)]));
+  const neutral = Object.fromEntries(
+    optionsOf(kind).map(([name, option]) => [name, neutralValue(option)]),
+  );
   return { ...neutral, ...options } as NodeFaultEffect<Kind>;
 }
 
-/** Parses the flags of a command that injects a node fault. Throws a UsageError, also if none of the fault's options is given. */
+/**
+ * Parses the flags of a command that injects a node fault. Throws a UsageError, also if none of the
+ * fault's options is given.
+ */
 export function parseNodeFaultFlags<Kind extends NodeFaultKind>(
   kind: Kind,
   flags: ReadonlyMap<string, string | true>,
@@ -47,7 +57,9 @@ export function parseNodeFaultFlags<Kind extends NodeFaultKind>(
   return withNodeFaultDefaults(kind, Object.fromEntries(given));
 }
 
-/** Parses the value of a node fault's option; null if the value has no effect, such as a delay of 0. */
+/**
+ * Parses the value of a node fault's option; null if the value has no effect, such as a delay of 0.
+ */
 function parseValue(option: NodeFaultOption, text: string): unknown {
   const refuse = (next: string): never => {
     throw new UsageError(`--${option.flag} cannot be "${text}"`, { next });
@@ -56,7 +68,9 @@ function parseValue(option: NodeFaultOption, text: string): unknown {
     case 'delay': {
       const range = parseDurationRange(text);
       if (range[1] > option.maxMs)
-        throw new UsageError(`--${option.flag} is too long`, { next: `at most ${option.maxMs / 1_000}s` });
+        throw new UsageError(`--${option.flag} is too long`, {
+          next: `at most ${option.maxMs / 1_000}s`,
+        });
       return range[1] === 0 ? null : range;
     }
     case 'switch':
@@ -69,11 +83,16 @@ function parseValue(option: NodeFaultOption, text: string): unknown {
       return isInside ? factor : refuse(`write a number from ${option.min} to ${option.max}`);
     }
     case 'offset':
-      return text.startsWith('-') ? -parseDuration(text.slice(1)) : parseDuration(text.replace(/^\+/, ''));
+      return text.startsWith('-')
+        ? -parseDuration(text.slice(1))
+        : parseDuration(text.replace(/^\+/, ''));
   }
 }
 
-function activeOptions(kind: NodeFaultKind, effect: Values): readonly (readonly [option: NodeFaultOption, value: unknown])[] {
+function activeOptions(
+  kind: NodeFaultKind,
+  effect: Values,
+): readonly (readonly [option: NodeFaultOption, value: unknown])[] {
   return optionsOf(kind).flatMap(([name, option]) => {
     const value = effect[name];
     return String(value) === String(neutralValue(option)) ? [] : [[option, value] as const];
@@ -100,12 +119,20 @@ function formatValue(type: NodeFaultOption['type'], value: unknown): string {
 
 export function describeNodeFault(kind: NodeFaultKind, effect: Values, hit: FaultedNodes): string {
   return activeOptions(kind, effect)
-    .map(([option, value]) => (option.describe as (value: unknown, hit: FaultedNodes) => string)(value, hit))
+    .map(([option, value]) =>
+      (option.describe as (value: unknown, hit: FaultedNodes) => string)(value, hit),
+    )
     .join(', ');
 }
 
-/** Returns what nodes cannot do during a node fault with this effect: write, or run at all. Null if they continue. */
-export function operationsBlockedBy(kind: NodeFaultKind, effect: Values): 'writes' | 'process' | null {
+/**
+ * Returns what nodes cannot do during a node fault with this effect: write, or run at all. Null if
+ * they continue.
+ */
+export function operationsBlockedBy(
+  kind: NodeFaultKind,
+  effect: Values,
+): 'writes' | 'process' | null {
   const stopped = activeOptions(kind, effect).map(([{ stops }]) => stops);
   return (['process', 'writes'] as const).find((what) => stopped.includes(what)) ?? null;
 }

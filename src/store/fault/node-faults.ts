@@ -1,6 +1,7 @@
 /**
- * Describes each fault inside nodes in one place: its RPC schema, command flags, description, and variants for torture
- * runs. To add a fault, add an option here and its implementation in store/node/faults.
+ * Describes each fault inside nodes in one place: its RPC schema, command flags, description, and
+ * variants for torture runs. To add a fault, add an option here and its implementation in
+ * store/node/faults.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -15,7 +16,10 @@ export interface FaultedNodes {
 interface FaultOptionBase<Value> {
   readonly flag: string;
   readonly summary: string;
-  /** Text for the protocol reference: how the fault plan that nodes receive represents this option's value. */
+  /**
+   * Text for the protocol reference: how the fault plan that nodes receive represents this option's
+   * value.
+   */
   readonly inPlan: string;
   readonly describe: (value: Value, hit: FaultedNodes) => string;
   /** What the nodes cannot do while this option of the fault is set: write, or run at all. */
@@ -24,23 +28,41 @@ interface FaultOptionBase<Value> {
 
 export type NodeFaultOption =
   /** A range such as `20ms..80ms`, from which a delay is drawn for each operation. */
-  | (FaultOptionBase<readonly [number, number]> & { readonly type: 'delay'; readonly maxMs: number })
+  | (FaultOptionBase<readonly [number, number]> & {
+      readonly type: 'delay';
+      readonly maxMs: number;
+    })
   | (FaultOptionBase<true> & { readonly type: 'switch' })
   | (FaultOptionBase<string> & { readonly type: 'choice'; readonly choices: readonly string[] })
   /** An option that multiplies, such as a clock's rate; 1 has no effect. */
-  | (FaultOptionBase<number> & { readonly type: 'factor'; readonly min: number; readonly max: number })
-  /** An option that moves a clock by milliseconds: ahead, or behind when negative. Syntax: `1h`, `-30s`. */
+  | (FaultOptionBase<number> & {
+      readonly type: 'factor';
+      readonly min: number;
+      readonly max: number;
+    })
+  /**
+   * An option that moves a clock by milliseconds: ahead, or behind when negative. Syntax: `1h`,
+   * `-30s`.
+   */
   | (FaultOptionBase<number> & { readonly type: 'offset'; readonly maxMs: number });
 
 export interface NodeFaultDescriptor {
   readonly summary: string;
   readonly examples: readonly string[];
-  /** Error message if the fault's command is typed without any option. `advice` says what to type next. */
+  /**
+   * Error message if the fault's command is typed without any option. `advice` says what to type
+   * next.
+   */
   readonly question: string;
   readonly advice: string;
   readonly options: Readonly<Record<string, NodeFaultOption>>;
-  /** Variants of this node fault for torture runs, by name. Each returns random values for the fault's options. */
-  readonly torture: Readonly<Record<string, (random: RandomSource) => Readonly<Record<string, unknown>>>>;
+  /**
+   * Variants of this node fault for torture runs, by name. Each returns random values for the
+   * fault's options.
+   */
+  readonly torture: Readonly<
+    Record<string, (random: RandomSource) => Readonly<Record<string, unknown>>>
+  >;
 }
 
 const YEAR_MS = 366 * 86_400_000;
@@ -51,7 +73,12 @@ const joinNodes = (nodes: readonly NodeId[]): string => nodes.join(', ');
 export const NODE_FAULTS = {
   disk: {
     summary: 'Make the disks of nodes slow or full, or make them hang or fail.',
-    examples: ['disk leader --slow 20..80', 'disk n2 --hang --for 5s', 'disk n3 --full', 'disk n4 --fail sync'],
+    examples: [
+      'disk leader --slow 20..80',
+      'disk n2 --hang --for 5s',
+      'disk n3 --full',
+      'disk n4 --fail sync',
+    ],
     question: 'what should the disk do?',
     advice: 'add --slow 20ms..80ms, --hang, --full or --fail sync',
     options: {
@@ -61,7 +88,8 @@ export const NODE_FAULTS = {
         flag: 'slow',
         summary: 'random extra time before each write and sync: 20ms..80ms',
         inPlan: '[least, most] ms before each change or sync',
-        describe: ([min, max], { nodes }) => `each write on ${joinNodes(nodes)} takes ${min} to ${max} ms longer`,
+        describe: ([min, max], { nodes }) =>
+          `each write on ${joinNodes(nodes)} takes ${min} to ${max} ms longer`,
       },
       hang: {
         type: 'switch',
@@ -76,7 +104,8 @@ export const NODE_FAULTS = {
         flag: 'full',
         summary: 'writes that need more space fail with ENOSPC',
         inPlan: 'true: ENOSPC',
-        describe: (_, { nodes }) => `${joinNodes(nodes)} ${nodes.length === 1 ? 'has a full disk' : 'have full disks'}`,
+        describe: (_, { nodes }) =>
+          `${joinNodes(nodes)} ${nodes.length === 1 ? 'has a full disk' : 'have full disks'}`,
         stops: 'writes',
       },
       fail: {
@@ -85,7 +114,8 @@ export const NODE_FAULTS = {
         flag: 'fail',
         summary: 'the next write or sync gets EIO',
         inPlan: '"write", "sync" or null: EIO',
-        describe: (operation, { nodes }) => `the next ${operation} on ${joinNodes(nodes)} fails: the node stops`,
+        describe: (operation, { nodes }) =>
+          `the next ${operation} on ${joinNodes(nodes)} fails: the node stops`,
         stops: 'process',
       },
     },
@@ -140,7 +170,9 @@ type OptionValue<Option> = Option extends { readonly type: 'delay' }
       : number;
 
 export type NodeFaultEffect<Kind extends NodeFaultKind> = {
-  readonly [Name in keyof (typeof NODE_FAULTS)[Kind]['options']]: OptionValue<(typeof NODE_FAULTS)[Kind]['options'][Name]>;
+  readonly [Name in keyof (typeof NODE_FAULTS)[Kind]['options']]: OptionValue<
+    (typeof NODE_FAULTS)[Kind]['options'][Name]
+  >;
 };
 
 function describeClockRate(rate: number, { leader, nodes }: FaultedNodes): string {
@@ -148,7 +180,9 @@ function describeClockRate(rate: number, { leader, nodes }: FaultedNodes): strin
   const parts = [
     `${isOne ? 'the clock' : 'the clocks'} of ${joinNodes(nodes)} run${isOne ? 's' : ''} at ${rate} times the speed`,
   ];
-  if (rate > 1 && (leader === null || nodes.some((node) => node !== leader))) parts.push('election timeouts end sooner');
-  if (rate < 1 && leader !== null && nodes.includes(leader)) parts.push(`${leader} leads: its heartbeats come later`);
+  if (rate > 1 && (leader === null || nodes.some((node) => node !== leader)))
+    parts.push('election timeouts end sooner');
+  if (rate < 1 && leader !== null && nodes.includes(leader))
+    parts.push(`${leader} leads: its heartbeats come later`);
   return parts.join(', ');
 }

@@ -1,11 +1,19 @@
-/** The schemas of the fault plan. Those of disks and clocks are built from node-faults.ts. plan.ts has their types. */
+/**
+ * The schemas of the fault plan. Those of disks and clocks are built from node-faults.ts. plan.ts
+ * has their types.
+ */
 import { z } from 'zod';
 import { nodeIdSchema, nonNegativeIntSchema } from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import { MESSAGE_KINDS } from '../replica/trace.ts';
 import { WRITE_METHODS } from './client-write.ts';
-import { NODE_FAULTS, type NodeFaultEffect, type NodeFaultKind, type NodeFaultOption } from './node-faults.ts';
+import {
+  NODE_FAULTS,
+  type NodeFaultEffect,
+  type NodeFaultKind,
+  type NodeFaultOption,
+} from './node-faults.ts';
 import {
   MAX_CLIENT_FAULT_RULES,
   MAX_CLIENT_NAME_LENGTH,
@@ -22,14 +30,19 @@ const nodeOrAll = z.union([nodeIdSchema, z.literal('*')]);
 const probability = z.number().min(0).max(1);
 const delay = z.number().min(0).max(MAX_FAULT_DELAY_MS);
 const span = lazyValue(() =>
-  z.tuple([delay, delay]).refine(([min, max]) => min <= max, 'the minimum delay must not exceed the maximum'),
+  z
+    .tuple([delay, delay])
+    .refine(([min, max]) => min <= max, 'the minimum delay must not exceed the maximum'),
 );
-/** When a rule expires, in milliseconds since 1970 on the real clock, which no clock fault changes. Null: when it is healed. */
+/**
+ * When a rule expires, in milliseconds since 1970 on the real clock, which no clock fault changes.
+ * Null: when it is healed.
+ */
 const until = nonNegativeIntSchema.nullable();
 
 /**
- * A rule for messages from one node to another, applied by the sender. If several rules match, a message must survive each
- * `drop`, delays add up, and each `duplicate` may copy it.
+ * A rule for messages from one node to another, applied by the sender. If several rules match, a
+ * message must survive each `drop`, delays add up, and each `duplicate` may copy it.
  */
 export const linkFaultSchema = lazyValue(() =>
   z.strictObject({
@@ -45,10 +58,14 @@ export const linkFaultSchema = lazyValue(() =>
   }),
 );
 
-/** A rule for the link between clients and nodes. The node that a client is connected to applies it. */
+/**
+ * A rule for the link between clients and nodes. The node that a client is connected to applies it.
+ */
 export const clientFaultSchema = lazyValue(() => {
   const scope = {
-    /** Lets the fault's count continue when the plan is sent again. It becomes part of a file name. */
+    /**
+     * Lets the fault's count continue when the plan is sent again. It becomes part of a file name.
+     */
     id: z
       .string()
       .max(40)
@@ -66,17 +83,35 @@ export const clientFaultSchema = lazyValue(() => {
   const selection = {
     prefix: z.string().max(MAX_FAULT_PREFIX_LENGTH).optional(),
     method: z.enum(WRITE_METHODS).optional(),
-    /** The first of the matching writes that is hit, counted from 1 on all nodes together. It needs a `count`. */
+    /**
+     * The first of the matching writes that is hit, counted from 1 on all nodes together. It needs
+     * a `count`.
+     */
     nth: z.int().min(1).max(MAX_WRITE_NUMBER).optional(),
   };
-  // Release 0.5.0 rejects this field and the effect `hold`. Only `explore` sets them, on its own nodes, and never in a file.
+  // Release 0.5.0 rejects this field and the effect `hold`. Only `explore` sets them, on its own
+  // nodes, and never in a file.
   const connection = nonNegativeIntSchema.optional();
   return z.discriminatedUnion('effect', [
     z.strictObject({ ...scope, effect: z.literal('cut'), direction, connection }),
-    z.strictObject({ ...scope, effect: z.literal('delay'), direction, delayMs: span(), seed, connection }),
+    z.strictObject({
+      ...scope,
+      effect: z.literal('delay'),
+      direction,
+      delayMs: span(),
+      seed,
+      connection,
+    }),
     z.strictObject({ ...scope, effect: z.literal('hold') }),
     // Loses a share of the replies to committed writes, at most `count` on all nodes together.
-    z.strictObject({ ...scope, effect: z.literal('lose-reply'), share: probability, count, seed, ...selection }),
+    z.strictObject({
+      ...scope,
+      effect: z.literal('lose-reply'),
+      share: probability,
+      count,
+      seed,
+      ...selection,
+    }),
   ]);
 });
 
@@ -101,7 +136,9 @@ type EffectShape<Kind extends NodeFaultKind> = {
 
 function nodeFaultSchema<Kind extends NodeFaultKind>(kind: Kind) {
   const options = Object.entries<NodeFaultOption>(NODE_FAULTS[kind].options);
-  const shape = Object.fromEntries(options.map(([name, option]) => [name, valueSchema(option)])) as EffectShape<Kind>;
+  const shape = Object.fromEntries(
+    options.map(([name, option]) => [name, valueSchema(option)]),
+  ) as EffectShape<Kind>;
   return z.strictObject({ node: nodeOrAll, ...shape, until });
 }
 
@@ -124,7 +161,9 @@ export const activeFaultRulesSchema = lazyValue(() =>
       links: z.array(linkFaultSchema()).max(MAX_LINK_FAULT_RULES).default([]),
       disks: z.array(diskFaultSchema()).max(MAX_NODE_FAULT_RULES).default([]),
       clocks: z.array(clockFaultSchema()).max(MAX_NODE_FAULT_RULES).default([]),
-      /** Absent if there are none, since nodes before release 0.4.0 reject a plan with this field. */
+      /**
+       * Absent if there are none, since nodes before release 0.4.0 reject a plan with this field.
+       */
       clients: z.array(clientFaultSchema()).max(MAX_CLIENT_FAULT_RULES).optional(),
     })
     .describe(

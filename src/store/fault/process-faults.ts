@@ -1,4 +1,7 @@
-/** Describes each fault of whole processes in one place. ops/cluster/faults/fault-controller.ts implements them. */
+/**
+ * Describes each fault of whole processes in one place. ops/cluster/faults/fault-controller.ts
+ * implements them.
+ */
 import type { NodeId } from '../../base/brand.ts';
 import { type FaultCommandDescriptor, pickTortureFaultTarget } from './descriptor.ts';
 
@@ -9,7 +12,10 @@ export type ProcessFaultAction = {
   readonly forMs: number | null;
 };
 
-/** Kills the nodes and discards a random part of their unsynced data. The same seed and log lose the same part. */
+/**
+ * Kills the nodes and discards a random part of their unsynced data. The same seed and log lose the
+ * same part.
+ */
 export interface PowerLossFaultAction {
   readonly type: 'power-loss';
   readonly nodes: readonly NodeId[];
@@ -17,14 +23,20 @@ export interface PowerLossFaultAction {
   readonly forMs: number | null;
 }
 
-/** Fault action: blocks the event loops of nodes once, for `stallMs` milliseconds. It needs no healing. */
+/**
+ * Fault action: blocks the event loops of nodes once, for `stallMs` milliseconds. It needs no
+ * healing.
+ */
 export interface EventLoopStallFaultAction {
   readonly type: 'stall';
   readonly nodes: readonly NodeId[];
   readonly stallMs: number;
 }
 
-/** Flips bits in the logs of killed nodes. Damaging more than a minority over the cluster's life needs `force`. */
+/**
+ * Flips bits in the logs of killed nodes. Damaging more than a minority over the cluster's life
+ * needs `force`.
+ */
 export interface LogCorruptionFaultAction {
   readonly type: 'rot';
   readonly nodes: readonly NodeId[];
@@ -32,9 +44,15 @@ export interface LogCorruptionFaultAction {
   readonly force: boolean;
 }
 
-const affectedNodes = ({ nodes }: { readonly nodes: readonly NodeId[] }): readonly NodeId[] => nodes;
-const formatCommand = ({ type, nodes }: { readonly type: string; readonly nodes: readonly NodeId[] }): string =>
-  `${type} ${nodes.join(',')}`;
+const affectedNodes = ({ nodes }: { readonly nodes: readonly NodeId[] }): readonly NodeId[] =>
+  nodes;
+const formatCommand = ({
+  type,
+  nodes,
+}: {
+  readonly type: string;
+  readonly nodes: readonly NodeId[];
+}): string => `${type} ${nodes.join(',')}`;
 
 function on(type: ProcessFaultAction['type'], nodes: readonly NodeId[]): ProcessFaultAction | null {
   return nodes.length === 0 ? null : { type, nodes, forMs: null };
@@ -81,7 +99,8 @@ export const PROCESS_FAULTS = {
     },
   } satisfies FaultCommandDescriptor<EventLoopStallFaultAction>,
   'power-loss': {
-    summary: 'Simulate a power failure: any unsynced write may be lost (needs start --operation-log).',
+    summary:
+      'Simulate a power failure: any unsynced write may be lost (needs start --operation-log).',
     examples: ['power-loss n2', 'power-loss all --for 2s'],
     needs: 'power-loss',
     stopsProcesses: true,

@@ -1,14 +1,19 @@
 /**
- * Encodes a batch, which is one log entry for several writes of a session (docs/decisions/0019-batches.md):
+ * Encodes a batch, which is one log entry for several writes of a session
+ * (docs/decisions/0019-batches.md):
  *
  *     b <length> <command><length> <command>...
  *
- * Each command is a put, a delete or a transaction as command-text.ts encodes it. Releases up to 0.4.0 cannot read a batch.
+ * Each command is a put, a delete or a transaction as command-text.ts encodes it. Releases up to
+ * 0.4.0 cannot read a batch.
  */
 import { CommandFields } from './command-fields.ts';
 
 const MARK = 'b ';
-/** A session or a lease takes its id from the index of its entry, so two of them could not share one. */
+/**
+ * A session or a lease takes its id from the index of its entry, so two of them could not share
+ * one.
+ */
 const COMMAND_LETTERS: readonly string[] = ['p', 'd', 't'];
 
 export function isBatch(text: string): boolean {

@@ -1,11 +1,12 @@
 /**
- * Wraps a command whose keys or bounds are not UTF-8. Its text has a lone surrogate for each such byte (base/byte-text.ts), which
- * a log entry cannot hold:
+ * Wraps a command whose keys or bounds are not UTF-8. Its text has a lone surrogate for each such
+ * byte (base/byte-text.ts), which a log entry cannot hold:
  *
  *     x <count> <gap>... <command>
  *
- * In the command, each of these bytes is the character with its number. A gap counts the units since the byte before. The values
- * thus keep their size. Releases up to 0.5.0 cannot read this form.
+ * In the command, each of these bytes is the character with its number. A gap counts the units
+ * since the byte before. The values thus keep their size. Releases up to 0.5.0 cannot read this
+ * form.
  */
 import { ESCAPE_BASE, isEscapedByteAt } from '../../base/byte-text.ts';
 import { CommandFields } from './command-fields.ts';
@@ -32,7 +33,8 @@ export function wrapBinaryKeys(command: string): string {
 export function unwrapBinaryKeys(entry: string): string | null {
   const fields = new CommandFields(entry);
   const gaps: number[] = [];
-  for (let left = fields.number(); left > 0 && !fields.hasFailed; left -= 1) gaps.push(fields.number());
+  for (let left = fields.number(); left > 0 && !fields.hasFailed; left -= 1)
+    gaps.push(fields.number());
   const command = fields.rest();
   if (command === null || gaps.length === 0) return null;
   const units = Buffer.from(command, 'utf16le');

@@ -3,8 +3,8 @@ import type { KeyValue, StoredKeyValue } from './commands.ts';
 import { sharedUnitsOf } from './memory/value-bytes.ts';
 
 /**
- * Origin of a change to a key: index of the log entry that made it, the leader's wall-clock time, and the client's session (null
- * without one).
+ * Origin of a change to a key: index of the log entry that made it, the leader's wall-clock time,
+ * and the client's session (null without one).
  */
 export interface KeyChangeOrigin {
   readonly index: LogIndex;
@@ -17,26 +17,34 @@ interface ChangeStamp {
   readonly origin: KeyChangeOrigin;
 }
 /**
- * Change of one key by a log entry; `previous` is the version that it replaced, or null. All changes of an entry share a revision
- * and have different keys.
+ * Change of one key by a log entry; `previous` is the version that it replaced, or null. All
+ * changes of an entry share a revision and have different keys.
  */
 export type KeyChange =
   | (ChangeStamp & {
       readonly type: 'put';
       readonly kv: StoredKeyValue;
       readonly previous: StoredKeyValue | null;
-      /** When the key was deleted before this put. Null if the put replaced a version, or if no deletion is known. */
+      /**
+       * When the key was deleted before this put. Null if the put replaced a version, or if no
+       * deletion is known.
+       */
       readonly deletedAt: Revision | null;
     })
-  | (ChangeStamp & { readonly type: 'delete'; readonly key: string; readonly previous: StoredKeyValue });
+  | (ChangeStamp & {
+      readonly type: 'delete';
+      readonly key: string;
+      readonly previous: StoredKeyValue;
+    });
 
 export function getChangedKey(change: KeyChange): string {
   return change.type === 'put' ? change.kv.key : change.key;
 }
 
 /**
- * Returns the size of a key's change in UTF-16 units: key and value of the written and of the replaced version. A version thus
- * counts twice: in the change that wrote it and in the one that replaced it. A binary value counts with its bytes.
+ * Returns the size of a key's change in UTF-16 units: key and value of the written and of the
+ * replaced version. A version thus counts twice: in the change that wrote it and in the one that
+ * replaced it. A binary value counts with its bytes.
  */
 export function countKeyChangeUtf16Units(change: KeyChange): number {
   return unitsOfVersion(change.type === 'put' ? change.kv : null) + unitsOfVersion(change.previous);
@@ -55,7 +63,20 @@ export function earlierRevisionOf(change: KeyChange): Revision | null {
   return change.previous?.modRevision ?? (change.type === 'put' ? change.deletedAt : null);
 }
 
-/** A version of a key, or its deletion. `origin` is null if the history has dropped the change that wrote this version. */
+/**
+ * A version of a key, or its deletion. `origin` is null if the history has dropped the change that
+ * wrote this version.
+ */
 export type KeyVersion<Value = string> =
-  | { readonly type: 'put'; readonly revision: Revision; readonly kv: KeyValue<Value>; readonly origin: KeyChangeOrigin | null }
-  | { readonly type: 'delete'; readonly revision: Revision; readonly key: string; readonly origin: KeyChangeOrigin };
+  | {
+      readonly type: 'put';
+      readonly revision: Revision;
+      readonly kv: KeyValue<Value>;
+      readonly origin: KeyChangeOrigin | null;
+    }
+  | {
+      readonly type: 'delete';
+      readonly revision: Revision;
+      readonly key: string;
+      readonly origin: KeyChangeOrigin;
+    };

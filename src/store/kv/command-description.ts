@@ -1,13 +1,23 @@
 import { decodeKvCommand } from './command-text.ts';
-import type { EtcdComparison, EtcdStep, EtcdTransaction, KvCommand, RangeQuery } from './commands.ts';
+import type {
+  EtcdComparison,
+  EtcdStep,
+  EtcdTransaction,
+  KvCommand,
+  RangeQuery,
+} from './commands.ts';
 import { smallestKeyAfter } from './key-order.ts';
 import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 
 /**
- * Describes a command in a log entry for display, for example `put user:42 "ann"`. The text is not escaped. It has at most `max`
- * UTF-16 units, including an ellipsis if it was cut.
+ * Describes a command in a log entry for display, for example `put user:42 "ann"`. The text is not
+ * escaped. It has at most `max` UTF-16 units, including an ellipsis if it was cut.
  */
-export function describeKvCommand(text: string, max: number, command: KvCommand | null = decodeKvCommand(text)): string {
+export function describeKvCommand(
+  text: string,
+  max: number,
+  command: KvCommand | null = decodeKvCommand(text),
+): string {
   if (command === null) return cut(`unreadable: ${text}`, max);
   switch (command.type) {
     case 'open-session':
@@ -24,7 +34,10 @@ export function describeKvCommand(text: string, max: number, command: KvCommand 
     case 'etcd-transaction':
       return cut(describeTransaction(command, max), max);
     case 'grant-lease':
-      return cut(`grant lease of ${command.ttlMs / 1_000} s${command.alias === undefined ? '' : ` as ${command.alias}`}`, max);
+      return cut(
+        `grant lease of ${command.ttlMs / 1_000} s${command.alias === undefined ? '' : ` as ${command.alias}`}`,
+        max,
+      );
     case 'revoke-lease':
       return cut(`revoke lease ${command.lease}`, max);
     case 'compact':
@@ -32,7 +45,10 @@ export function describeKvCommand(text: string, max: number, command: KvCommand 
   }
 }
 
-/** For example `2 writes: put a "1", delete b`. Each write gets a share of the room, so that one value does not hide the rest. */
+/**
+ * For example `2 writes: put a "1", delete b`. Each write gets a share of the room, so that one
+ * value does not hide the rest.
+ */
 export function describeBatch(commands: readonly (KvCommand | null)[], max: number): string {
   let text = `${commands.length} writes: `;
   for (const [at, command] of commands.entries()) {
@@ -42,9 +58,14 @@ export function describeBatch(commands: readonly (KvCommand | null)[], max: numb
   return cut(text, max);
 }
 
-/** Describes a transaction for display, for example `if a.version = 0 then put a "1" else get a`. Empty parts are omitted. */
+/**
+ * Describes a transaction for display, for example `if a.version = 0 then put a "1" else get a`.
+ * Empty parts are omitted.
+ */
 function describeTransaction({ compares, success, failure }: EtcdTransaction, max: number): string {
-  const conditions = compares.map((comparison) => describeComparison(comparison, max >>> 2)).join(' and ');
+  const conditions = compares
+    .map((comparison) => describeComparison(comparison, max >>> 2))
+    .join(' and ');
   const then = success.map((operation) => describeOperation(operation, max)).join(', ');
   const otherwise = failure.map((operation) => describeOperation(operation, max)).join(', ');
   const always = then === '' ? 'do nothing' : then;
@@ -64,7 +85,8 @@ function describeComparison(comparison: EtcdComparison, max: number): string {
 export function describeOperation(operation: EtcdStep, max: number): string {
   switch (operation.type) {
     case 'put': {
-      const id = operation.keepsLease === true ? 'unchanged' : (operation.publicLease ?? operation.lease);
+      const id =
+        operation.keepsLease === true ? 'unchanged' : (operation.publicLease ?? operation.lease);
       const value = operation.keepsValue === true ? '(same value)' : quoted(operation.value, max);
       return `put ${operation.key} ${value}${id === null ? '' : ` with lease ${id}`}`;
     }
@@ -77,7 +99,11 @@ export function describeOperation(operation: EtcdStep, max: number): string {
   }
 }
 
-function describeRange({ start, end, prefix }: Pick<RangeQuery, 'start' | 'end' | 'prefix'>): string {
+function describeRange({
+  start,
+  end,
+  prefix,
+}: Pick<RangeQuery, 'start' | 'end' | 'prefix'>): string {
   if (end === smallestKeyAfter(start)) return start;
   if (prefix !== null && prefix !== '') return `${prefix}*`;
   return `from ${start === '' ? 'the first key' : start} ${end === null ? 'on' : `to ${end}`}`;

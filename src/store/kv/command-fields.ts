@@ -7,7 +7,10 @@ export function encodeKvCommandValueField(value: StoredValue): string {
   return `${isBinary(value) ? '- ' : ''}${text.length} ${text}`;
 }
 
-/** Copies the key. A slice would keep the whole entry in memory, and V8 compares slices three times as slowly. */
+/**
+ * Copies the key. A slice would keep the whole entry in memory, and V8 compares slices three times
+ * as slowly.
+ */
 export function createFlatKeyString(key: string): string {
   return [key.slice(0, 1), key.slice(1)].join('');
 }
@@ -16,7 +19,10 @@ const ZERO = 0x30;
 const SPACE = 0x20;
 const LONGEST_NUMBER = String(Number.MAX_SAFE_INTEGER).length;
 
-/** Reads the fields of a command from its third character on. After an invalid field, all others are invalid too. */
+/**
+ * Reads the fields of a command from its third character on. After an invalid field, all others are
+ * invalid too.
+ */
 export class CommandFields {
   readonly #text: string;
   readonly #allowsBytes: boolean;
@@ -37,7 +43,10 @@ export class CommandFields {
     return this.#failed;
   }
 
-  /** Reads a decimal integer without leading zeros, followed by a space. Returns -1 if there is none. */
+  /**
+   * Reads a decimal integer without leading zeros, followed by a space. Returns -1 if there is
+   * none.
+   */
   number(): number {
     const first = this.#at;
     let at = first;
@@ -49,7 +58,8 @@ export class CommandFields {
     }
     const canonical = at === first + 1 || (at > first && this.#text.charCodeAt(first) !== ZERO);
     this.#at = at + 1;
-    if (canonical && this.#text.charCodeAt(at) === SPACE && Number.isSafeInteger(value)) return value;
+    if (canonical && this.#text.charCodeAt(at) === SPACE && Number.isSafeInteger(value))
+      return value;
     this.#failed = true;
     return -1;
   }
@@ -57,7 +67,8 @@ export class CommandFields {
   /** Reads a signed 64-bit integer, followed by a space, and returns its text. */
   int64(): string {
     const text = /^(?:0|-?[1-9]\d{0,18})(?= )/.exec(this.#text.slice(this.#at, this.#at + 21))?.[0];
-    if (text === undefined || BigInt.asIntN(64, BigInt(text)) !== BigInt(text)) return this.#fail() ?? '0';
+    if (text === undefined || BigInt.asIntN(64, BigInt(text)) !== BigInt(text))
+      return this.#fail() ?? '0';
     this.#at += text.length + 1;
     return text;
   }
@@ -68,7 +79,9 @@ export class CommandFields {
     return found;
   }
 
-  /** Skips `- `, which means null, if it comes next in the encoded command. Returns whether it did. */
+  /**
+   * Skips `- `, which means null, if it comes next in the encoded command. Returns whether it did.
+   */
   dash(): boolean {
     return this.skips('- ');
   }
@@ -77,11 +90,16 @@ export class CommandFields {
     return this.dash() ? null : this.number();
   }
 
-  /** Reads a field of one character, followed by a space, and returns its meaning; null if `meanings` does not have it. */
+  /**
+   * Reads a field of one character, followed by a space, and returns its meaning; null if
+   * `meanings` does not have it.
+   */
   oneOf<Meaning>(meanings: ReadonlyMap<string, Meaning>): Meaning | null {
     const meaning = meanings.get(this.#text.charAt(this.#at));
     this.#at += 2;
-    return meaning !== undefined && this.#text.charCodeAt(this.#at - 1) === SPACE ? meaning : this.#fail();
+    return meaning !== undefined && this.#text.charCodeAt(this.#at - 1) === SPACE
+      ? meaning
+      : this.#fail();
   }
 
   value(): StoredValue {
@@ -93,7 +111,10 @@ export class CommandFields {
     return !value.isText && bytes.toString('base64') === text ? value : (this.#fail() ?? '');
   }
 
-  /** Reads a field of the encoded command that is a bit set of flags; values above `all` are invalid. */
+  /**
+   * Reads a field of the encoded command that is a bit set of flags; values above `all` are
+   * invalid.
+   */
   flags(all: number): number {
     const flags = this.number();
     if (flags > all) this.#fail();
@@ -110,7 +131,8 @@ export class CommandFields {
     if (this.#failed || length < 0 || end > this.#text.length) return this.#fail();
     const taken = this.#text.slice(this.#at, end);
     this.#at = end;
-    // A wrong length in an encoded command can cut a surrogate pair in half. Such a text is invalid.
+    // A wrong length in an encoded command can cut a surrogate pair in half. Such a text is
+    // invalid.
     return taken.isWellFormed() || (this.#allowsBytes && isByteText(taken)) ? taken : this.#fail();
   }
 

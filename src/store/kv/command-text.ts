@@ -1,6 +1,6 @@
 /**
- * Encodes commands of the key-value store as the text of a log entry, and decodes them. Each key and value has a known
- * length, so it needs no quotes or escapes. Lengths count UTF-16 units.
+ * Encodes commands of the key-value store as the text of a log entry, and decodes them. Each key
+ * and value has a known length, so it needs no quotes or escapes. Lengths count UTF-16 units.
  *
  *     p <request> <key length> <key><value>                          put
  *     d <request> <key>                                              delete
@@ -14,15 +14,20 @@
  *     a <request> <ttl in ms> <alias>                                grant-lease with an alias
  *     u <request> ...                                                etcd-transaction that may delete any number of keys
  *
- * <request> is <session> <sequence> <acknowledged>, or 0 0 0 for a client without a session. Release 0.1.0 cannot
- * read the last seven commands, 0.2.0 the last three, and 0.5.0 the last one; each of their numbers ends with a space.
- * batch-text.ts puts several commands into one entry, and binary-key-text.ts wraps one whose keys are not UTF-8.
+ * <request> is <session> <sequence> <acknowledged>, or 0 0 0 for a client without a session.
+ * Release 0.1.0 cannot read the last seven commands, 0.2.0 the last three, and 0.5.0 the last one;
+ * each of their numbers ends with a space. batch-text.ts puts several commands into one entry, and
+ * binary-key-text.ts wraps one whose keys are not UTF-8.
  */
 import { asRevision } from '../../base/brand.ts';
 import { hasBinaryKeys, unwrapBinaryKeys, wrapBinaryKeys } from './binary-key-text.ts';
 import { CommandFields, createFlatKeyString } from './command-fields.ts';
 import type { KvCommand, SessionRequestId } from './commands.ts';
-import { decodeEtcdTransactionBody, decodeTransactionBody, encodeTransactionBody } from './transaction-text.ts';
+import {
+  decodeEtcdTransactionBody,
+  decodeTransactionBody,
+  encodeTransactionBody,
+} from './transaction-text.ts';
 
 /** The values of `put` and `cas` must be UTF-8; only a transaction can write other bytes. */
 export function encodeKvCommand(command: KvCommand): string {
@@ -30,7 +35,10 @@ export function encodeKvCommand(command: KvCommand): string {
   return text.isWellFormed() ? text : wrapBinaryKeys(text);
 }
 
-/** Whether a log entry has binary keys or an unbounded delete, which releases up to 0.5.0 would skip. */
+/**
+ * Whether a log entry has binary keys or an unbounded delete, which releases up to 0.5.0 would
+ * skip.
+ */
 export function needsAnyKeysFeature(entry: string): boolean {
   return hasBinaryKeys(entry) || entry.startsWith('u ');
 }
@@ -57,7 +65,9 @@ function commandText(command: KvCommand): string {
     case 'etcd-transaction':
       return `${command.isUnbounded === true ? 'u' : 'e'} ${request} ${encodeTransactionBody(command)}`;
     case 'grant-lease':
-      return command.alias === undefined ? `g ${request} ${command.ttlMs} ` : `a ${request} ${command.ttlMs} ${command.alias} `;
+      return command.alias === undefined
+        ? `g ${request} ${command.ttlMs} `
+        : `a ${request} ${command.ttlMs} ${command.alias} `;
     case 'revoke-lease':
       return `r ${request} ${command.lease} `;
     case 'compact':
@@ -66,13 +76,16 @@ function commandText(command: KvCommand): string {
 }
 
 function requestText(request: SessionRequestId | null): string {
-  return request === null ? '0 0 0' : `${request.session} ${request.sequence} ${request.acknowledged}`;
+  return request === null
+    ? '0 0 0'
+    : `${request.session} ${request.sequence} ${request.acknowledged}`;
 }
 
 /**
- * Decodes the text of a log entry to a key-value command. Returns null, and never throws, for text that `encodeKvCommand` does
- * not write. Sizes are not checked, so that log entries keep their meaning when a limit changes. The value shares memory with
- * `entry`, which the log holds anyway. The key is a copy, since the store keeps it after the value was replaced.
+ * Decodes the text of a log entry to a key-value command. Returns null, and never throws, for text
+ * that `encodeKvCommand` does not write. Sizes are not checked, so that log entries keep their
+ * meaning when a limit changes. The value shares memory with `entry`, which the log holds anyway.
+ * The key is a copy, since the store keeps it after the value was replaced.
  */
 export function decodeKvCommand(entry: string): KvCommand | null {
   const isWrapped = hasBinaryKeys(entry);
@@ -101,7 +114,12 @@ export function decodeKvCommand(entry: string): KvCommand | null {
       return command && { ...command, isUnbounded: true };
     }
     case 'a': {
-      const command = { type: 'grant-lease', ttlMs: fields.number(), alias: fields.int64(), request } as const;
+      const command = {
+        type: 'grant-lease',
+        ttlMs: fields.number(),
+        alias: fields.int64(),
+        request,
+      } as const;
       return fields.isComplete && command.alias !== '0' ? command : null;
     }
     case 'g':
@@ -114,20 +132,30 @@ export function decodeKvCommand(entry: string): KvCommand | null {
 }
 
 /** Null for a client without a session, and undefined if the numbers are invalid. */
-function requestOf(session: number, sequence: number, acknowledged: number): SessionRequestId | null | undefined {
+function requestOf(
+  session: number,
+  sequence: number,
+  acknowledged: number,
+): SessionRequestId | null | undefined {
   if (session === 0 && sequence === 0 && acknowledged === 0) return null;
-  return session >= 1 && sequence >= 1 && acknowledged >= 0 ? { session, sequence, acknowledged } : undefined;
+  return session >= 1 && sequence >= 1 && acknowledged >= 0
+    ? { session, sequence, acknowledged }
+    : undefined;
 }
 
 function bodyOfPut(fields: CommandFields, request: SessionRequestId | null): KvCommand | null {
   const key = fields.take(fields.number());
   const value = fields.rest();
-  return key === null || key === '' || value === null ? null : { type: 'put', key: createFlatKeyString(key), value, request };
+  return key === null || key === '' || value === null
+    ? null
+    : { type: 'put', key: createFlatKeyString(key), value, request };
 }
 
 function bodyOfDelete(fields: CommandFields, request: SessionRequestId | null): KvCommand | null {
   const key = fields.rest();
-  return key === null || key === '' ? null : { type: 'delete', key: createFlatKeyString(key), request };
+  return key === null || key === ''
+    ? null
+    : { type: 'delete', key: createFlatKeyString(key), request };
 }
 
 function bodyOfCas(fields: CommandFields, request: SessionRequestId | null): KvCommand | null {
@@ -138,10 +166,20 @@ function bodyOfCas(fields: CommandFields, request: SessionRequestId | null): KvC
   const expect = fields.take(expectLength);
   const value = fields.rest();
   if (key === null || key === '' || expect === null || value === null) return null;
-  return { type: 'cas', key: createFlatKeyString(key), expect: absent ? null : expect, value, request };
+  return {
+    type: 'cas',
+    key: createFlatKeyString(key),
+    expect: absent ? null : expect,
+    value,
+    request,
+  };
 }
 
-function bodyOfNumber(kind: 'g' | 'r' | 'k', fields: CommandFields, request: SessionRequestId | null): KvCommand | null {
+function bodyOfNumber(
+  kind: 'g' | 'r' | 'k',
+  fields: CommandFields,
+  request: SessionRequestId | null,
+): KvCommand | null {
   const number = fields.number();
   if (!fields.isComplete) return null;
   if (kind === 'g') return { type: 'grant-lease', ttlMs: number, request };

@@ -1,15 +1,24 @@
 import type { Revision } from '../../base/brand.ts';
 import type { StoredValue } from './memory/value-bytes.ts';
 
-/** Identifies one write of one client, so that a retry gets the first reply and is not applied again (dissertation §6.3). */
+/**
+ * Identifies one write of one client, so that a retry gets the first reply and is not applied again
+ * (dissertation §6.3).
+ */
 export interface SessionRequestId {
   /** Id of the client session: the log index at which it was opened. */
   readonly session: number;
   /** Number of the write within its client session, from 1. */
   readonly sequence: number;
-  /** The client has received the replies to its writes up to this sequence number, so the store may drop them. */
+  /**
+   * The client has received the replies to its writes up to this sequence number, so the store may
+   * drop them.
+   */
   readonly acknowledged: number;
-  /** The leader appends the write only after the writes with these sequence numbers. The log does not store them. */
+  /**
+   * The leader appends the write only after the writes with these sequence numbers. The log does
+   * not store them.
+   */
   readonly after?: readonly number[];
 }
 
@@ -19,7 +28,9 @@ export type TransactionKeyComparison = {
   readonly result: 'equal' | 'not-equal' | 'greater' | 'less';
 } & (
   | {
-      /** Compares the key's value with `operand`. The comparison is false if the key does not exist. */
+      /**
+       * Compares the key's value with `operand`. The comparison is false if the key does not exist.
+       */
       readonly target: 'value';
       readonly operand: StoredValue;
     }
@@ -39,21 +50,33 @@ export type TransactionOperation =
       /** Id of the lease whose end deletes the key; null for none. */
       readonly lease: number | null;
     }
-  /** Deletes all keys in [start, end). A null `end` means no upper bound. `singleKeyRange` selects one key. */
+  /**
+   * Deletes all keys in [start, end). A null `end` means no upper bound. `singleKeyRange` selects
+   * one key.
+   */
   | { readonly type: 'delete'; readonly start: string; readonly end: string | null }
   | { readonly type: 'range'; readonly query: RangeQuery };
 
 /**
- * A command of the key-value store in a log entry. `request` is null for a client without a session. A put with a lease, or with
- * a value that is not UTF-8, is encoded as a transaction of one operation: the format of `put` stays as release 0.1.0 reads it.
+ * A command of the key-value store in a log entry. `request` is null for a client without a
+ * session. A put with a lease, or with a value that is not UTF-8, is encoded as a transaction of
+ * one operation: the format of `put` stays as release 0.1.0 reads it.
  */
 export type KvCommand =
-  | { readonly type: 'put'; readonly key: string; readonly value: string; readonly request: SessionRequestId | null }
+  | {
+      readonly type: 'put';
+      readonly key: string;
+      readonly value: string;
+      readonly request: SessionRequestId | null;
+    }
   | { readonly type: 'delete'; readonly key: string; readonly request: SessionRequestId | null }
   | {
       readonly type: 'cas';
       readonly key: string;
-      /** Compare-and-swap: the value that the key must have for the write; null if the key must not exist. */
+      /**
+       * Compare-and-swap: the value that the key must have for the write; null if the key must not
+       * exist.
+       */
       readonly expect: string | null;
       readonly value: string;
       readonly request: SessionRequestId | null;
@@ -62,14 +85,31 @@ export type KvCommand =
   | TransactionCommand
   | EtcdTransactionCommand
   /**
-   * Command that grants a lease. The lease's id is the index of this log entry, or the next free id if a restored lease has that
-   * one. `alias` is the id that a client of etcd's API has chosen (lease-table.ts).
+   * Command that grants a lease. The lease's id is the index of this log entry, or the next free id
+   * if a restored lease has that one. `alias` is the id that a client of etcd's API has chosen
+   * (lease-table.ts).
    */
-  | { readonly type: 'grant-lease'; readonly ttlMs: number; readonly alias?: string; readonly request: SessionRequestId | null }
-  | { readonly type: 'revoke-lease'; readonly lease: number; readonly request: SessionRequestId | null }
-  | { readonly type: 'compact'; readonly revision: Revision; readonly request: SessionRequestId | null };
+  | {
+      readonly type: 'grant-lease';
+      readonly ttlMs: number;
+      readonly alias?: string;
+      readonly request: SessionRequestId | null;
+    }
+  | {
+      readonly type: 'revoke-lease';
+      readonly lease: number;
+      readonly request: SessionRequestId | null;
+    }
+  | {
+      readonly type: 'compact';
+      readonly revision: Revision;
+      readonly request: SessionRequestId | null;
+    };
 
-/** Command that executes `success` if all comparisons hold, else `failure`. All changes of the transaction share one revision. */
+/**
+ * Command that executes `success` if all comparisons hold, else `failure`. All changes of the
+ * transaction share one revision.
+ */
 export interface TransactionCommand {
   readonly type: 'transaction';
   readonly compares: readonly TransactionKeyComparison[];
@@ -78,13 +118,22 @@ export interface TransactionCommand {
   readonly request: SessionRequestId | null;
 }
 
-/** With `end`, the comparison must hold for each key in [key, end), or for a missing key if there is none. */
+/**
+ * With `end`, the comparison must hold for each key in [key, end), or for a missing key if there is
+ * none.
+ */
 export type EtcdComparison = (
   | TransactionKeyComparison
-  | (Pick<TransactionKeyComparison, 'key' | 'result'> & { readonly target: 'public-lease'; readonly operand: string })
+  | (Pick<TransactionKeyComparison, 'key' | 'result'> & {
+      readonly target: 'public-lease';
+      readonly operand: string;
+    })
 ) & { readonly end?: string | null };
 
-/** The rows of a range with these revisions, bounds included, in this order. `limit` and `reverse` apply afterwards. */
+/**
+ * The rows of a range with these revisions, bounds included, in this order. `limit` and `reverse`
+ * apply afterwards.
+ */
 export interface RowSelection {
   readonly sortBy: 'key' | 'version' | 'create-revision' | 'mod-revision' | 'value';
   readonly created: readonly [least: number, most: number];
@@ -112,7 +161,10 @@ export interface EtcdTransaction {
 }
 export type EtcdStep = EtcdOperation | (EtcdTransaction & { readonly type: 'nested' });
 
-/** A transaction with all that etcd's API allows. On a store of revision 0 it first creates the empty revision 1, as etcd has. */
+/**
+ * A transaction with all that etcd's API allows. On a store of revision 0 it first creates the
+ * empty revision 1, as etcd has.
+ */
 export interface EtcdTransactionCommand extends EtcdTransaction {
   readonly type: 'etcd-transaction';
   /** Whether it may change more than LIMITS.changesPerRevision keys. */
@@ -121,12 +173,17 @@ export interface EtcdTransactionCommand extends EtcdTransaction {
 }
 
 export function allOperations({ success, failure }: EtcdTransaction): readonly EtcdOperation[] {
-  return [...success, ...failure].flatMap((step) => (step.type === 'nested' ? allOperations(step) : step));
+  return [...success, ...failure].flatMap((step) =>
+    step.type === 'nested' ? allOperations(step) : step,
+  );
 }
 
 /** Whether release 0.2.0 cannot read the command. */
 export function needsEtcdFeature(command: KvCommand): boolean {
-  return command.type === 'etcd-transaction' || (command.type === 'grant-lease' && command.alias !== undefined);
+  return (
+    command.type === 'etcd-transaction' ||
+    (command.type === 'grant-lease' && command.alias !== undefined)
+  );
 }
 
 export function isReadOnlyTransaction({ failure, success }: TransactionCommand): boolean {
@@ -138,7 +195,10 @@ export type TransactionalCommand = Extract<
   { type: 'transaction' | 'etcd-transaction' | 'grant-lease' | 'revoke-lease' | 'compact' }
 >;
 
-/** Whether release 0.1.0 cannot read the command. It may be proposed only when all members support transactions. */
+/**
+ * Whether release 0.1.0 cannot read the command. It may be proposed only when all members support
+ * transactions.
+ */
 export function needsTransactionFeature(command: KvCommand): command is TransactionalCommand {
   const { type } = command;
   return type !== 'put' && type !== 'delete' && type !== 'cas' && type !== 'open-session';
@@ -147,7 +207,12 @@ export function needsTransactionFeature(command: KvCommand): command is Transact
 export type TransactionOperationResult =
   | { readonly type: 'put' }
   | { readonly type: 'delete'; readonly deleted: number }
-  | { readonly type: 'range'; readonly kvs: readonly StoredKeyValue[]; readonly count: number; readonly more: boolean };
+  | {
+      readonly type: 'range';
+      readonly kvs: readonly StoredKeyValue[];
+      readonly count: number;
+      readonly more: boolean;
+    };
 
 /** Why the store refused a command, which then changed nothing. */
 export type KvCommandRefusalReason =
@@ -157,7 +222,10 @@ export type KvCommandRefusalReason =
   /** A put was to keep the value or the lease of a key that does not exist. */
   | 'key-not-found'
   | 'duplicate-key'
-  /** The command changes more than LIMITS.changesPerRevision keys, or a lease would have more keys than that. */
+  /**
+   * The command changes more than LIMITS.changesPerRevision keys, or a lease would have more keys
+   * than that.
+   */
   | 'too-many-changes'
   | 'reads-too-large'
   | 'compacted'
@@ -166,17 +234,34 @@ export type KvCommandRefusalReason =
 export type KvCommandReply =
   | { readonly type: 'put'; readonly revision: Revision }
   | { readonly type: 'delete'; readonly deleted: boolean; readonly revision: Revision }
-  | { readonly type: 'cas'; readonly swapped: boolean; readonly current: StoredValue | null; readonly revision: Revision }
+  | {
+      readonly type: 'cas';
+      readonly swapped: boolean;
+      readonly current: StoredValue | null;
+      readonly revision: Revision;
+    }
   | { readonly type: 'session'; readonly session: number }
-  /** The session does not exist, or the first reply was dropped: it is unknown whether the write was applied. */
+  /**
+   * The session does not exist, or the first reply was dropped: it is unknown whether the write was
+   * applied.
+   */
   | { readonly type: 'session-expired' }
   | TransactionReply
   | { readonly type: 'lease'; readonly lease: number; readonly ttlMs: number }
   /** `revoked` is false if the lease did not exist; `deleted` is the number of deleted keys. */
-  | { readonly type: 'revoked'; readonly revoked: boolean; readonly deleted: number; readonly revision: Revision }
+  | {
+      readonly type: 'revoked';
+      readonly revoked: boolean;
+      readonly deleted: number;
+      readonly revision: Revision;
+    }
   /** Reply to a compaction. `compactedBelow` is the oldest revision that can be read. */
   | { readonly type: 'compacted'; readonly compactedBelow: Revision; readonly revision: Revision }
-  | { readonly type: 'refused'; readonly reason: KvCommandRefusalReason; readonly revision: Revision };
+  | {
+      readonly type: 'refused';
+      readonly reason: KvCommandRefusalReason;
+      readonly revision: Revision;
+    };
 
 /** Reply to a transaction; `results` has one element per executed operation. */
 export interface TransactionReply {
@@ -184,11 +269,17 @@ export interface TransactionReply {
   readonly succeeded: boolean;
   readonly revision: Revision;
   readonly results: readonly TransactionOperationResult[];
-  /** Whether the comparisons held, for each executed nested transaction in order; absent if there is none. */
+  /**
+   * Whether the comparisons held, for each executed nested transaction in order; absent if there is
+   * none.
+   */
   readonly nested?: readonly boolean[];
 }
 
-/** A key with its value, as in etcd: revisions count the changes of the whole store, `version` counts those of the key. */
+/**
+ * A key with its value, as in etcd: revisions count the changes of the whole store, `version`
+ * counts those of the key.
+ */
 export interface KeyValue<Value = string> {
   readonly key: string;
   readonly value: Value;
@@ -216,8 +307,8 @@ export function createKeyValue(
 }
 
 /**
- * Range read: selects the keys in [start, end) that have the prefix, if one is given, ordered by UTF-8 bytes. A `limit` of 0
- * means no limit.
+ * Range read: selects the keys in [start, end) that have the prefix, if one is given, ordered by
+ * UTF-8 bytes. A `limit` of 0 means no limit.
  */
 export interface RangeQuery {
   /** The first key of the range. */
@@ -237,14 +328,18 @@ export interface RangeQuery {
 }
 
 /**
- * Result of a range read. `count` is the number of keys in the whole range. `more` is true if `kvs` does not have all of them.
+ * Result of a range read. `count` is the number of keys in the whole range. `more` is true if `kvs`
+ * does not have all of them.
  */
 export interface RangeResult<Value = string> {
   readonly kvs: readonly KeyValue<Value>[];
   readonly count: number;
   readonly more: boolean;
   readonly revision: Revision;
-  /** The ids that the leases of these keys have in etcd's API, in decimal, where they differ from their numbers. */
+  /**
+   * The ids that the leases of these keys have in etcd's API, in decimal, where they differ from
+   * their numbers.
+   */
   readonly leaseAliases?: Readonly<Record<string, string>> | undefined;
 }
 

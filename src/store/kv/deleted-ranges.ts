@@ -1,9 +1,11 @@
 /**
- * Where keys were deleted in the revisions that the history has dropped (docs/decisions/0021-quiet-watches.md). A put leaves its
- * revision in the key, but a deletion leaves nothing, so only this record can show that a range had none.
+ * Where keys were deleted in the revisions that the history has dropped
+ * (docs/decisions/0021-quiet-watches.md). A put leaves its revision in the key, but a deletion
+ * leaves nothing, so only this record can show that a range had none.
  *
- * Each deletion begins as a range of one key. To bound the memory, neighbours are joined, and keep the later revision. The record
- * may then report a deletion where there was none, but it never misses one.
+ * Each deletion begins as a range of one key. To bound the memory, neighbours are joined, and keep
+ * the later revision. The record may then report a deletion where there was none, but it never
+ * misses one.
  */
 import { bytesToText, textToBytes } from '../../base/byte-text.ts';
 import { firstDifference } from './key-code.ts';
@@ -38,7 +40,11 @@ export class DeletedRanges {
   add({ start, end }: KeyRangeBounds, revision: number): void {
     if (revision <= this.#knownAfter) return;
     const cutEnd = end === null ? null : cut(end);
-    this.#ranges.push({ start: cut(start) ?? start, end: cutEnd === null ? end : prefixRangeEnd(cutEnd), revision });
+    this.#ranges.push({
+      start: cut(start) ?? start,
+      end: cutEnd === null ? end : prefixRangeEnd(cutEnd),
+      revision,
+    });
     if (this.#ranges.length > this.#maxRanges) this.#shrink();
   }
 
@@ -56,7 +62,9 @@ export class DeletedRanges {
   mayHaveDeletion({ start, end }: KeyRangeBounds, from: number): boolean {
     return (
       from <= this.#knownAfter ||
-      this.#ranges.some((it) => it.revision >= from && isBefore(it.start, end) && isBefore(start, it.end))
+      this.#ranges.some(
+        (it) => it.revision >= from && isBefore(it.start, end) && isBefore(start, it.end),
+      )
     );
   }
 
@@ -64,13 +72,16 @@ export class DeletedRanges {
     const sorted = this.#ranges.sort((a, b) => compareKeys(a.start, b.start));
     const apart = joinNeighbours(sorted, (last, next) => isBefore(next.start, last.end));
     const shares = sharesOfGaps(apart);
-    const best = [...shares.keys()].sort((a, b) => (shares[b] ?? 0) - (shares[a] ?? 0)).slice(0, this.#maxRanges / 2);
+    const best = [...shares.keys()]
+      .sort((a, b) => (shares[b] ?? 0) - (shares[a] ?? 0))
+      .slice(0, this.#maxRanges / 2);
     const afterKeptGap = new Set(best.map((gap) => apart[gap + 1]));
     this.#ranges = joinNeighbours(apart, (_, next) => !afterKeptGap.has(next));
   }
 }
 
-const isBefore = (key: string, end: string | null): boolean => end === null || compareKeys(key, end) < 0;
+const isBefore = (key: string, end: string | null): boolean =>
+  end === null || compareKeys(key, end) < 0;
 
 /** The beginning of a bound that is too long; null for any other. */
 function cut(bound: string): string | null {
@@ -89,18 +100,25 @@ function joinNeighbours(
     if (last === undefined || !joins(last, next)) joined.push(next);
     else {
       const end = minBound(last.end, next.end) === last.end ? next.end : last.end;
-      joined[joined.length - 1] = { start: last.start, end, revision: Math.max(last.revision, next.revision) };
+      joined[joined.length - 1] = {
+        start: last.start,
+        end,
+        revision: Math.max(last.revision, next.revision),
+      };
     }
   }
   return joined;
 }
 
 /**
- * Rates the gap after each range but the last. The ranges form a tree of prefixes, in which each node divides its share equally
- * among its branches. So the gaps between the many keys of a busy prefix count less than those around it, however long it is.
+ * Rates the gap after each range but the last. The ranges form a tree of prefixes, in which each
+ * node divides its share equally among its branches. So the gaps between the many keys of a busy
+ * prefix count less than those around it, however long it is.
  */
 function sharesOfGaps(ranges: readonly DeletedRange[]): readonly number[] {
-  const depths = ranges.slice(1).map(({ start }, gap) => firstDifference(ranges[gap]?.end ?? '', start, 0));
+  const depths = ranges
+    .slice(1)
+    .map(({ start }, gap) => firstDifference(ranges[gap]?.end ?? '', start, 0));
   const shares = depths.map(() => 0);
   const divide = (from: number, to: number, whole: number): void => {
     if (from === to) return;

@@ -1,4 +1,7 @@
-/** Finds out what has happened to a range in the revisions that the history has dropped (docs/decisions/0021-quiet-watches.md). */
+/**
+ * Finds out what has happened to a range in the revisions that the history has dropped
+ * (docs/decisions/0021-quiet-watches.md).
+ */
 import { LIMITS } from '../../base/limits.ts';
 import type { StoredKeyValue } from './commands.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
@@ -7,9 +10,10 @@ import { type KeyRangeBounds, ranksOf } from './range.ts';
 import type { VersionedKeyStore } from './versions.ts';
 
 /**
- * Returns up to two keys of the range that were written in the revisions from `from` to `history.compactedBelow`, as they were at
- * the end of them and without their values. Returns null if a key may also have been deleted, if a user has compacted `from`, or if
- * the range is too large to examine in one turn.
+ * Returns up to two keys of the range that were written in the revisions from `from` to
+ * `history.compactedBelow`, as they were at the end of them and without their values. Returns null
+ * if a key may also have been deleted, if a user has compacted `from`, or if the range is too large
+ * to examine in one turn.
  */
 export function findDroppedPuts(
   versions: VersionedKeyStore,
@@ -20,12 +24,17 @@ export function findDroppedPuts(
   const { compactedBelow: at, deletedRanges } = history;
   const { start, end } = range;
   if (from <= deletedRanges.knownAfter) return null;
-  const only = end === smallestKeyAfter(start) ? history.versions.at(start, versions.get(start, true), at, true) : null;
+  const only =
+    end === smallestKeyAfter(start)
+      ? history.versions.at(start, versions.get(start, true), at, true)
+      : null;
   // A key that has existed throughout was not deleted, whatever has happened to its neighbours.
   if (only !== null && only.createRevision <= from) return only.modRevision < from ? [] : [only];
   if (deletedRanges.mayHaveDeletion(range, from)) return null;
   const [first, last] = ranksOf(versions.newest, range);
-  const deletedLater = history.lifetimes.deletedSince(at).flatMap((keys) => keys.slice(rankIn(keys, start), rankIn(keys, end)));
+  const deletedLater = history.lifetimes
+    .deletedSince(at)
+    .flatMap((keys) => keys.slice(rankIn(keys, start), rankIn(keys, end)));
   if (last - first + deletedLater.length > LIMITS.quietRangeKeys) return null;
   const readPast = history.versions.readerAt(at, true);
   const puts: StoredKeyValue[] = [];

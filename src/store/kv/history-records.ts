@@ -1,6 +1,7 @@
 /**
- * Writes the history up to a snapshot's revision as chunks of whole records, and restores it (docs/decisions/0018-history-files.md).
- * Numbers are little-endian. The changes come in order; each revision has the number after the one before it.
+ * Writes the history up to a snapshot's revision as chunks of whole records, and restores it
+ * (docs/decisions/0018-history-files.md). Numbers are little-endian. The changes come in order;
+ * each revision has the number after the one before it.
  *
  *    start    1, revision f64, u8 1 if revision 1 follows without changes: the history begins here, and earlier records are void
  *    change   2, bytes u32, the record of memory/packed-changes.ts
@@ -8,11 +9,12 @@
  *    deleted  66, bytes u32, 89 zero bytes, known after f64, then for each range of deleted-ranges.ts: revision f64, and its start
  *             and end, each as bytes u32 and those bytes; an empty end is none. It adds to the ranges of earlier such records
  *
- * A change has 16 added to its kind if more changes of its revision follow. It has 32 added if its values are not in the record:
- * the written and the replaced value then follow, each as bytes u32 and those bytes.
+ * A change has 16 added to its kind if more changes of its revision follow. It has 32 added if its
+ * values are not in the record: the written and the replaced value then follow, each as bytes u32
+ * and those bytes.
  *
- * A `deleted` record stands between two starts, and has the shape of a change. Releases 0.4.0 and 0.5.0 take it for a void change,
- * and so can still read the file.
+ * A `deleted` record stands between two starts, and has the shape of a change. Releases 0.4.0 and
+ * 0.5.0 take it for a void change, and so can still read the file.
  */
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { bytesToText, isUtf8, textToBytes } from '../../base/byte-text.ts';
@@ -36,7 +38,10 @@ const START_BYTES = 10;
 const ALIAS_BYTES = 25;
 const SIZE_BYTES = 4;
 
-/** The history continues to change while it is written. Changes that it drops before their turn are left out. */
+/**
+ * The history continues to change while it is written. Changes that it drops before their turn are
+ * left out.
+ */
 export class HistoryEncoder {
   readonly #history: ReadonlyRevisionHistory;
   readonly #last: Revision;
@@ -171,7 +176,10 @@ class FieldReader {
   }
 
   sized(): Buffer {
-    return this.#bytes.subarray(this.#take(this.#bytes.readUInt32LE(this.#take(SIZE_BYTES))), this.#at);
+    return this.#bytes.subarray(
+      this.#take(this.#bytes.readUInt32LE(this.#take(SIZE_BYTES))),
+      this.#at,
+    );
   }
 
   #take(count: number): number {
@@ -190,7 +198,10 @@ export class HistoryRestorer {
   /** Whether the ranges reach up to the next start. */
   #hasDeletedRanges = false;
 
-  /** With `limits`, a longer history is shortened as it is read, so that it never takes its full memory. */
+  /**
+   * With `limits`, a longer history is shortened as it is read, so that it never takes its full
+   * memory.
+   */
   constructor(limits?: RevisionHistoryLimits) {
     this.#limits = limits;
   }
@@ -200,25 +211,41 @@ export class HistoryRestorer {
     for (const fields = new FieldReader(chunk); fields.hasMore; ) {
       const kind = fields.byte();
       if (kind === START) this.#start(fields);
-      else if (kind === ALIAS) this.#endedLeases.push({ id: fields.number(), revision: fields.number(), alias: fields.int64() });
-      else if (kind === DELETED) this.#addDeletedRanges(new FieldReader(fields.sized().subarray(PADDING_BYTES)));
+      else if (kind === ALIAS)
+        this.#endedLeases.push({
+          id: fields.number(),
+          revision: fields.number(),
+          alias: fields.int64(),
+        });
+      else if (kind === DELETED)
+        this.#addDeletedRanges(new FieldReader(fields.sized().subarray(PADDING_BYTES)));
       else if (kind % HAS_MORE === CHANGE && this.#history !== null) {
         const record = fields.sized();
-        const values = kind & HAS_VALUES ? this.#copyValues(keyOfRecord(record), fields.sized(), fields.sized()) : undefined;
+        const values =
+          kind & HAS_VALUES
+            ? this.#copyValues(keyOfRecord(record), fields.sized(), fields.sized())
+            : undefined;
         this.#history.restore({ record, values }, (kind & HAS_MORE) !== 0);
-        if (this.#limits !== undefined && (kind & HAS_MORE) === 0) this.#history.limit(this.#limits);
+        if (this.#limits !== undefined && (kind & HAS_MORE) === 0)
+          this.#history.limit(this.#limits);
       } else throw new RangeError(`unexpected record of kind ${kind}`);
     }
   }
 
-  /** Gives the history to the machine that was restored from the same snapshot. Throws a RangeError if it is of another one. */
+  /**
+   * Gives the history to the machine that was restored from the same snapshot. Throws a RangeError
+   * if it is of another one.
+   */
   finish(machine: KvMachine): void {
     if (this.#history?.newest !== machine.revision)
       throw new RangeError('the history does not end at the revision of the snapshot');
     machine.restoreHistory(this.#history, this.#endedLeases);
   }
 
-  /** The file has a value once as written and once as replaced. With two copies, a node might not fit into its memory again. */
+  /**
+   * The file has a value once as written and once as replaced. With two copies, a node might not
+   * fit into its memory again.
+   */
   #copyValues(key: string, written: Buffer, replaced: Buffer): PackedChange['values'] {
     const value = copyValue(written);
     const earlier = this.#lastWritten.get(key);
@@ -228,7 +255,10 @@ export class HistoryRestorer {
 
   #start(fields: FieldReader): void {
     this.#lastWritten.clear();
-    this.#history = new KvHistory(asRevision(fields.number()), this.#hasDeletedRanges ? this.#deletedRanges : undefined);
+    this.#history = new KvHistory(
+      asRevision(fields.number()),
+      this.#hasDeletedRanges ? this.#deletedRanges : undefined,
+    );
     this.#hasDeletedRanges = false;
     if (fields.byte() === 1) this.#history.addEmptyFirst();
   }
@@ -237,7 +267,10 @@ export class HistoryRestorer {
     this.#deletedRanges.compact(fields.number());
     while (fields.hasMore) {
       const revision = fields.number();
-      this.#deletedRanges.add({ start: bytesToText(fields.sized()), end: bytesToText(fields.sized()) || null }, revision);
+      this.#deletedRanges.add(
+        { start: bytesToText(fields.sized()), end: bytesToText(fields.sized()) || null },
+        revision,
+      );
     }
     this.#hasDeletedRanges = true;
   }
@@ -245,5 +278,7 @@ export class HistoryRestorer {
 
 function copyValue(bytes: Buffer): StoredValue {
   const isText = isUtf8(bytes);
-  return isText && bytes.length <= MAX_COPIED_BYTES ? bytes.toString() : new ValueBytes(Buffer.from(bytes), isText);
+  return isText && bytes.length <= MAX_COPIED_BYTES
+    ? bytes.toString()
+    : new ValueBytes(Buffer.from(bytes), isText);
 }

@@ -1,10 +1,11 @@
 /**
- * History of the newest key changes, each with the version that it replaced. It is used to read the store at an older revision,
- * to list the versions of a key, and to send watchers the changes they missed. A revision is dropped with all its changes. The
- * limits count only the changes themselves, so the same log gives the same history. It is stored beside each snapshot
- * (history-records.ts).
+ * History of the newest key changes, each with the version that it replaced. It is used to read the
+ * store at an older revision, to list the versions of a key, and to send watchers the changes they
+ * missed. A revision is dropped with all its changes. The limits count only the changes themselves,
+ * so the same log gives the same history. It is stored beside each snapshot (history-records.ts).
  *
- * Watches may hold revisions that are compacted for reads. So they get even a revision that is larger than the whole history.
+ * Watches may hold revisions that are compacted for reads. So they get even a revision that is
+ * larger than the whole history.
  *
  * This class decides which revisions are kept and may be read. `RevisionRing` stores them.
  */
@@ -25,11 +26,17 @@ import { RevisionIndex } from './revision-index.ts';
 export type { KeyChange, KeyChangeOrigin, KeyVersion } from './change.ts';
 
 export interface RevisionHistoryLimits {
-  /** Beyond this many changes, the oldest revisions are dropped. Only the newest revision alone may have more. */
+  /**
+   * Beyond this many changes, the oldest revisions are dropped. Only the newest revision alone may
+   * have more.
+   */
   readonly changes: number;
   /** The same for the UTF-16 units of the keys, the written values and the replaced values. */
   readonly units: number;
-  /** The newest changes stay objects. At twice this number, the older ones are packed. Default: LIMITS.looseChanges. */
+  /**
+   * The newest changes stay objects. At twice this number, the older ones are packed. Default:
+   * LIMITS.looseChanges.
+   */
   readonly loose?: number;
 }
 
@@ -37,17 +44,26 @@ export function historyLimitsFor(changes: number): RevisionHistoryLimits {
   return { changes, units: historyUnitsFor(changes) };
 }
 
-const HISTORY_LIMITS: RevisionHistoryLimits = { changes: LIMITS.historyChanges, units: LIMITS.historyUnits };
+const HISTORY_LIMITS: RevisionHistoryLimits = {
+  changes: LIMITS.historyChanges,
+  units: LIMITS.historyUnits,
+};
 
 export type ReadonlyRevisionHistory = Omit<
   KvHistory,
   'add' | 'addEmptyFirst' | 'compact' | 'deletionOf' | 'limit' | 'restore' | 'shared' | 'skip'
 >;
 
-/** One compaction or write frees this many revisions, so that neither takes long. Later writes free the rest. */
+/**
+ * One compaction or write frees this many revisions, so that neither takes long. Later writes free
+ * the rest.
+ */
 const FORGOTTEN_AT_ONCE = 1_024;
 
-/** A hold ends once this much is written during it, in UTF-16 units. Replaced values do not count: they were in memory before. */
+/**
+ * A hold ends once this much is written during it, in UTF-16 units. Replaced values do not count:
+ * they were in memory before.
+ */
 export const MAX_HELD_UNITS = 2 * LIMITS.historyUnits;
 const UNITS_PER_HELD_CHANGE = 256;
 /** The memory of a packed change without its key and values. */
@@ -62,9 +78,14 @@ export class KvHistory {
   readonly #lifetimes: KeyLifetimes;
   #limits = HISTORY_LIMITS;
   #maxBytes = Number.POSITIVE_INFINITY;
-  /** Revision up to which the history is compacted. Some of these changes may still be in memory. */
+  /**
+   * Revision up to which the history is compacted. Some of these changes may still be in memory.
+   */
   #compacted: Revision;
-  /** The changes after this revision count toward the limits. Earlier ones are in memory only for a hold. */
+  /**
+   * The changes after this revision count toward the limits. Earlier ones are in memory only for a
+   * hold.
+   */
   #floor: Revision;
   /** Whether revision 1 has no changes, so that a history that begins with it is complete. */
   #isFirstEmpty = false;
@@ -73,7 +94,10 @@ export class KvHistory {
   #changes = 0;
   #hold = Number.POSITIVE_INFINITY;
   #heldUnits = 0;
-  /** The ranges of each unbounded delete, by revision. Noting its keys one by one would take too long for one turn. */
+  /**
+   * The ranges of each unbounded delete, by revision. Noting its keys one by one would take too
+   * long for one turn.
+   */
   readonly #largeDeletes = new Map<number, readonly KeyRangeBounds[]>();
 
   /** Creates an empty history of key changes. `from` is the store's revision at which it begins. */
@@ -87,18 +111,28 @@ export class KvHistory {
     this.#compacted = from;
   }
 
-  /** The oldest revision at which the store can be read, because the history has all changes since then. */
+  /**
+   * The oldest revision at which the store can be read, because the history has all changes since
+   * then.
+   */
   get compactedBelow(): Revision {
-    return this.#floor > this.#compacted && !(this.#isFirstEmpty && this.#floor === 1) ? this.#floor : this.#compacted;
+    return this.#floor > this.#compacted && !(this.#isFirstEmpty && this.#floor === 1)
+      ? this.#floor
+      : this.#compacted;
   }
 
-  /** The changes after this revision can be listed. It is below `compactedBelow` only during a hold. */
+  /**
+   * The changes after this revision can be listed. It is below `compactedBelow` only during a hold.
+   */
   get heldAfter(): number {
     const base = this.#isFirstEmpty && this.#ring.base === 1 ? 0 : this.#ring.base;
     return Math.max(base, Math.min(this.#hold, this.compactedBelow));
   }
 
-  /** Keeps the changes after `revision` in memory, up to MAX_HELD_UNITS. Replaces the last hold; null ends it. */
+  /**
+   * Keeps the changes after `revision` in memory, up to MAX_HELD_UNITS. Replaces the last hold;
+   * null ends it.
+   */
   hold(revision: number | null): void {
     this.#hold = revision ?? Number.POSITIVE_INFINITY;
     this.#release();
@@ -113,17 +147,24 @@ export class KvHistory {
     return this.#units;
   }
 
-  /** An estimate of the memory. It includes the large values that the history shares with the keys. */
+  /**
+   * An estimate of the memory. It includes the large values that the history shares with the keys.
+   */
   get bytes(): number {
     return this.#units - this.#sharedUnits + BYTES_PER_CHANGE * this.#changes;
   }
 
   /** Number of key changes in revision `at`; 0 if the revision is compacted or in the future. */
   countOf(at: number): number {
-    return at <= this.#ring.base || at <= this.heldAfter || at > this.newest ? 0 : this.#ring.countOf(at);
+    return at <= this.#ring.base || at <= this.heldAfter || at > this.newest
+      ? 0
+      : this.#ring.countOf(at);
   }
 
-  /** Returns one key change of revision `at`. `which` is its index, below `countOf(at)`. With `keysOnly`, values may be empty. */
+  /**
+   * Returns one key change of revision `at`. `which` is its index, below `countOf(at)`. With
+   * `keysOnly`, values may be empty.
+   */
   changeOf(at: number, which: number, keysOnly = false): KeyChange {
     return this.#ring.changeOf(at, which, keysOnly);
   }
@@ -132,7 +173,10 @@ export class KvHistory {
     return this.#ring.packedChangeOf(at, which);
   }
 
-  /** Returns the key changes of revision `at`, in order; empty if the revision is compacted or in the future. */
+  /**
+   * Returns the key changes of revision `at`, in order; empty if the revision is compacted or in
+   * the future.
+   */
   changesOf(at: number): readonly KeyChange[] {
     return Array.from({ length: this.countOf(at) }, (_, which) => this.changeOf(at, which));
   }
@@ -140,7 +184,8 @@ export class KvHistory {
   /** Iterates over the key changes, the newest first. Their values may be empty. */
   *recentChanges(): IterableIterator<KeyChange> {
     for (let at: number = this.newest; at > this.compactedBelow; at -= 1) {
-      for (let which = this.countOf(at) - 1; which >= 0; which -= 1) yield this.changeOf(at, which, true);
+      for (let which = this.countOf(at) - 1; which >= 0; which -= 1)
+        yield this.changeOf(at, which, true);
     }
   }
 
@@ -160,19 +205,26 @@ export class KvHistory {
     return this.#ring.shared(kv);
   }
 
-  /** Returns the revision that deleted `key`, if the deletion is the key's newest change and still in the history; else null. */
+  /**
+   * Returns the revision that deleted `key`, if the deletion is the key's newest change and still
+   * in the history; else null.
+   */
   deletionOf(key: string): Revision | null {
     const revision = this.#lifetimes.deletionOf(key);
     return revision === null || revision <= this.compactedBelow ? null : revision;
   }
 
-  /** Adds the next revision. Drops the oldest ones as the limits require, even the new one if it alone is too large. */
+  /**
+   * Adds the next revision. Drops the oldest ones as the limits require, even the new one if it
+   * alone is too large.
+   */
   add(changes: readonly KeyChange[], deleted?: readonly KeyRangeBounds[]): void {
     const ring = this.#ring;
     const most = Math.max(1, this.#limits.changes);
     while (this.#floor < ring.newest && this.#changes + changes.length > most) this.#raiseFloor();
     ring.push(changes);
-    if (deleted !== undefined && changes.length > LIMITS.changesPerRevision) this.#largeDeletes.set(ring.newest, deleted);
+    if (deleted !== undefined && changes.length > LIMITS.changesPerRevision)
+      this.#largeDeletes.set(ring.newest, deleted);
     for (const change of changes) this.#count(change);
     while (this.#units > this.#limits.units || this.bytes > this.#maxBytes) this.#raiseFloor();
     if (this.#floor < ring.newest) for (const change of changes) this.#lifetimes.added(change);
@@ -181,7 +233,10 @@ export class KvHistory {
     if (!ring.isLoose(this.#floor)) ring.packAllBut(this.#limits.loose ?? LIMITS.looseChanges);
   }
 
-  /** Whether the changes of one revision may be collected for `add`. Only an unbounded delete can be too large for that. */
+  /**
+   * Whether the changes of one revision may be collected for `add`. Only an unbounded delete can be
+   * too large for that.
+   */
   hasRoomFor(changes: number, units: number): boolean {
     if (changes <= LIMITS.changesPerRevision) return true;
     return (
@@ -190,7 +245,10 @@ export class KvHistory {
     );
   }
 
-  /** Adds the next revision without its changes, so the history begins after it. It has deleted keys only within `deleted`. */
+  /**
+   * Adds the next revision without its changes, so the history begins after it. It has deleted keys
+   * only within `deleted`.
+   */
   skip(deleted: readonly KeyRangeBounds[]): void {
     while (this.#floor < this.newest) this.#raiseFloor();
     while (this.#ring.base < this.newest) this.#pruneOldest();
@@ -199,7 +257,10 @@ export class KvHistory {
     for (const range of deleted) this.deletedRanges.add(range, this.newest);
   }
 
-  /** Adds a change of the next revision from a history file, whatever the limits are. It must precede all calls of `add`. */
+  /**
+   * Adds a change of the next revision from a history file, whatever the limits are. It must
+   * precede all calls of `add`.
+   */
   restore(change: PackedChange, hasMore: boolean): void {
     this.#ring.pushPacked(change, hasMore);
     this.#changes += 1;
@@ -210,7 +271,10 @@ export class KvHistory {
   }
 
   /** Replaces the limits, and drops the oldest revisions that exceed them. */
-  limit(limits: RevisionHistoryLimits = HISTORY_LIMITS, maxBytes: number = Number.POSITIVE_INFINITY): void {
+  limit(
+    limits: RevisionHistoryLimits = HISTORY_LIMITS,
+    maxBytes: number = Number.POSITIVE_INFINITY,
+  ): void {
     this.#maxBytes = maxBytes;
     this.#limits = limits;
     while (this.#floor < this.newest - 1 && this.#changes > limits.changes) this.#raiseFloor();
@@ -226,11 +290,16 @@ export class KvHistory {
     this.#floor = this.newest;
   }
 
-  /** Compacts the history up to and including revision `at`: these changes can no longer be read. */
+  /**
+   * Compacts the history up to and including revision `at`: these changes can no longer be read.
+   */
   compact(at: Revision): void {
     this.deletedRanges.compact(at);
     if (at <= this.#compacted) return;
-    assert(at <= this.newest, 'compaction does not pass the newest revision', () => [at, this.newest]);
+    assert(at <= this.newest, 'compaction does not pass the newest revision', () => [
+      at,
+      this.newest,
+    ]);
     this.#compacted = at;
     this.#pruneCompacted();
   }
@@ -239,7 +308,9 @@ export class KvHistory {
     this.#units += countKeyChangeUtf16Units(change);
     this.#sharedUnits += countSharedUnits(change);
     this.#changes += 1;
-    this.#heldUnits += UNITS_PER_HELD_CHANGE + (change.type === 'put' ? change.kv.key.length + change.kv.value.length : 0);
+    this.#heldUnits +=
+      UNITS_PER_HELD_CHANGE +
+      (change.type === 'put' ? change.kv.key.length + change.kv.value.length : 0);
   }
 
   #pruneCompacted(): void {
@@ -248,7 +319,10 @@ export class KvHistory {
     this.#release();
   }
 
-  /** Takes the oldest revision out of the readable history. `#release` frees its memory, unless a watch holds it. */
+  /**
+   * Takes the oldest revision out of the readable history. `#release` frees its memory, unless a
+   * watch holds it.
+   */
   #raiseFloor(): void {
     const at = asRevision(this.#floor + 1);
     const count = this.#ring.countOf(at);
@@ -268,7 +342,8 @@ export class KvHistory {
       return;
     }
     for (let which = 0; which < count; which += 1) {
-      if (this.#ring.effectOf(at, which) === 'deleted') this.deletedRanges.add(singleKeyRange(this.#ring.keyOf(at, which)), at);
+      if (this.#ring.effectOf(at, which) === 'deleted')
+        this.deletedRanges.add(singleKeyRange(this.#ring.keyOf(at, which)), at);
     }
   }
 

@@ -17,17 +17,29 @@ export interface KeyHistoryQuery {
 export interface HistoryResult<Value = string> {
   /** Versions of the key that the history still has, newest first. */
   readonly versions: readonly KeyVersion<Value>[];
-  /** Whether the history has older versions of the key. For the next page, pass the revision of the last version as `before`. */
+  /**
+   * Whether the history has older versions of the key. For the next page, pass the revision of the
+   * last version as `before`.
+   */
   readonly more: boolean;
   /** The oldest revision at which the store can be read. */
   readonly compactedBelow: Revision;
   readonly revision: Revision;
 }
 
-/** Default limits of one response that lists a key's versions: their number, and their size in bytes as JSON. */
-const DEFAULT_KEY_HISTORY_LIMITS: RangeLimits = { rows: LIMITS.historyRows, bytes: DEFAULT_RANGE_LIMITS.bytes };
+/**
+ * Default limits of one response that lists a key's versions: their number, and their size in bytes
+ * as JSON.
+ */
+const DEFAULT_KEY_HISTORY_LIMITS: RangeLimits = {
+  rows: LIMITS.historyRows,
+  bytes: DEFAULT_RANGE_LIMITS.bytes,
+};
 
-/** Newest first, and at least one even if it exceeds the size limit. `now` is the key's current version. */
+/**
+ * Newest first, and at least one even if it exceeds the size limit. `now` is the key's current
+ * version.
+ */
 export function readKeyHistory(
   history: ReadonlyRevisionHistory,
   now: StoredKeyValue | null,

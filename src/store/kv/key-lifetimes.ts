@@ -1,9 +1,9 @@
 /**
- * Which keys the revisions of the history have created and deleted. A read of an old revision starts from the present keys, and
- * corrects them with these lists.
+ * Which keys the revisions of the history have created and deleted. A read of an old revision
+ * starts from the present keys, and corrects them with these lists.
  *
- * `KvHistory` calls `added` or `restored` for new changes, `compact` when a revision can no longer be read, and `dropDeletion` when
- * a deletion leaves the memory.
+ * `KvHistory` calls `added` or `restored` for new changes, `compact` when a revision can no longer
+ * be read, and `dropDeletion` when a deletion leaves the memory.
  */
 import type { Revision } from '../../base/brand.ts';
 import type { KeyChange } from './change.ts';
@@ -13,10 +13,16 @@ import type { RevisionRing } from './memory/revision-ring.ts';
 export class KeyLifetimes {
   readonly #ring: RevisionRing;
   readonly #created = new KeyLog();
-  /** `#created` lacks the keys up to this revision. Restored ones are listed when a read needs them, which shortens a start. */
+  /**
+   * `#created` lacks the keys up to this revision. Restored ones are listed when a read needs them,
+   * which shortens a start.
+   */
   #unlistedTo = 0;
   readonly #deleted = new KeyLog();
-  /** Keys whose newest change is a deletion that is still in the history, with the revision of the deletion. */
+  /**
+   * Keys whose newest change is a deletion that is still in the history, with the revision of the
+   * deletion.
+   */
   readonly #deletions = new Map<string, Revision>();
 
   constructor(ring: RevisionRing) {
@@ -52,7 +58,8 @@ export class KeyLifetimes {
     for (let which = 0, count = ring.countOf(at); which < count; which += 1) {
       const effect = ring.effectOf(at, which);
       if (effect === 'deleted') this.#noteDeleted(ring.keyOf(at, which), at);
-      else if (effect === 'created' && this.#deletions.size > 0) this.#deletions.delete(ring.keyOf(at, which));
+      else if (effect === 'created' && this.#deletions.size > 0)
+        this.#deletions.delete(ring.keyOf(at, which));
     }
     this.#unlistedTo = at;
   }
@@ -63,7 +70,8 @@ export class KeyLifetimes {
   }
 
   readonly dropDeletion = (key: string, revision: Revision): void => {
-    if (this.#deletions.size > 0 && this.#deletions.get(key) === revision) this.#deletions.delete(key);
+    if (this.#deletions.size > 0 && this.#deletions.get(key) === revision)
+      this.#deletions.delete(key);
   };
 
   #noteDeleted(key: string, revision: Revision): void {
@@ -77,7 +85,8 @@ export class KeyLifetimes {
     const earlier = new KeyLog();
     for (let revision = Math.max(at, ring.base) + 1; revision <= this.#unlistedTo; revision += 1) {
       for (let which = 0, count = ring.countOf(revision); which < count; which += 1)
-        if (ring.effectOf(revision, which) === 'created') earlier.add(ring.keyOf(revision, which), revision);
+        if (ring.effectOf(revision, which) === 'created')
+          earlier.add(ring.keyOf(revision, which), revision);
     }
     this.#created.prepend(earlier);
     this.#unlistedTo = at;

@@ -9,8 +9,8 @@ interface Block {
 }
 
 /**
- * Keys in the order of the revisions that created them, or that deleted them. A write only appends. A block is sorted when it
- * is first read, and all later reads search it.
+ * Keys in the order of the revisions that created them, or that deleted them. A write only appends.
+ * A block is sorted when it is first read, and all later reads search it.
  */
 export class KeyLog {
   #blocks: Block[] = [];
@@ -33,12 +33,14 @@ export class KeyLog {
 
   /** Drops the blocks that have no key after `revision`. */
   compact(revision: number): void {
-    while ((this.#blocks[0]?.revisions.at(-1) ?? Number.POSITIVE_INFINITY) <= revision) this.#blocks.shift();
+    while ((this.#blocks[0]?.revisions.at(-1) ?? Number.POSITIVE_INFINITY) <= revision)
+      this.#blocks.shift();
   }
 
   /** The keys after `revision`, as sorted runs. A key occurs as often as it was added. */
   since(revision: number): readonly (readonly string[])[] {
-    const first = this.#blocks.findLastIndex(({ revisions }) => (revisions.at(-1) ?? 0) <= revision) + 1;
+    const first =
+      this.#blocks.findLastIndex(({ revisions }) => (revisions.at(-1) ?? 0) <= revision) + 1;
     return this.#blocks.slice(first).map((block) => {
       const from = block.revisions.findIndex((each) => each > revision);
       if (from > 0) return sortKeys(block.keys.slice(from));

@@ -1,8 +1,10 @@
 /**
- * Table of the store's active leases with their keys. The time left until a lease expires is not part of the replicated state.
+ * Table of the store's active leases with their keys. The time left until a lease expires is not
+ * part of the replicated state.
  *
- * A client of etcd's API may choose the id of a lease, any 64-bit integer. That id is an alias: keys and the store's own
- * protocol keep the lease's number. The public id of a lease is its alias, or else its number, in decimal.
+ * A client of etcd's API may choose the id of a lease, any 64-bit integer. That id is an alias:
+ * keys and the store's own protocol keep the lease's number. The public id of a lease is its alias,
+ * or else its number, in decimal.
  */
 import type { StateHashSum } from './state-hash.ts';
 import { hashLease, hashLeaseAlias } from './state-parts.ts';
@@ -34,18 +36,27 @@ interface MutableLease extends Lease {
 /** A lease whose number is the alias of another lease gets the first free alias from here on. */
 const SPARE_ALIASES = 2n ** 62n;
 
-/** Placeholder for the TTL of a lease that a restored key refers to, until the lease itself is restored from the snapshot. */
+/**
+ * Placeholder for the TTL of a lease that a restored key refers to, until the lease itself is
+ * restored from the snapshot.
+ */
 const UNKNOWN_TTL = -1;
 
 export class LeaseTable {
   readonly #leases = new Map<number, MutableLease>();
   readonly #sum: StateHashSum;
   readonly #byAlias = new Map<string, number>();
-  /** Leases with an alias that had keys. When one ends, its alias stays for as long as the history has those keys. */
+  /**
+   * Leases with an alias that had keys. When one ends, its alias stays for as long as the history
+   * has those keys.
+   */
   readonly #aliasedWithKeys = new Set<number>();
   readonly #ended = new Map<number, EndedLease>();
 
-  /** Keeps the hashes of all leases in `sum`. Their keys are not hashed here: each key's hash includes its lease. */
+  /**
+   * Keeps the hashes of all leases in `sum`. Their keys are not hashed here: each key's hash
+   * includes its lease.
+   */
   constructor(sum: StateHashSum) {
     this.#sum = sum;
   }
@@ -55,7 +66,10 @@ export class LeaseTable {
     return this.#leases;
   }
 
-  /** Adds a lease and returns its id: `index`, or the next free id if a lease restored from a backup has that one. */
+  /**
+   * Adds a lease and returns its id: `index`, or the next free id if a lease restored from a backup
+   * has that one.
+   */
   grant(index: number, ttlMs: number, alias?: string): number {
     let id = index;
     while (this.#leases.has(id)) id += 1;
@@ -95,7 +109,10 @@ export class LeaseTable {
     return [...this.#ended.values()];
   }
 
-  /** Keeps the aliases that a restored history may refer to: those of `ended`, and of any lease that ends later. */
+  /**
+   * Keeps the aliases that a restored history may refer to: those of `ended`, and of any lease that
+   * ends later.
+   */
   restoreEnded(ended: readonly EndedLease[]): void {
     for (const lease of ended) this.#ended.set(lease.id, lease);
     for (const id of this.#byAlias.values()) this.#aliasedWithKeys.add(id);
@@ -136,13 +153,17 @@ export class LeaseTable {
   restore(id: number, ttlMs: number): void {
     const lease = this.#getOrCreate(id);
     lease.ttlMs = ttlMs;
-    // The lease is deleted and added again, so that the map has the order of the restored leases, not that of their keys.
+    // The lease is deleted and added again, so that the map has the order of the restored leases,
+    // not that of their keys.
     this.#leases.delete(id);
     this.#leases.set(id, lease);
     this.#sum.add(hashLease(id, ttlMs));
   }
 
-  /** Finds a lease that restored keys refer to, but that the snapshot does not contain. Returns its id; null if there is none. */
+  /**
+   * Finds a lease that restored keys refer to, but that the snapshot does not contain. Returns its
+   * id; null if there is none.
+   */
   findUnrestored(): number | null {
     for (const { id, ttlMs } of this.#leases.values()) if (ttlMs === UNKNOWN_TTL) return id;
     return null;

@@ -21,11 +21,17 @@ import { VersionedKeyStore } from './versions.ts';
 export interface KvMachineParts {
   readonly versions: VersionedKeyStore;
   readonly sessions: SessionTable;
-  /** Hash of the store's whole state, which replicas compare. `versions`, `sessions` and `leases` add their parts to it. */
+  /**
+   * Hash of the store's whole state, which replicas compare. `versions`, `sessions` and `leases`
+   * add their parts to it.
+   */
   readonly sum: StateHashSum;
   readonly revision: Revision;
   readonly leases: LeaseTable;
-  /** A user has compacted the revisions before this one; null until the first extended command is applied. */
+  /**
+   * A user has compacted the revisions before this one; null until the first extended command is
+   * applied.
+   */
   readonly userCompactedBelow: Revision | null;
   readonly usesEtcd: boolean;
   readonly usesBinaryKeys: boolean;

@@ -1,15 +1,23 @@
 /**
- * The state machine of the key-value store. It decides what each committed command does to keys, leases and sessions.
+ * The state machine of the key-value store. It decides what each committed command does to keys,
+ * leases and sessions.
  *
- * The replica calls `beginEntry` for each committed entry, in the order of the log. The result depends only on the log, so every
- * replica reaches the same state and the same `hash`. A command with a session passes through the session table first, so that a
- * retry is not applied twice. All key changes of one command share one revision. If they are many, the reply is decided at once,
+ * The replica calls `beginEntry` for each committed entry, in the order of the log. The result
+ * depends only on the log, so every replica reaches the same state and the same `hash`. A command
+ * with a session passes through the session table first, so that a retry is not applied twice. All
+ * key changes of one command share one revision. If they are many, the reply is decided at once,
  * and the replica calls `continueRevision` in its next turns.
  *
  * `KvState` holds the data, and `KvReader` has the methods that read it.
  */
 
-import { asRevision, asWallClockTime, type LogIndex, type Revision, type WallClockTime } from '../../base/brand.ts';
+import {
+  asRevision,
+  asWallClockTime,
+  type LogIndex,
+  type Revision,
+  type WallClockTime,
+} from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { splitBatch } from './batch-text.ts';
 import { decodeKvCommand } from './command-text.ts';
@@ -34,21 +42,30 @@ type Write = Exclude<KvCommand, { type: 'open-session' }>;
 
 export interface AppliedCommandResult {
   readonly reply: KvCommandReply;
-  /** Changes of keys that the command made, all in one revision. The list is empty if it changed no key. */
+  /**
+   * Changes of keys that the command made, all in one revision. The list is empty if it changed no
+   * key.
+   */
   readonly changes: readonly KeyChange[];
 }
 
 const NO_WRITES: ReadonlyMap<string, TransactionWrite> = new Map();
 /**
- * The result of an invalid command. It changes nothing, and its client takes an expired session for an unknown outcome. Only a bug
- * could write such a command to the log. An assertion would stop all replicas, again after each restart.
+ * The result of an invalid command. It changes nothing, and its client takes an expired session for
+ * an unknown outcome. Only a bug could write such a command to the log. An assertion would stop all
+ * replicas, again after each restart.
  */
-const UNREADABLE: AppliedCommandResult = { reply: { type: 'session-expired' }, changes: NO_CHANGES };
+const UNREADABLE: AppliedCommandResult = {
+  reply: { type: 'session-expired' },
+  changes: NO_CHANGES,
+};
 
 export class KvMachine extends KvReader {
   readonly #state: KvState;
 
-  /** Creates an empty store, or one with the state that was restored from a snapshot (snapshot.ts). */
+  /**
+   * Creates an empty store, or one with the state that was restored from a snapshot (snapshot.ts).
+   */
   constructor(restored: KvMachineParts = createEmptyParts()) {
     const state = new KvState(restored);
     super(state);
@@ -56,10 +73,15 @@ export class KvMachine extends KvReader {
   }
 
   /**
-   * Applies the log entry at `index`, and returns the reply to each of its commands. A batch has several, other entries one. A
-   * revision of more than `maxKeys` keys stays unfinished.
+   * Applies the log entry at `index`, and returns the reply to each of its commands. A batch has
+   * several, other entries one. A revision of more than `maxKeys` keys stays unfinished.
    */
-  beginEntry(index: LogIndex, data: string, time: WallClockTime, maxKeys: number): readonly KvCommandReply[] {
+  beginEntry(
+    index: LogIndex,
+    data: string,
+    time: WallClockTime,
+    maxKeys: number,
+  ): readonly KvCommandReply[] {
     const replies = splitBatch(data).map((command) => this.#begin(index, command, time).reply);
     if (this.#state.unfinishedKeys <= maxKeys) this.finishRevision();
     return replies;
@@ -76,7 +98,11 @@ export class KvMachine extends KvReader {
   }
 
   /** Applies one command of the log entry at `index`, and finishes its revision. */
-  apply(index: LogIndex, data: string, time: WallClockTime = asWallClockTime(0)): AppliedCommandResult {
+  apply(
+    index: LogIndex,
+    data: string,
+    time: WallClockTime = asWallClockTime(0),
+  ): AppliedCommandResult {
     const result = this.#begin(index, data, time);
     this.finishRevision();
     return result;
@@ -87,15 +113,22 @@ export class KvMachine extends KvReader {
     this.finishRevision();
     const command = decodeKvCommand(data);
     if (command === null) return UNREADABLE;
-    if (command.type === 'open-session') return { reply: this.#state.sessions.open(index), changes: NO_CHANGES };
+    if (command.type === 'open-session')
+      return { reply: this.#state.sessions.open(index), changes: NO_CHANGES };
     this.#state.marks.noteFeatures(command, data);
     const { request } = command;
     const origin = { index, time, session: request?.session ?? null };
-    return request === null ? this.#write(command, origin) : this.#writeOnce(request, command, origin);
+    return request === null
+      ? this.#write(command, origin)
+      : this.#writeOnce(request, command, origin);
   }
 
   /** A retry of a request that was applied gets the same reply, and changes nothing. */
-  #writeOnce(request: SessionRequestId, command: Write, origin: KeyChangeOrigin): AppliedCommandResult {
+  #writeOnce(
+    request: SessionRequestId,
+    command: Write,
+    origin: KeyChangeOrigin,
+  ): AppliedCommandResult {
     let changes = NO_CHANGES;
     const reply = this.#state.sessions.applyOnce(origin.index, request, () => {
       const applied = this.#write(command, origin);
@@ -114,7 +147,10 @@ export class KvMachine extends KvReader {
       }
       case 'delete': {
         const changes = this.#state.delete(command.key, origin);
-        return { reply: { type: 'delete', deleted: changes.length > 0, revision: this.revision }, changes };
+        return {
+          reply: { type: 'delete', deleted: changes.length > 0, revision: this.revision },
+          changes,
+        };
       }
       case 'cas':
         return this.#compareAndSwap(command, origin);
@@ -133,14 +169,26 @@ export class KvMachine extends KvReader {
     }
   }
 
-  #compareAndSwap({ key, expect, value }: Extract<Write, { type: 'cas' }>, origin: KeyChangeOrigin): AppliedCommandResult {
+  #compareAndSwap(
+    { key, expect, value }: Extract<Write, { type: 'cas' }>,
+    origin: KeyChangeOrigin,
+  ): AppliedCommandResult {
     const kv = this.#state.versions.get(key);
-    const isExpected = kv === null ? expect === null : unitsOf(kv.value) === expect?.length && kv.value.toString() === expect;
+    const isExpected =
+      kv === null
+        ? expect === null
+        : unitsOf(kv.value) === expect?.length && kv.value.toString() === expect;
     if (isExpected) {
       const changes = this.#state.put(key, value, origin);
-      return { reply: { type: 'cas', swapped: true, current: value, revision: this.revision }, changes };
+      return {
+        reply: { type: 'cas', swapped: true, current: value, revision: this.revision },
+        changes,
+      };
     }
-    return { reply: { type: 'cas', swapped: false, current: kv?.value ?? null, revision: this.revision }, changes: NO_CHANGES };
+    return {
+      reply: { type: 'cas', swapped: false, current: kv?.value ?? null, revision: this.revision },
+      changes: NO_CHANGES,
+    };
   }
 
   #transact(command: AnyTransaction, origin: KeyChangeOrigin): AppliedCommandResult {
@@ -152,8 +200,12 @@ export class KvMachine extends KvReader {
     return { reply: { type: 'transaction', succeeded, revision, results, ...branches }, changes };
   }
 
-  #grant({ alias, ttlMs }: Extract<Write, { type: 'grant-lease' }>, origin: KeyChangeOrigin): AppliedCommandResult {
-    if (alias !== undefined && this.#state.leases.find(alias) !== null) return this.#refuse('lease-exists');
+  #grant(
+    { alias, ttlMs }: Extract<Write, { type: 'grant-lease' }>,
+    origin: KeyChangeOrigin,
+  ): AppliedCommandResult {
+    if (alias !== undefined && this.#state.leases.find(alias) !== null)
+      return this.#refuse('lease-exists');
     if (this.leases.size >= LIMITS.leases) return this.#refuse('too-many-leases');
     const lease = this.#state.leases.grant(origin.index, ttlMs, alias);
     return { reply: { type: 'lease', lease, ttlMs }, changes: NO_CHANGES };
@@ -166,7 +218,10 @@ export class KvMachine extends KvReader {
     this.#state.leases.compact(this.#state.history.heldAfter);
     this.#state.leases.remove(id, this.#state.nextRevision);
     const { revision, changes } = this.#state.beginRevision(keys, NO_WRITES, origin);
-    return { reply: { type: 'revoked', revoked: lease !== undefined, deleted: keys.length, revision }, changes };
+    return {
+      reply: { type: 'revoked', revoked: lease !== undefined, deleted: keys.length, revision },
+      changes,
+    };
   }
 
   #compact(revision: Revision): AppliedCommandResult {
@@ -175,14 +230,19 @@ export class KvMachine extends KvReader {
     this.#state.marks.setCompactedBelow(revision);
     // Compaction keeps the key changes of `revision` itself, so that a watch may begin with them.
     this.#state.history.compact(asRevision(revision - 1));
-    return { reply: { type: 'compacted', compactedBelow: revision, revision: this.revision }, changes: NO_CHANGES };
+    return {
+      reply: { type: 'compacted', compactedBelow: revision, revision: this.revision },
+      changes: NO_CHANGES,
+    };
   }
 
   #refuse(reason: KvCommandRefusalReason): AppliedCommandResult {
     return { reply: { type: 'refused', reason, revision: this.revision }, changes: NO_CHANGES };
   }
 
-  /** Sets the limits of the history, and drops what exceeds them. Defaults are in base/limits.ts. */
+  /**
+   * Sets the limits of the history, and drops what exceeds them. Defaults are in base/limits.ts.
+   */
   limitHistory(limits?: RevisionHistoryLimits, maxBytes?: number): void {
     this.#state.history.limit(limits, maxBytes);
   }
@@ -192,7 +252,10 @@ export class KvMachine extends KvReader {
     this.#state.restoreHistory(history, endedLeases);
   }
 
-  /** The live parts, for a snapshot. Writes can continue, because the snapshot pins the current revision. */
+  /**
+   * The live parts, for a snapshot. Writes can continue, because the snapshot pins the current
+   * revision.
+   */
   parts(): KvMachineParts {
     return this.#state.parts();
   }

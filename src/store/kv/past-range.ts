@@ -1,6 +1,7 @@
 /**
- * Reads a range of keys at an older revision. Its keys are among those that exist and those that were deleted since. Its count
- * follows from the ranks of its bounds, so a page does not visit the changes of other keys.
+ * Reads a range of keys at an older revision. Its keys are among those that exist and those that
+ * were deleted since. Its count follows from the ranks of its bounds, so a page does not visit the
+ * changes of other keys.
  */
 import type { Revision } from '../../base/brand.ts';
 import { bisect } from '../../base/numbers.ts';
@@ -10,7 +11,10 @@ import { compareKeys, rankIn, smallestKeyAfter } from './key-order.ts';
 import { maxRangeRows, type RangeLimits, resolveKeyRange, toRangeResult } from './range.ts';
 import type { VersionedKeyStore } from './versions.ts';
 
-/** After this many keys in a row that did not exist at the revision, the scan searches for the end of the gap. */
+/**
+ * After this many keys in a row that did not exist at the revision, the scan searches for the end
+ * of the gap.
+ */
 const MAX_MISSES = 64;
 /** Newer keys that the scan passes by their links, which is cheaper than that search. */
 const MAX_PASSED = 1_024;
@@ -37,7 +41,8 @@ export function readRangeAtRevision(
   const { start, end } = resolveKeyRange(query);
   const { created, deleted } = history.lifetimes.keysSince(at);
   const listRank = (key: string | null): number => (key === null ? list.size : list.rank(key));
-  const pastRank = (key: string | null): number => listRank(key) - rankInAll(created, key) + rankInAll(deleted, key);
+  const pastRank = (key: string | null): number =>
+    listRank(key) - rankInAll(created, key) + rankInAll(deleted, key);
   const count = Math.max(0, pastRank(end) - pastRank(start));
   const runOf = (keyAt: Run['keyAt'], rank: (key: string | null) => number): Run => ({
     keyAt,
@@ -128,7 +133,11 @@ class MergedScan {
   }
 
   #enter(run: Run): void {
-    const skipped = run.skips?.(this.#isReverse ? run.to - 1 : run.from, Math.min(MAX_PASSED, run.to - run.from)) ?? 0;
+    const skipped =
+      run.skips?.(
+        this.#isReverse ? run.to - 1 : run.from,
+        Math.min(MAX_PASSED, run.to - run.from),
+      ) ?? 0;
     if (this.#isReverse) run.to -= skipped;
     else run.from += skipped;
     if (run.from >= run.to) return;

@@ -1,4 +1,7 @@
-/** Finds the older versions of a key. Each change in the history names the key's change before it, so a search follows that chain. */
+/**
+ * Finds the older versions of a key. Each change in the history names the key's change before it,
+ * so a search follows that chain.
+ */
 import type { Revision } from '../../base/brand.ts';
 import { earlierRevisionOf, type KeyChange, type KeyVersion } from './change.ts';
 import type { StoredKeyValue } from './commands.ts';
@@ -11,8 +14,9 @@ import type { RevisionIndex } from './revision-index.ts';
 const SCANNED_PER_STEP = 16;
 
 /**
- * A pass over the changes after one revision, shared by the keys of a page. It advances while they follow their changes back, and
- * ends those searches early. So a page costs the lesser of the later versions of its keys and all later changes.
+ * A pass over the changes after one revision, shared by the keys of a page. It advances while they
+ * follow their changes back, and ends those searches early. So a page costs the lesser of the later
+ * versions of its keys and all later changes.
  */
 interface ForwardScan {
   at: number;
@@ -39,25 +43,57 @@ export class PastVersions {
     this.#index = index;
   }
 
-  /** The version of `key` at `at`, which must not be below `compactedBelow`. `now` is its present version. */
-  at(key: string, now: StoredKeyValue | null, at: Revision, keysOnly = false): StoredKeyValue | null {
+  /**
+   * The version of `key` at `at`, which must not be below `compactedBelow`. `now` is its present
+   * version.
+   */
+  at(
+    key: string,
+    now: StoredKeyValue | null,
+    at: Revision,
+    keysOnly = false,
+  ): StoredKeyValue | null {
     return versionBefore(this.#firstChangeAfter(at, key, now, keysOnly), now, keysOnly);
   }
 
   /** Like `at`, for many keys. The returned function is valid until the history changes. */
-  readerAt(at: Revision, keysOnly: boolean): (key: string, now: StoredKeyValue | null) => StoredKeyValue | null {
+  readerAt(
+    at: Revision,
+    keysOnly: boolean,
+  ): (key: string, now: StoredKeyValue | null) => StoredKeyValue | null {
     const scan: ForwardScan = { at: at + 1, which: 0, found: new Map() };
-    return (key, now) => versionBefore(this.#firstChangeAfter(at, key, now, keysOnly, scan), now, keysOnly);
+    return (key, now) =>
+      versionBefore(this.#firstChangeAfter(at, key, now, keysOnly, scan), now, keysOnly);
   }
 
-  /** Iterates over the known versions of a key before a revision, newest first. `now` is the key's present version. */
-  *versionsOf(key: string, now: StoredKeyValue | null, before: Revision | null): IterableIterator<KeyVersion<StoredValue>> {
+  /**
+   * Iterates over the known versions of a key before a revision, newest first. `now` is the key's
+   * present version.
+   */
+  *versionsOf(
+    key: string,
+    now: StoredKeyValue | null,
+    before: Revision | null,
+  ): IterableIterator<KeyVersion<StoredValue>> {
     const later =
-      before === null ? null : this.#firstChangeAfter(Math.max(before - 1, this.#history.compactedBelow), key, now, false);
+      before === null
+        ? null
+        : this.#firstChangeAfter(
+            Math.max(before - 1, this.#history.compactedBelow),
+            key,
+            now,
+            false,
+          );
     let kv = later === null ? now : later.previous;
-    let at = later === null ? (now?.modRevision ?? this.#history.deletionOf(key)) : earlierRevisionOf(later);
+    let at =
+      later === null
+        ? (now?.modRevision ?? this.#history.deletionOf(key))
+        : earlierRevisionOf(later);
     while (at !== null && (before === null || at < before)) {
-      const change = at <= this.#history.compactedBelow ? null : this.#ring.changeOf(at, this.#index.find(at, key));
+      const change =
+        at <= this.#history.compactedBelow
+          ? null
+          : this.#ring.changeOf(at, this.#index.find(at, key));
       if (change === null) {
         if (kv !== null) yield { type: 'put', revision: at, kv, origin: null };
         return;
@@ -70,10 +106,20 @@ export class PastVersions {
     }
   }
 
-  /** The version that a change of revision `at` replaced, if it is in the range and was visible at revision `seenAt`. */
-  replacedBy(at: number, which: number, seenAt: Revision, range: KeyRangeBounds): StoredKeyValue | null {
+  /**
+   * The version that a change of revision `at` replaced, if it is in the range and was visible at
+   * revision `seenAt`.
+   */
+  replacedBy(
+    at: number,
+    which: number,
+    seenAt: Revision,
+    range: KeyRangeBounds,
+  ): StoredKeyValue | null {
     const isFirst = (this.#ring.earlierOf(at, which) ?? at) <= seenAt;
-    return isFirst && isInRange(this.#ring.keyOf(at, which), range) ? this.#ring.changeOf(at, which).previous : null;
+    return isFirst && isInRange(this.#ring.keyOf(at, which), range)
+      ? this.#ring.changeOf(at, which).previous
+      : null;
   }
 
   /** Follows the changes of one key back to `after`, and decodes only the last of them. */
@@ -112,8 +158,14 @@ export class PastVersions {
   }
 }
 
-/** The version of a key before its first later change. Without such a change it is the present one. */
-function versionBefore(change: KeyChange | null, now: StoredKeyValue | null, keysOnly: boolean): StoredKeyValue | null {
+/**
+ * The version of a key before its first later change. Without such a change it is the present one.
+ */
+function versionBefore(
+  change: KeyChange | null,
+  now: StoredKeyValue | null,
+  keysOnly: boolean,
+): StoredKeyValue | null {
   const kv = change === null ? now : change.previous;
   return keysOnly && kv !== null ? { ...kv, value: '' } : kv;
 }

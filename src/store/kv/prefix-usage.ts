@@ -1,4 +1,7 @@
-/** Measures the number of keys, bytes and recent writes for each key prefix, one level of the key hierarchy at a time. */
+/**
+ * Measures the number of keys, bytes and recent writes for each key prefix, one level of the key
+ * hierarchy at a time.
+ */
 
 import { byteTextLength } from '../../base/byte-text.ts';
 import { getChangedKey } from './change.ts';
@@ -8,20 +11,27 @@ import type { KeyRankIndex } from './versions.ts';
 
 export interface PrefixUsage {
   /**
-   * Key prefix whose usage this row shows, up to and including a separator. A key without a separator after the parent prefix has
-   * its own row.
+   * Key prefix whose usage this row shows, up to and including a separator. A key without a
+   * separator after the parent prefix has its own row.
    */
   readonly prefix: string;
   readonly keys: number;
-  /** Total size of the keys with this prefix and of their values. It is estimated from a sample if there are many keys. */
+  /**
+   * Total size of the keys with this prefix and of their values. It is estimated from a sample if
+   * there are many keys.
+   */
   readonly bytes: number;
   /** Counts recent writes only. */
   readonly writes: number;
   /**
-   * The client sessions with the most recent writes to this prefix, in descending order; `session` is null for clients
-   * without one, which are told apart by `name` where it is known.
+   * The client sessions with the most recent writes to this prefix, in descending order; `session`
+   * is null for clients without one, which are told apart by `name` where it is known.
    */
-  readonly writers: readonly { readonly session: number | null; readonly name?: string; readonly writes: number }[];
+  readonly writers: readonly {
+    readonly session: number | null;
+    readonly name?: string;
+    readonly writes: number;
+  }[];
 }
 
 export interface PrefixUsageReport {
@@ -29,16 +39,22 @@ export interface PrefixUsageReport {
   readonly rows: readonly PrefixUsage[];
   readonly keys: number;
   /**
-   * Number of recent writes that the report counted in the whole store. `since` is the time of the oldest in milliseconds since
-   * 1970; null without writes.
+   * Number of recent writes that the report counted in the whole store. `since` is the time of the
+   * oldest in milliseconds since 1970; null without writes.
    */
   readonly recentWrites: number;
   readonly since: number | null;
 }
 
-/** Maximum number of prefixes in a usage report. All further keys form a last row with the report's own prefix. */
+/**
+ * Maximum number of prefixes in a usage report. All further keys form a last row with the report's
+ * own prefix.
+ */
 export const MAX_PREFIXES = 256;
-/** Maximum number of keys measured for each prefix of a usage report. The size of the others is estimated from them. */
+/**
+ * Maximum number of keys measured for each prefix of a usage report. The size of the others is
+ * estimated from them.
+ */
 const SAMPLED_KEYS = 32;
 const RECENT_WRITES = 1_000;
 
@@ -62,10 +78,18 @@ export function measurePrefixUsage(
     const { total = 0, sessions = new Map() } = writes.byPrefix.get(prefix) ?? {};
     const writers = [...sessions]
       .map(([writer, count]) =>
-        typeof writer === 'string' ? { session: null, name: writer, writes: count } : { session: writer, writes: count },
+        typeof writer === 'string'
+          ? { session: null, name: writer, writes: count }
+          : { session: writer, writes: count },
       )
       .sort((a, b) => b.writes - a.writes);
-    rows.push({ prefix, keys: to - from, bytes: estimateBytes(keys, from, to), writes: total, writers: writers.slice(0, 8) });
+    rows.push({
+      prefix,
+      keys: to - from,
+      bytes: estimateBytes(keys, from, to),
+      writes: total,
+      writers: writers.slice(0, 8),
+    });
   };
   let from = first;
   while (from < last && rows.length < MAX_PREFIXES) {
@@ -82,11 +106,13 @@ export function measurePrefixUsage(
 }
 
 /**
- * Creates a function that returns the prefix of a key one level below `parent`, for example `user:` for `user:7:name` below the empty prefix. It is the
- * whole key if no separator follows.
+ * Creates a function that returns the prefix of a key one level below `parent`, for example `user:`
+ * for `user:7:name` below the empty prefix. It is the whole key if no separator follows.
  */
 export function prefixFinder(parent: string, separators: string): (key: string) => string {
-  const escaped = separators.split('').map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  const escaped = separators
+    .split('')
+    .map((unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
   const separator = new RegExp(`[${escaped.join('')}]`);
   return (key) => {
     const at = key.slice(parent.length).search(separator);

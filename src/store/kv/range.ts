@@ -8,13 +8,19 @@ import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 import type { ReadonlySkipList } from './skip-list.ts';
 import type { VersionedKeyStore } from './versions.ts';
 
-/** `rows` counts keys. `bytes` counts keys and values as JSON text, so that the response fits one frame. */
+/**
+ * `rows` counts keys. `bytes` counts keys and values as JSON text, so that the response fits one
+ * frame.
+ */
 export interface RangeLimits {
   readonly rows: number;
   readonly bytes: number;
 }
 
-export const DEFAULT_RANGE_LIMITS: RangeLimits = { rows: LIMITS.rangeRows, bytes: LIMITS.rangeBytes };
+export const DEFAULT_RANGE_LIMITS: RangeLimits = {
+  rows: LIMITS.rangeRows,
+  bytes: LIMITS.rangeBytes,
+};
 
 /** The range of keys [start, end). A null `end` means no upper bound. */
 export interface KeyRangeBounds {
@@ -22,8 +28,13 @@ export interface KeyRangeBounds {
   readonly end: string | null;
 }
 
-/** Returns the bounds of the keys that are in [start, end) and have the range read's prefix, if it has one. */
-export function resolveKeyRange(query: Pick<RangeQuery, 'start' | 'end' | 'prefix'>): KeyRangeBounds {
+/**
+ * Returns the bounds of the keys that are in [start, end) and have the range read's prefix, if it
+ * has one.
+ */
+export function resolveKeyRange(
+  query: Pick<RangeQuery, 'start' | 'end' | 'prefix'>,
+): KeyRangeBounds {
   const { start, end, prefix } = query;
   if (prefix === null || prefix === '') return { start, end };
   const behind = prefixRangeEnd(prefix);
@@ -34,19 +45,34 @@ export function resolveKeyRange(query: Pick<RangeQuery, 'start' | 'end' | 'prefi
 }
 
 /**
- * Reads a range of keys in the newest state. Returns no more rows than the query's limit and `limits` allow, but at least one, if
- * there is any, however large it is. `count` is the number of keys in the whole range and takes O(log n) steps. With `countOnly`,
- * no rows are returned and `more` is false.
+ * Reads a range of keys in the newest state. Returns no more rows than the query's limit and
+ * `limits` allow, but at least one, if there is any, however large it is. `count` is the number of
+ * keys in the whole range and takes O(log n) steps. With `countOnly`, no rows are returned and
+ * `more` is false.
  */
-export function readCurrentRange(versions: VersionedKeyStore, query: RangeQuery, limits: RangeLimits, at: Revision): StoredRange {
+export function readCurrentRange(
+  versions: VersionedKeyStore,
+  query: RangeQuery,
+  limits: RangeLimits,
+  at: Revision,
+): StoredRange {
   const [from, to] = ranksOf(versions.newest, resolveKeyRange(query));
-  return toRangeResult(versions.slice(from, to, maxRangeRows(to - from, query, limits), query), to - from, query, limits, at);
+  return toRangeResult(
+    versions.slice(from, to, maxRangeRows(to - from, query, limits), query),
+    to - from,
+    query,
+    limits,
+    at,
+  );
 }
 
 /** The keys of the store with the ranks [from, to). */
 export type RankSpan = readonly [from: number, to: number];
 
-export function ranksOf(list: ReadonlySkipList<StoredKeyValue>, { start, end }: KeyRangeBounds): RankSpan {
+export function ranksOf(
+  list: ReadonlySkipList<StoredKeyValue>,
+  { start, end }: KeyRangeBounds,
+): RankSpan {
   const from = list.rank(start);
   return [from, end === null ? list.size : Math.max(from, list.rank(end))];
 }
@@ -56,7 +82,11 @@ export function isInRange(key: string, { start, end }: KeyRangeBounds): boolean 
 }
 
 /** The number of rows to read from a range of `count` keys. */
-export function maxRangeRows(count: number, { limit, countOnly }: RangeQuery, { rows }: Pick<RangeLimits, 'rows'>): number {
+export function maxRangeRows(
+  count: number,
+  { limit, countOnly }: RangeQuery,
+  { rows }: Pick<RangeLimits, 'rows'>,
+): number {
   return countOnly ? 0 : Math.min(count, rows, limit === 0 ? count : limit);
 }
 
@@ -69,8 +99,12 @@ export function toRangeResult(
   revision: Revision,
 ): StoredRange {
   const units = rows.reduce((sum, kv) => sum + kv.key.length + kv.value.length, 0);
-  // The exact size takes a scan of every character, so it is computed only if the response might be too large.
-  const kvs = units * MAX_JSON_BYTES_PER_UNIT <= limits.bytes ? rows : rows.slice(0, countFitting(rows, limits.bytes));
+  // The exact size takes a scan of every character, so it is computed only if the response might be
+  // too large.
+  const kvs =
+    units * MAX_JSON_BYTES_PER_UNIT <= limits.bytes
+      ? rows
+      : rows.slice(0, countFitting(rows, limits.bytes));
   return { kvs, count, more: !countOnly && kvs.length < count, revision };
 }
 
@@ -83,11 +117,16 @@ function countFitting(rows: readonly StoredKeyValue[], maxBytes: number): number
   return first < 0 ? rows.length : Math.max(1, first);
 }
 
-/** Upper bound of the bytes of a key and its value in a response, where a binary value is base64. */
+/**
+ * Upper bound of the bytes of a key and its value in a response, where a binary value is base64.
+ */
 export function responseBytes(kv: StoredKeyValue): number {
   const value = kv.value;
   return (
-    maxJsonKeyBytes(kv.key) + (isBinary(value) ? 4 * Math.ceil(bytesOf(value).length / 3) : maxJsonStringBytes(value.toString()))
+    maxJsonKeyBytes(kv.key) +
+    (isBinary(value)
+      ? 4 * Math.ceil(bytesOf(value).length / 3)
+      : maxJsonStringBytes(value.toString()))
   );
 }
 
@@ -96,7 +135,10 @@ export function maxJsonKeyBytes(key: string): number {
   return key.isWellFormed() ? maxJsonStringBytes(key) : MAX_JSON_BYTES_PER_UNIT * key.length;
 }
 
-/** An upper bound for well-formed text: six bytes for a control character, two for a quote or a backslash. */
+/**
+ * An upper bound for well-formed text: six bytes for a control character, two for a quote or a
+ * backslash.
+ */
 export function maxJsonStringBytes(text: string): number {
   if (text.length > 64 && !/[^ !#-[\]-~]/.test(text)) return text.length;
   let bytes = text.length;
@@ -112,11 +154,23 @@ export function maxJsonStringBytes(text: string): number {
 
 /** `maxJsonStringBytes` of a value's text. A binary value is not decoded. */
 export function maxJsonValueBytes(value: StoredValue): number {
-  return typeof value === 'string' || value.isText ? maxJsonStringBytes(value.toString()) : value.size.maxJsonBytes;
+  return typeof value === 'string' || value.isText
+    ? maxJsonStringBytes(value.toString())
+    : value.size.maxJsonBytes;
 }
 
 /** Fills in the defaults of a query. */
-export function rangeQueryOf(params: { readonly [Name in keyof RangeQuery]?: RangeQuery[Name] | undefined }): RangeQuery {
-  const { start = '', end = null, prefix = null, limit = 0, reverse = false, keysOnly = false, countOnly = false } = params;
+export function rangeQueryOf(
+  params: { readonly [Name in keyof RangeQuery]?: RangeQuery[Name] | undefined },
+): RangeQuery {
+  const {
+    start = '',
+    end = null,
+    prefix = null,
+    limit = 0,
+    reverse = false,
+    keysOnly = false,
+    countOnly = false,
+  } = params;
   return { start, end, prefix, limit, reverse, keysOnly, countOnly };
 }

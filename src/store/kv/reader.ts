@@ -1,6 +1,7 @@
 /**
- * Everything that can be read from the store without a log entry. The caller must make sure that the state is recent enough
- * (`Replica.read`). Each method that reads keys first finishes an unfinished revision, so no caller sees half of one.
+ * Everything that can be read from the store without a log entry. The caller must make sure that
+ * the state is recent enough (`Replica.read`). Each method that reads keys first finishes an
+ * unfinished revision, so no caller sees half of one.
  */
 
 import { asRevision, type Revision } from '../../base/brand.ts';
@@ -24,9 +25,19 @@ import { recomputeHash } from './machine-parts.ts';
 import type { StoredValue } from './memory/value-bytes.ts';
 import { readRangeAtRevision } from './past-range.ts';
 import { measurePrefixUsage, type PrefixUsageReport, type WriterLookup } from './prefix-usage.ts';
-import { DEFAULT_RANGE_LIMITS, type KeyRangeBounds, type RangeLimits, readCurrentRange } from './range.ts';
+import {
+  DEFAULT_RANGE_LIMITS,
+  type KeyRangeBounds,
+  type RangeLimits,
+  readCurrentRange,
+} from './range.ts';
 import { RevisionView } from './revision-view.ts';
-import { estimateReplyUtf16Units, type KeptReplies, type KeptReply, UNITS_PER_RESULT } from './session-table.ts';
+import {
+  estimateReplyUtf16Units,
+  type KeptReplies,
+  type KeptReply,
+  UNITS_PER_RESULT,
+} from './session-table.ts';
 import type { KvState } from './state.ts';
 
 export class KvReader {
@@ -36,7 +47,10 @@ export class KvReader {
     this.#state = state;
   }
 
-  /** The store's revision: 0 at first, one more with every command that changes keys (as in etcd, which starts at 1). */
+  /**
+   * The store's revision: 0 at first, one more with every command that changes keys (as in etcd,
+   * which starts at 1).
+   */
   get revision(): Revision {
     return this.#state.revision;
   }
@@ -66,13 +80,26 @@ export class KvReader {
     return this.#state.sessions;
   }
 
-  /** Estimates the size of a command's reply, whichever way its comparisons go. An unfinished revision may count in part. */
+  /**
+   * Estimates the size of a command's reply, whichever way its comparisons go. An unfinished
+   * revision may count in part.
+   */
   estimateReplyUnits(command: KvCommand): number {
-    if (command.type === 'cas') return Math.max(command.value.length, this.#state.versions.get(command.key)?.value.length ?? 0);
+    if (command.type === 'cas')
+      return Math.max(
+        command.value.length,
+        this.#state.versions.get(command.key)?.value.length ?? 0,
+      );
     if (!('compares' in command)) return 0;
     const estimate = (steps: readonly EtcdStep[]): number => {
-      if (steps.every(({ type }) => type === 'put' || type === 'delete')) return steps.length * UNITS_PER_RESULT;
-      const evaluated = this.#state.evaluate({ ...command, compares: [], success: steps, failure: [] } as typeof command);
+      if (steps.every(({ type }) => type === 'put' || type === 'delete'))
+        return steps.length * UNITS_PER_RESULT;
+      const evaluated = this.#state.evaluate({
+        ...command,
+        compares: [],
+        success: steps,
+        failure: [],
+      } as typeof command);
       if (typeof evaluated === 'string') return 0;
       return estimateReplyUtf16Units({
         type: 'transaction',
@@ -93,19 +120,25 @@ export class KvReader {
   }
 
   /**
-   * Whether an extended command (`needsTransactionFeature`) was ever applied to the store, which implies that all members
-   * support them. Snapshots contain this fact.
+   * Whether an extended command (`needsTransactionFeature`) was ever applied to the store, which
+   * implies that all members support them. Snapshots contain this fact.
    */
   get usesTransactions(): boolean {
     return this.#state.marks.userCompactedBelow !== null;
   }
 
-  /** Whether a command of etcd's API (`needsEtcdFeature`) was ever applied, which implies that all members support them. */
+  /**
+   * Whether a command of etcd's API (`needsEtcdFeature`) was ever applied, which implies that all
+   * members support them.
+   */
   get usesEtcd(): boolean {
     return this.#state.marks.usesEtcd;
   }
 
-  /** Whether the keys, the history or the kept replies may have keys that are not UTF-8. It stays true once it is. */
+  /**
+   * Whether the keys, the history or the kept replies may have keys that are not UTF-8. It stays
+   * true once it is.
+   */
   get usesBinaryKeys(): boolean {
     return this.#state.marks.usesBinaryKeys;
   }
@@ -120,7 +153,10 @@ export class KvReader {
     return this.#state.unfinishedKeys > 0;
   }
 
-  /** Whether the unfinished revision has too many keys left to finish it in one turn. Reads should then wait. */
+  /**
+   * Whether the unfinished revision has too many keys left to finish it in one turn. Reads should
+   * then wait.
+   */
   get isBusy(): boolean {
     return this.#state.unfinishedKeys > LIMITS.changesPerRevision;
   }
@@ -147,7 +183,11 @@ export class KvReader {
   }
 
   /** Reads a range of keys as they were at revision `at`; throws like `getAt`. */
-  rangeAt(query: RangeQuery, at: Revision, limits: RangeLimits = DEFAULT_RANGE_LIMITS): StoredRange {
+  rangeAt(
+    query: RangeQuery,
+    at: Revision,
+    limits: RangeLimits = DEFAULT_RANGE_LIMITS,
+  ): StoredRange {
     this.finishRevision();
     this.#checkRevisionAvailable(at);
     return readRangeAtRevision(this.#state.versions, this.#state.history, query, limits, at);
@@ -157,15 +197,31 @@ export class KvReader {
   readTransaction(command: TransactionCommand | EtcdTransactionCommand): KvCommandReply {
     this.finishRevision();
     const evaluated = this.#state.evaluate(command);
-    if (typeof evaluated === 'string') return { type: 'refused', reason: evaluated, revision: this.revision };
+    if (typeof evaluated === 'string')
+      return { type: 'refused', reason: evaluated, revision: this.revision };
     const { succeeded, results, nested } = evaluated;
-    return { type: 'transaction', succeeded, revision: this.revision, results, ...(nested.length > 0 && { nested }) };
+    return {
+      type: 'transaction',
+      succeeded,
+      revision: this.revision,
+      results,
+      ...(nested.length > 0 && { nested }),
+    };
   }
 
-  /** Counts keys, bytes and recent writes below `prefix`, grouped by the part of the key up to the next separator. */
+  /**
+   * Counts keys, bytes and recent writes below `prefix`, grouped by the part of the key up to the
+   * next separator.
+   */
   prefixUsage(prefix: string, separators: string, writerOf?: WriterLookup): PrefixUsageReport {
     this.finishRevision();
-    return measurePrefixUsage(this.#state.versions.ranked, this.#state.history, prefix, separators, writerOf);
+    return measurePrefixUsage(
+      this.#state.versions.ranked,
+      this.#state.history,
+      prefix,
+      separators,
+      writerOf,
+    );
   }
 
   /**
@@ -178,24 +234,37 @@ export class KvReader {
 
   keyHistory(query: KeyHistoryQuery, limits?: RangeLimits): HistoryResult<StoredValue> {
     this.finishRevision();
-    const result = readKeyHistory(this.#state.history, this.#state.versions.get(query.key), query, limits);
+    const result = readKeyHistory(
+      this.#state.history,
+      this.#state.versions.get(query.key),
+      query,
+      limits,
+    );
     return { ...result, compactedBelow: this.compactedBelow };
   }
 
-  /** See `findDroppedPuts`. An empty result proves that a watch from revision `from` may continue after `history.compactedBelow`. */
+  /**
+   * See `findDroppedPuts`. An empty result proves that a watch from revision `from` may continue
+   * after `history.compactedBelow`.
+   */
   droppedPuts(range: KeyRangeBounds, from: number): readonly StoredKeyValue[] | null {
     this.finishRevision();
     return findDroppedPuts(this.#state.versions, this.#state.history, range, from);
   }
 
-  /** Returns a view of `range` at revision `at`; throws like `getAt`. Dispose of the view after use. */
+  /**
+   * Returns a view of `range` at revision `at`; throws like `getAt`. Dispose of the view after use.
+   */
   view(range: KeyRangeBounds, at: Revision): RevisionView {
     this.finishRevision();
     this.#checkRevisionAvailable(at);
     return new RevisionView(this.#state.versions, this.#state.history, range, at);
   }
 
-  /** The hash of the whole state, sessions included, in [0, 2^53). It is updated with each change, so reading it is cheap. */
+  /**
+   * The hash of the whole state, sessions included, in [0, 2^53). It is updated with each change,
+   * so reading it is cheap.
+   */
   hash(): number {
     return this.#state.hash();
   }
@@ -208,7 +277,9 @@ export class KvReader {
   #checkRevisionAvailable(at: Revision): void {
     const { compactedBelow } = this;
     if (at > this.revision) {
-      throw new RpcError('INVALID_PARAMS', { detail: `revision ${at} is in the future; the newest is ${this.revision}` });
+      throw new RpcError('INVALID_PARAMS', {
+        detail: `revision ${at} is in the future; the newest is ${this.revision}`,
+      });
     }
     if (at < compactedBelow) {
       throw new RpcError('COMPACTED', {

@@ -1,4 +1,7 @@
-/** Finds keys among the changes of one revision of the history. A large revision is indexed when it is first searched. */
+/**
+ * Finds keys among the changes of one revision of the history. A large revision is indexed when it
+ * is first searched.
+ */
 import { rankIn, sortKeys } from './key-order.ts';
 import type { RevisionRing } from './memory/revision-ring.ts';
 import { isInRange, type KeyRangeBounds } from './range.ts';
@@ -60,7 +63,8 @@ export class RevisionIndex {
     if (known !== undefined) return known;
     const count = this.#countOf(at);
     const keys = { which: new Map<string, number>(), sorted: null };
-    for (let which = 0; which < count; which += 1) keys.which.set(this.#ring.keyOf(at, which), which);
+    for (let which = 0; which < count; which += 1)
+      keys.which.set(this.#ring.keyOf(at, which), which);
     if (count > MAX_UNINDEXED) this.#indexes.set(at, keys);
     return keys;
   }

@@ -1,6 +1,7 @@
 /**
- * Reads a range of keys at one revision for as long as it takes. Like a snapshot, a view does not depend on the history: the store
- * keeps the one version of each key that the view sees, however often the key is written.
+ * Reads a range of keys at one revision for as long as it takes. Like a snapshot, a view does not
+ * depend on the history: the store keeps the one version of each key that the view sees, however
+ * often the key is written.
  */
 import type { Revision } from '../../base/brand.ts';
 import { RpcError } from '../../base/errors.ts';
@@ -8,7 +9,12 @@ import { createSeededRandom } from '../../base/random.ts';
 import type { StoredKeyValue } from './commands.ts';
 import type { ReadonlyRevisionHistory } from './history.ts';
 import { compareKeys, smallestKeyAfter } from './key-order.ts';
-import { DEFAULT_RANGE_LIMITS, type KeyRangeBounds, type RangeLimits, responseBytes } from './range.ts';
+import {
+  DEFAULT_RANGE_LIMITS,
+  type KeyRangeBounds,
+  type RangeLimits,
+  responseBytes,
+} from './range.ts';
 import { SkipList } from './skip-list.ts';
 import { PausedKeyScan, type RevisionPin, type VersionedKeyStore } from './versions.ts';
 
@@ -33,7 +39,12 @@ export class RevisionView implements Disposable {
   /** The next change to examine. */
   #next: { revision: number; which: number };
 
-  constructor(versions: VersionedKeyStore, history: ReadonlyRevisionHistory, range: KeyRangeBounds, at: Revision) {
+  constructor(
+    versions: VersionedKeyStore,
+    history: ReadonlyRevisionHistory,
+    range: KeyRangeBounds,
+    at: Revision,
+  ) {
     this.revision = at;
     this.#versions = versions;
     this.#range = range;
@@ -48,7 +59,10 @@ export class RevisionView implements Disposable {
     return this.#next.revision > this.#pin.revision;
   }
 
-  /** Runs one step of loading. Throws COMPACTED if the history has dropped a change that the view still needs. */
+  /**
+   * Runs one step of loading. Throws COMPACTED if the history has dropped a change that the view
+   * still needs.
+   */
   load(): void {
     const { compactedBelow } = this.#history;
     for (let left = STEP_CHANGES; left > 0 && !this.isLoaded; left -= 1) {
@@ -59,9 +73,13 @@ export class RevisionView implements Disposable {
           detail: `revision ${this.revision} was compacted while its view opened`,
         });
       const count = this.#history.countOf(revision);
-      const kv = count === 0 ? null : this.#history.versions.replacedBy(revision, which, this.revision, this.#range);
+      const kv =
+        count === 0
+          ? null
+          : this.#history.versions.replacedBy(revision, which, this.revision, this.#range);
       if (kv !== null) this.#replaced.set(kv.key, kv);
-      this.#next = which + 1 < count ? { revision, which: which + 1 } : { revision: revision + 1, which: 0 };
+      this.#next =
+        which + 1 < count ? { revision, which: which + 1 } : { revision: revision + 1, which: 0 };
     }
   }
 
@@ -74,7 +92,10 @@ export class RevisionView implements Disposable {
     for (let bytes = 0, steps = 0; steps < limits.rows; steps += 1) {
       const pinnedKey = pinned instanceof PausedKeyScan ? pinned.from : (pinned?.key ?? null);
       const old = replacedAt === 0 ? undefined : this.#replaced.payloadAt(replacedAt);
-      const kv = old !== undefined && (pinnedKey === null || compareKeys(old.key, pinnedKey) <= 0) ? old : pinned;
+      const kv =
+        old !== undefined && (pinnedKey === null || compareKeys(old.key, pinnedKey) <= 0)
+          ? old
+          : pinned;
       if (kv === null || kv instanceof PausedKeyScan) return { kvs, next: pinnedKey };
       if (kv.modRevision <= this.revision) {
         bytes += responseBytes(kv);

@@ -3,13 +3,29 @@ import type { RowSelection, StoredKeyValue } from './commands.ts';
 import { compareKeys } from './key-order.ts';
 import { bytesOf } from './memory/value-bytes.ts';
 
-const NUMBERS = { version: 'version', 'create-revision': 'createRevision', 'mod-revision': 'modRevision' } as const;
+const NUMBERS = {
+  version: 'version',
+  'create-revision': 'createRevision',
+  'mod-revision': 'modRevision',
+} as const;
 
-export function isSelected({ createRevision, modRevision }: StoredKeyValue, { created, modified }: RowSelection): boolean {
-  return createRevision >= created[0] && createRevision <= created[1] && modRevision >= modified[0] && modRevision <= modified[1];
+export function isSelected(
+  { createRevision, modRevision }: StoredKeyValue,
+  { created, modified }: RowSelection,
+): boolean {
+  return (
+    createRevision >= created[0] &&
+    createRevision <= created[1] &&
+    modRevision >= modified[0] &&
+    modRevision <= modified[1]
+  );
 }
 
-export function sortRows(rows: readonly StoredKeyValue[], { sortBy }: RowSelection, isReverse: boolean): StoredKeyValue[] {
+export function sortRows(
+  rows: readonly StoredKeyValue[],
+  { sortBy }: RowSelection,
+  isReverse: boolean,
+): StoredKeyValue[] {
   const sign = isReverse ? -1 : 1;
   if (sortBy === 'key') return rows.toSorted((a, b) => sign * compareKeys(a.key, b.key));
   if (sortBy !== 'value') {

@@ -1,8 +1,10 @@
 /**
- * Client sessions (dissertation §6.3). The table keeps the reply to each write of a client, so that a retry is not applied again.
+ * Client sessions (dissertation §6.3). The table keeps the reply to each write of a client, so that
+ * a retry is not applied again.
  *
- * The state machine calls `open` for a new session, and `applyOnce` for each write with a session and a sequence number. Each
- * write also says up to which number the client has received its replies, and the table drops those.
+ * The state machine calls `open` for a new session, and `applyOnce` for each write with a session
+ * and a sequence number. Each write also says up to which number the client has received its
+ * replies, and the table drops those.
  */
 
 import { LIMITS } from '../../base/limits.ts';
@@ -13,16 +15,26 @@ import { hashClientSession, hashSessionReply } from './state-parts.ts';
 
 interface Session {
   readonly id: number;
-  /** Log index of the client session's last request. Least recently used sessions are dropped first. */
+  /**
+   * Log index of the client session's last request. Least recently used sessions are dropped first.
+   */
   usedAt: number;
-  /** The replies up to this sequence number were dropped. A request with such a number gets 'session-expired'. */
+  /**
+   * The replies up to this sequence number were dropped. A request with such a number gets
+   * 'session-expired'.
+   */
   forgotten: number;
   readonly replies: Map<number, KvCommandReply>;
   replyUnits: number;
 }
 
-/** Must be equal on all replicas, which would otherwise drop different sessions and differ in their state. */
-export type ClientSessionLimits = { readonly [Name in 'sessions' | 'sessionReplies' | 'sessionReplyUnits']: number };
+/**
+ * Must be equal on all replicas, which would otherwise drop different sessions and differ in their
+ * state.
+ */
+export type ClientSessionLimits = {
+  readonly [Name in 'sessions' | 'sessionReplies' | 'sessionReplyUnits']: number;
+};
 
 /** The reply that a retry of an applied write gets, and the index of its session's newest entry. */
 export interface KeptReply {
@@ -39,7 +51,10 @@ export interface ClientSessionRecord {
   readonly replies: readonly (readonly [sequence: number, reply: KvCommandReply])[];
 }
 
-/** Estimated memory of each result in a stored reply. Each key read adds `UNITS_PER_ROW` and its texts. */
+/**
+ * Estimated memory of each result in a stored reply. Each key read adds `UNITS_PER_ROW` and its
+ * texts.
+ */
 export const UNITS_PER_RESULT = 16;
 const UNITS_PER_ROW = 64;
 /** Replies up to this size are smaller than the log entry that would free them. */
@@ -47,7 +62,10 @@ export const NEGLIGIBLE_UNITS = 32;
 
 const EXPIRED: KvCommandReply = { type: 'session-expired' };
 
-/** The sessions as they were when a snapshot began. Requests can continue: a session is copied before it changes. */
+/**
+ * The sessions as they were when a snapshot began. Requests can continue: a session is copied
+ * before it changes.
+ */
 export interface ClientSessionTableSnapshot extends Disposable {
   readonly size: number;
   /** Iterates over all client sessions of the snapshot, least recently used first. */
@@ -56,7 +74,10 @@ export interface ClientSessionTableSnapshot extends Disposable {
 
 interface OpenSnapshot {
   readonly ids: readonly number[];
-  /** The highest client session id in the snapshot. A session with a higher id was opened later and is not part of it. */
+  /**
+   * The highest client session id in the snapshot. A session with a higher id was opened later and
+   * is not part of it.
+   */
   readonly newest: number;
   readonly copies: Map<number, ClientSessionRecord>;
 }
@@ -67,7 +88,10 @@ export type KeptReplies = Pick<
   'appliedSequences' | 'holderCount' | 'holders' | 'maxUnits' | 'units' | 'unitsBetween'
 >;
 
-/** Table of client sessions. Eviction depends only on the log, so all replicas keep the same sessions and responses. */
+/**
+ * Table of client sessions. Eviction depends only on the log, so all replicas keep the same
+ * sessions and responses.
+ */
 export class SessionTable {
   readonly #limits: ClientSessionLimits;
   /** Client sessions by id, least recently used first. */
@@ -115,7 +139,9 @@ export class SessionTable {
     return units;
   }
 
-  /** The number up to which a session has used every one, and whether it has also used a higher one. */
+  /**
+   * The number up to which a session has used every one, and whether it has also used a higher one.
+   */
   appliedSequences(id: number): { readonly upTo: number; readonly hasGap: boolean } {
     const session = this.#sessions.get(id);
     if (session === undefined) return { upTo: 0, hasGap: false };
@@ -124,7 +150,10 @@ export class SessionTable {
     return { upTo, hasGap: upTo - session.forgotten < session.replies.size };
   }
 
-  /** Opens a client session; its id is the index of its log entry. A full table drops the least recently used session. */
+  /**
+   * Opens a client session; its id is the index of its log entry. A full table drops the least
+   * recently used session.
+   */
   open(index: number): KvCommandReply {
     for (const leastRecentlyUsed of this.#sessions.values()) {
       if (this.#sessions.size < this.#limits.sessions) break;
@@ -136,8 +165,9 @@ export class SessionTable {
   }
 
   /**
-   * Applies each client request once. For a new request it calls `apply` and keeps the reply; for a retry, it returns the kept
-   * reply. A request is answered 'session-expired', and not applied, if its session is unknown or its reply was dropped.
+   * Applies each client request once. For a new request it calls `apply` and keeps the reply; for a
+   * retry, it returns the kept reply. A request is answered 'session-expired', and not applied, if
+   * its session is unknown or its reply was dropped.
    */
   applyOnce(index: number, request: SessionRequestId, apply: () => KvCommandReply): KvCommandReply {
     const session = this.#sessions.get(request.session);
@@ -154,10 +184,15 @@ export class SessionTable {
     return reply;
   }
 
-  /** Whether the session has applied this request, or has dropped its number and will never apply it. */
+  /**
+   * Whether the session has applied this request, or has dropped its number and will never apply
+   * it.
+   */
   hasUsed(id: number, sequence: number): boolean {
     const session = this.#sessions.get(id);
-    return session !== undefined && (sequence <= session.forgotten || session.replies.has(sequence));
+    return (
+      session !== undefined && (sequence <= session.forgotten || session.replies.has(sequence))
+    );
   }
 
   keptReply(id: number, sequence: number): KeptReply | null {
@@ -171,10 +206,17 @@ export class SessionTable {
     for (const session of this.#sessions.values()) yield recordOf(session);
   }
 
-  /** Copies only the session ids at first, and later each session that changes before the snapshot is disposed of. */
+  /**
+   * Copies only the session ids at first, and later each session that changes before the snapshot
+   * is disposed of.
+   */
   snapshot(): ClientSessionTableSnapshot {
     const ids = [...this.#sessions.keys()];
-    const snapshot: OpenSnapshot = { ids, newest: ids.reduce((most, id) => Math.max(most, id), 0), copies: new Map() };
+    const snapshot: OpenSnapshot = {
+      ids,
+      newest: ids.reduce((most, id) => Math.max(most, id), 0),
+      copies: new Map(),
+    };
     this.#snapshots.add(snapshot);
     return {
       size: snapshot.ids.length,
@@ -183,7 +225,10 @@ export class SessionTable {
     };
   }
 
-  /** Adds a client session from a snapshot. Sessions must be added in order, from the least to the most recently used. */
+  /**
+   * Adds a client session from a snapshot. Sessions must be added in order, from the least to the
+   * most recently used.
+   */
   restore({ id, usedAt, forgotten }: Omit<ClientSessionRecord, 'replies'>): void {
     this.#sum.add(hashClientSession(id, usedAt, forgotten));
     this.#add(id, usedAt, forgotten);
@@ -249,26 +294,28 @@ export class SessionTable {
     if (upTo <= session.forgotten) return;
     const { replies, forgotten } = session;
     session.forgotten = upTo;
-    // A client usually acknowledges only one or two more replies. After a large jump, it is faster to check each kept reply than
-    // each sequence number.
+    // A client usually acknowledges only one or two more replies. After a large jump, it is faster
+    // to check each kept reply than each sequence number.
     if (upTo - forgotten <= replies.size) {
-      for (let sequence = forgotten + 1; sequence <= upTo; sequence += 1) this.#dropReply(session, sequence);
+      for (let sequence = forgotten + 1; sequence <= upTo; sequence += 1)
+        this.#dropReply(session, sequence);
     } else {
-      for (const sequence of replies.keys()) if (sequence <= upTo) this.#dropReply(session, sequence);
+      for (const sequence of replies.keys())
+        if (sequence <= upTo) this.#dropReply(session, sequence);
     }
   }
 
   #keepReply(session: Session, sequence: number, reply: KvCommandReply): void {
     const units = estimateReplyUtf16Units(reply);
-    // The session always remembers that a request was applied, but keeps its reply only while the replies of all sessions
-    // together are within the size limit.
+    // The session always remembers that a request was applied, but keeps its reply only while the
+    // replies of all sessions together are within the size limit.
     const stored = this.#replyUnits + units <= this.#limits.sessionReplyUnits ? reply : EXPIRED;
     session.replies.set(sequence, stored);
     this.#sum.add(hashSessionReply(session.id, sequence, stored));
     this.#addUnits(session, estimateReplyUtf16Units(stored));
     if (session.replies.size <= this.#limits.sessionReplies) return;
-    // A full session drops the reply with the lowest sequence number, not the oldest reply, because `forgotten` covers all
-    // sequence numbers up to it.
+    // A full session drops the reply with the lowest sequence number, not the oldest reply, because
+    // `forgotten` covers all sequence numbers up to it.
     const lowest = Math.min(...session.replies.keys());
     session.forgotten = Math.max(session.forgotten, lowest);
     this.#dropReply(session, lowest);
@@ -287,7 +334,10 @@ function recordOf({ id, usedAt, forgotten, replies }: Session): ClientSessionRec
   return { id, usedAt, forgotten, replies: [...replies].sort(([a], [b]) => a - b) };
 }
 
-/** Estimates the memory of a reply kept for retries, in UTF-16 units. Replies without values are small and count as 0. */
+/**
+ * Estimates the memory of a reply kept for retries, in UTF-16 units. Replies without values are
+ * small and count as 0.
+ */
 export function estimateReplyUtf16Units(reply: KvCommandReply): number {
   if (reply.type === 'cas') return unitsOf(reply.current ?? '');
   if (reply.type !== 'transaction') return 0;

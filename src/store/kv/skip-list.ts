@@ -1,20 +1,32 @@
 /**
- * An ordered map from keys to payloads: Pugh's skip list (CACM 33(6), 1990). Each link has a width, the number of keys that it
- * advances (Pugh's "cookbook", 1990). So counting a range and finding the n-th key take O(log n) steps, like a search.
+ * An ordered map from keys to payloads: Pugh's skip list (CACM 33(6), 1990). Each link has a width,
+ * the number of keys that it advances (Pugh's "cookbook", 1990). So counting a range and finding
+ * the n-th key take O(log n) steps, like a search.
  *
- * In a large list, most of a search is spent waiting for memory. So each link also has the code of its target's key
- * (key-code.ts), and a search reads a key only if the codes cannot tell the order.
+ * In a large list, most of a search is spent waiting for memory. So each link also has the code of
+ * its target's key (key-code.ts), and a search reads a key only if the codes cannot tell the order.
  */
 import { assert } from '../../base/assert.ts';
 import type { RandomSource } from '../../base/random.ts';
 import { firstDifference, isBeforeAt, keyCodeAt, offsetOfKeyCode } from './key-code.ts';
 import { HeapPayloads, type SkipListPayloadStore } from './memory/heap-payloads.ts';
-import { MAX_SKIP_LIST_HEIGHT, SKIP_LIST_HEAD, type SkipListPosition, SkipListRecords } from './memory/skip-list-records.ts';
+import {
+  MAX_SKIP_LIST_HEIGHT,
+  SKIP_LIST_HEAD,
+  type SkipListPosition,
+  SkipListRecords,
+} from './memory/skip-list-records.ts';
 
-/** Called with each key that a search compares, and the level of the comparison. The interactive lessons use it. */
+/**
+ * Called with each key that a search compares, and the level of the comparison. The interactive
+ * lessons use it.
+ */
 export type SkipListComparisonListener = (key: string, level: number) => void;
 
-export type ReadonlySkipList<T extends object> = Omit<SkipList<T>, 'set' | 'update' | 'append' | 'appendSlot' | 'delete'>;
+export type ReadonlySkipList<T extends object> = Omit<
+  SkipList<T>,
+  'set' | 'update' | 'append' | 'appendSlot' | 'delete'
+>;
 
 const NONE: SkipListPosition = 0;
 
@@ -30,16 +42,25 @@ export class SkipList<T extends object> {
   #last: SkipListPosition = NONE;
   #edits = 0;
   #touched: SkipListPosition = NONE;
-  /** The last search's last position before the key, at each level. `#ranks` has the number of keys up to it. */
+  /**
+   * The last search's last position before the key, at each level. `#ranks` has the number of keys
+   * up to it.
+   */
   readonly #path = new Int32Array(MAX_SKIP_LIST_HEIGHT);
   readonly #ranks = new Int32Array(MAX_SKIP_LIST_HEIGHT);
-  /** At each level, the code of the key relative to the one at `#path`, and the code of the next key relative to it. */
+  /**
+   * At each level, the code of the key relative to the one at `#path`, and the code of the next key
+   * relative to it.
+   */
   readonly #codes = new Int32Array(MAX_SKIP_LIST_HEIGHT);
   readonly #nextCodes = new Int32Array(MAX_SKIP_LIST_HEIGHT);
   /** Whether `#path` leads to the end of the skip list, so that the next append needs no search. */
   #pathIsEnd = false;
 
-  /** `random` decides how many levels each key has: the same seed and operations build the same list. */
+  /**
+   * `random` decides how many levels each key has: the same seed and operations build the same
+   * list.
+   */
   constructor(
     random: RandomSource,
     onComparison: SkipListComparisonListener | null = null,
@@ -58,7 +79,10 @@ export class SkipList<T extends object> {
     return this.#height;
   }
 
-  /** Counts the insertions of new keys and the deletions. Positions in the skip list are valid until this number changes. */
+  /**
+   * Counts the insertions of new keys and the deletions. Positions in the skip list are valid until
+   * this number changes.
+   */
   get edits(): number {
     return this.#edits;
   }
@@ -78,7 +102,10 @@ export class SkipList<T extends object> {
     return this.update(key, () => payload);
   }
 
-  /** Replaces a payload in a single search, and returns the former one. `make` must not use the list. */
+  /**
+   * Replaces a payload in a single search, and returns the former one. `make` must not use the
+   * list.
+   */
   update(key: string, make: (before: T | null) => T): T | null {
     const found = this.#locate(key);
     if (found === NONE) {
@@ -92,12 +119,17 @@ export class SkipList<T extends object> {
     return before;
   }
 
-  /** Adds a key that sorts after all others in the skip list. Several appends in a row need only one search. */
+  /**
+   * Adds a key that sorts after all others in the skip list. Several appends in a row need only one
+   * search.
+   */
   append(key: string, payload: T): void {
     this.#payloads.set(this.appendSlot(key), payload);
   }
 
-  /** Adds a key like `append`, but the caller must set the payload of the returned slot immediately. */
+  /**
+   * Adds a key like `append`, but the caller must set the payload of the returned slot immediately.
+   */
   appendSlot(key: string): number {
     if (this.#pathIsEnd) this.#extendPath(key);
     else this.#locate(key);
@@ -123,12 +155,18 @@ export class SkipList<T extends object> {
     return payload;
   }
 
-  /** Returns the position of the first key in the skip list that is not before `key`; 0 if there is none. */
+  /**
+   * Returns the position of the first key in the skip list that is not before `key`; 0 if there is
+   * none.
+   */
   seek(key: string): SkipListPosition {
     return this.next(this.seekBefore(key));
   }
 
-  /** Returns the position of the last key in the skip list that is strictly before `key`; the head if there is none. */
+  /**
+   * Returns the position of the last key in the skip list that is strictly before `key`; the head
+   * if there is none.
+   */
   seekBefore(key: string): SkipListPosition {
     this.#locate(key);
     return this.#path[0] ?? SKIP_LIST_HEAD;
@@ -181,13 +219,20 @@ export class SkipList<T extends object> {
     return this.#ranks[0] ?? 0;
   }
 
-  /** Returns the position in the skip list of the key with `rank` keys before it; 0 if there is no such key. */
+  /**
+   * Returns the position in the skip list of the key with `rank` keys before it; 0 if there is no
+   * such key.
+   */
   placeOf(rank: number): SkipListPosition {
     if (rank < 0 || rank >= this.#size) return NONE;
     let at = SKIP_LIST_HEAD;
     let left = rank + 1;
     for (let level = this.#height - 1; level >= 0; level -= 1) {
-      for (let next = this.#records.next(at, level); next !== NONE; next = this.#records.next(at, level)) {
+      for (
+        let next = this.#records.next(at, level);
+        next !== NONE;
+        next = this.#records.next(at, level)
+      ) {
         const width = this.#records.width(at, level);
         if (width > left) break;
         left -= width;
@@ -197,14 +242,18 @@ export class SkipList<T extends object> {
     return at;
   }
 
-  /** Returns the position of `key` in the skip list, or 0 if the list does not have it. Stores the search path in `#path`. */
+  /**
+   * Returns the position of `key` in the skip list, or 0 if the list does not have it. Stores the
+   * search path in `#path`.
+   */
   #locate(key: string): SkipListPosition {
     const records = this.#records;
     this.#pathIsEnd = false;
     let at = SKIP_LIST_HEAD;
     let rank = 0;
     let code = keyCodeAt(key, 0);
-    // The nearest position whose key is known not to be before `key`. It is not compared again on the level below.
+    // The nearest position whose key is known not to be before `key`. It is not compared again on
+    // the level below.
     let bound = NONE;
     let boundCode = 0;
     let found = NONE;
@@ -237,16 +286,23 @@ export class SkipList<T extends object> {
     return found;
   }
 
-  /** Turns the path to the end of the list into the path to `key`, which must sort after the last key. */
+  /**
+   * Turns the path to the end of the list into the path to `key`, which must sort after the last
+   * key.
+   */
   #extendPath(key: string): void {
     const last = this.keyAt(this.#last);
     const offset = firstDifference(last, key, 0);
     assert(isBeforeAt(last, key, offset), 'appended keys ascend');
     const code = keyCodeAt(key, offset);
-    for (let level = 0; level < this.#height && (this.#codes[level] ?? 0) < code; level += 1) this.#codes[level] = code;
+    for (let level = 0; level < this.#height && (this.#codes[level] ?? 0) < code; level += 1)
+      this.#codes[level] = code;
   }
 
-  /** Inserts `key` after the position to which `#path` leads. Returns its slot, whose payload is not yet set. */
+  /**
+   * Inserts `key` after the position to which `#path` leads. Returns its slot, whose payload is not
+   * yet set.
+   */
   #insert(key: string): number {
     const records = this.#records;
     const height = this.#drawHeight(key);
@@ -256,7 +312,13 @@ export class SkipList<T extends object> {
       const before = this.#path[level] ?? SKIP_LIST_HEAD;
       const stepped = rank - (this.#ranks[level] ?? 0) + 1;
       const width = records.width(before, level) - stepped + 1;
-      records.setLink(position, level, records.next(before, level), width, this.#nextCodes[level] ?? 0);
+      records.setLink(
+        position,
+        level,
+        records.next(before, level),
+        width,
+        this.#nextCodes[level] ?? 0,
+      );
       records.setLink(before, level, position, stepped, this.#codes[level] ?? 0);
     }
     this.#changeWidthsAbove(height, 1);
@@ -287,10 +349,14 @@ export class SkipList<T extends object> {
     records.release(position);
     this.#size -= 1;
     this.#edits += 1;
-    while (this.#height > 1 && records.next(SKIP_LIST_HEAD, this.#height - 1) === NONE) this.#height -= 1;
+    while (this.#height > 1 && records.next(SKIP_LIST_HEAD, this.#height - 1) === NONE)
+      this.#height -= 1;
   }
 
-  /** Updates the links from level `height` up that pass over an inserted (`by` is 1) or deleted (-1) key. */
+  /**
+   * Updates the links from level `height` up that pass over an inserted (`by` is 1) or deleted (-1)
+   * key.
+   */
   #changeWidthsAbove(height: number, by: number): void {
     for (let level = height; level < this.#height; level += 1)
       this.#records.addWidth(this.#path[level] ?? SKIP_LIST_HEAD, level, by);
@@ -301,10 +367,17 @@ export class SkipList<T extends object> {
     else this.#records.setPrevious(position, previous);
   }
 
-  /** One key in four reaches the next level: that takes fewer links than one in two, and hardly more comparisons. */
+  /**
+   * One key in four reaches the next level: that takes fewer links than one in two, and hardly more
+   * comparisons.
+   */
   #drawHeight(key: string): number {
-    // Two leading zero bits of a random number have a probability of one in four. Each pair of them adds a level.
-    const height = Math.min(MAX_SKIP_LIST_HEIGHT, 1 + (Math.clz32(this.#random.integer(0, 0x1_0000_0000)) >>> 1));
+    // Two leading zero bits of a random number have a probability of one in four. Each pair of them
+    // adds a level.
+    const height = Math.min(
+      MAX_SKIP_LIST_HEIGHT,
+      1 + (Math.clz32(this.#random.integer(0, 0x1_0000_0000)) >>> 1),
+    );
     for (; this.#height < height; this.#height += 1) {
       this.#path[this.#height] = SKIP_LIST_HEAD;
       this.#ranks[this.#height] = 0;

@@ -1,15 +1,15 @@
 /**
- * Reads and writes the records in the chunks of a snapshot. A chunk holds whole records. Numbers are little-endian;
- * counters are u48.
+ * Reads and writes the records in the chunks of a snapshot. A chunk holds whole records. Numbers
+ * are little-endian; counters are u48.
  *
  *    state     1, revision u48
  *    key       2, create u48, mod u48, version u48, bytes of key u16, bytes of value u32, key, value as UTF-8
  *    session   3, id u48, used at u48, forgotten u48
  *    reply     4, sequence u48, bytes u32, the reply as JSON: belongs to the session before it
  *
- * The state comes first, then the sessions from the least to the most recently used, then the keys in ascending order.
- * The records below occur only if the store has applied an extended command; release 0.1.0 refuses
- * them. The last two come after the keys.
+ * The state comes first, then the sessions from the least to the most recently used, then the keys
+ * in ascending order. The records below occur only if the store has applied an extended command;
+ * release 0.1.0 refuses them. The last two come after the keys.
  *
  *    other key      5, lease u48 or 0, then the fields of a key: for a lease, or a value that is not UTF-8
  *    transactions   6, compacted below u48
@@ -20,14 +20,22 @@
  *    etcd    8; after the transactions record
  *    alias   9, id u48, alias i64; after its lease
  *
- * Releases up to 0.5.0 would sort keys that are not UTF-8 wrongly. They refuse this record, and a backup with such keys.
+ * Releases up to 0.5.0 would sort keys that are not UTF-8 wrongly. They refuse this record, and a
+ * backup with such keys.
  *
  *    binary keys   10; after the state, and not in backups
  *
- * A record with a counter above 48 bits has 128 added to its kind, and all its counters are u64. Release 0.2.0 refuses it.
+ * A record with a counter above 48 bits has 128 added to its kind, and all its counters are u64.
+ * Release 0.2.0 refuses it.
  */
 import { isAscii } from '../../base/ascii.ts';
-import { bytesToText, isUtf8, maxJsonBytesOf, textToBytes, writeBytesAsJson } from '../../base/byte-text.ts';
+import {
+  bytesToText,
+  isUtf8,
+  maxJsonBytesOf,
+  textToBytes,
+  writeBytesAsJson,
+} from '../../base/byte-text.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { KvCommandReply } from './commands.ts';
 import { createMemoryPageFromBuffer, type OffHeapMemoryPage } from './memory/block-allocator.ts';
@@ -35,7 +43,10 @@ import type { PackedKeyValue, PackedValueMetadata } from './memory/packed-key-va
 import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 import type { ClientSessionRecord } from './session-table.ts';
 
-/** Metadata of a key in a snapshot. The object is reused, so it is valid only until the next key is read. */
+/**
+ * Metadata of a key in a snapshot. The object is reused, so it is valid only until the next key is
+ * read.
+ */
 export interface SnapshotKeyRecord extends PackedValueMetadata {
   /** Offset of the key in the snapshot chunk if the key is ASCII, or null. */
   readonly keyAt: number | null;
@@ -49,7 +60,9 @@ export interface SnapshotRecordVisitor {
   key(key: string, record: SnapshotKeyRecord, chunk: OffHeapMemoryPage): void;
   session(session: Omit<ClientSessionRecord, 'replies'>): void;
   reply(sequence: number, reply: KvCommandReply): void;
-  /** Called for a snapshot of a store that has applied an extended command, such as a transaction. */
+  /**
+   * Called for a snapshot of a store that has applied an extended command, such as a transaction.
+   */
   transactions(userCompactedBelow: number): void;
   lease(id: number, ttlMs: number): void;
   etcd(): void;
@@ -96,7 +109,17 @@ export class SnapshotChunkEncoder {
     this.#count(at);
   }
 
-  key({ key, bytes, createRevision, modRevision, version, lease, valueAt, valueBytes, isText }: PackedKeyValue): void {
+  key({
+    key,
+    bytes,
+    createRevision,
+    modRevision,
+    version,
+    lease,
+    valueAt,
+    valueBytes,
+    isText,
+  }: PackedKeyValue): void {
     const rawKey = key.isWellFormed() ? null : textToBytes(key);
     const keyBytes = rawKey?.length ?? Buffer.byteLength(key);
     const largest = Math.max(lease, createRevision, modRevision, version);
@@ -122,11 +145,15 @@ export class SnapshotChunkEncoder {
     this.#count(forgotten);
   }
 
-  /** Pauses between large binary values. The record must be complete before anything else is written or taken. */
+  /**
+   * Pauses between large binary values. The record must be complete before anything else is written
+   * or taken.
+   */
   *reply(sequence: number, reply: KvCommandReply): Iterator<void> {
     const parts = replyParts(reply);
     const maxBytes = parts.reduce(
-      (sum, part) => sum + (typeof part === 'string' ? Buffer.byteLength(part) : maxJsonBytesOf(part)),
+      (sum, part) =>
+        sum + (typeof part === 'string' ? Buffer.byteLength(part) : maxJsonBytesOf(part)),
       0,
     );
     this.#begin(REPLY, sequence, maxBytes);
@@ -195,7 +222,10 @@ export class SnapshotChunkEncoder {
 /** Stands for a binary value. No other text of a reply has a lone high surrogate. */
 const PLACEHOLDER = '\ud800';
 
-/** `JSON.stringify(reply)` in parts: JSON text, and between it the binary values, which are not encoded yet. */
+/**
+ * `JSON.stringify(reply)` in parts: JSON text, and between it the binary values, which are not
+ * encoded yet.
+ */
 function replyParts(reply: KvCommandReply): readonly (string | Buffer)[] {
   const values: Buffer[] = [];
   const text = JSON.stringify(
@@ -206,14 +236,19 @@ function replyParts(reply: KvCommandReply): readonly (string | Buffer)[] {
     }),
   );
   if (values.length === 0) return [text];
-  return text.split(JSON.stringify(PLACEHOLDER)).flatMap((part, at) => [part, ...values.slice(at, at + 1)]);
+  return text
+    .split(JSON.stringify(PLACEHOLDER))
+    .flatMap((part, at) => [part, ...values.slice(at, at + 1)]);
 }
 
 function mapValues(reply: KvCommandReply, map: (value: StoredValue) => string): KvCommandReply {
-  if (reply.type === 'cas') return { ...reply, current: reply.current === null ? null : map(reply.current) };
+  if (reply.type === 'cas')
+    return { ...reply, current: reply.current === null ? null : map(reply.current) };
   if (reply.type !== 'transaction') return reply;
   const results = reply.results.map((result) =>
-    result.type === 'range' ? { ...result, kvs: result.kvs.map((kv) => ({ ...kv, value: map(kv.value) })) } : result,
+    result.type === 'range'
+      ? { ...result, kvs: result.kvs.map((kv) => ({ ...kv, value: map(kv.value) })) }
+      : result,
   );
   return { ...reply, results };
 }
@@ -226,7 +261,10 @@ export function decodeSnapshotChunk(chunk: Buffer, reader: SnapshotRecordVisitor
     const first = page.view.getUint8(at);
     const kind = first % WIDE;
     const width = first < WIDE ? SHORT_BYTES : WIDE_BYTES;
-    at = kind === KEY ? readKey(page, at + 1, width, reader, record) : readOther(kind, page, at + 1, width, reader);
+    at =
+      kind === KEY
+        ? readKey(page, at + 1, width, reader, record)
+        : readOther(kind, page, at + 1, width, reader);
   }
 }
 
@@ -235,8 +273,16 @@ function emptyKeyRecord(): Writable<SnapshotKeyRecord> {
   return { ...revisions, lease: 0, valueAt: 0, valueBytes: 0, isText: true, keyAt: null };
 }
 
-/** Reads a record of any kind except `KEY` from a snapshot chunk, and returns the offset of its end. */
-function readOther(kind: number, page: OffHeapMemoryPage, at: number, width: number, reader: SnapshotRecordVisitor): number {
+/**
+ * Reads a record of any kind except `KEY` from a snapshot chunk, and returns the offset of its end.
+ */
+function readOther(
+  kind: number,
+  page: OffHeapMemoryPage,
+  at: number,
+  width: number,
+  reader: SnapshotRecordVisitor,
+): number {
   const { bytes, view } = page;
   switch (kind) {
     case STATE:
@@ -278,7 +324,10 @@ function readOther(kind: number, page: OffHeapMemoryPage, at: number, width: num
   }
 }
 
-/** Returns the end of the record. `lease` is null for a `KEY` record, which has no lease and a UTF-8 value. */
+/**
+ * Returns the end of the record. `lease` is null for a `KEY` record, which has no lease and a UTF-8
+ * value.
+ */
 function readKey(
   page: OffHeapMemoryPage,
   at: number,
@@ -293,7 +342,9 @@ function readKey(
   const valueBytes = view.getUint32(at + 3 * width + 2, true);
   checkEnd(valueAt + valueBytes, bytes);
   const ascii = isAscii(view, keyAt, valueAt);
-  const key = ascii ? bytes.toString('latin1', keyAt, valueAt) : bytesToText(bytes.subarray(keyAt, valueAt));
+  const key = ascii
+    ? bytes.toString('latin1', keyAt, valueAt)
+    : bytesToText(bytes.subarray(keyAt, valueAt));
   record.createRevision = countAt(view, width, at);
   record.modRevision = countAt(view, width, at + width);
   record.version = countAt(view, width, at + 2 * width);

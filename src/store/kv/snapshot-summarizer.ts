@@ -24,11 +24,15 @@ export interface SnapshotContentSummary {
   readonly leases: number;
   /** Hash of the store's whole state in the snapshot, as replicas compare it. */
   readonly stateHash: number;
-  /** Covers values, versions, revisions and leases. It is equal in a backup and in the cluster restored from it. */
+  /**
+   * Covers values, versions, revisions and leases. It is equal in a backup and in the cluster
+   * restored from it.
+   */
   readonly keysHash: string;
 }
 
-export const formatKeysHash = (keys: StateHashSum): string => keys.value().toString(16).padStart(14, '0');
+export const formatKeysHash = (keys: StateHashSum): string =>
+  keys.value().toString(16).padStart(14, '0');
 
 export class SnapshotSummarizer {
   readonly #keySum = new StateHashSum();
@@ -42,7 +46,9 @@ export class SnapshotSummarizer {
   #lastKey: string | null = null;
   #hasBinaryKeysRecord = false;
 
-  /** Adds the next chunk of the snapshot to the summary. Throws if it is invalid or out of order. */
+  /**
+   * Adds the next chunk of the snapshot to the summary. Throws if it is invalid or out of order.
+   */
   add(chunk: Buffer): void {
     decodeSnapshotChunk(chunk, {
       state: (revision) => {
@@ -56,7 +62,8 @@ export class SnapshotSummarizer {
       },
       reply: (sequence, reply) => this.#sum.add(hashSessionReply(this.#session, sequence, reply)),
       key: (key, record, { view }) => {
-        if (this.#lastKey !== null && compareKeys(this.#lastKey, key) >= 0) throw new RangeError('the keys are out of order');
+        if (this.#lastKey !== null && compareKeys(this.#lastKey, key) >= 0)
+          throw new RangeError('the keys are out of order');
         this.#lastKey = key;
         if (this.#hasBinaryKeysRecord && !key.isWellFormed()) this.#sum.add(hashKeyBytes(key));
         this.#keys += 1;
@@ -65,7 +72,8 @@ export class SnapshotSummarizer {
         this.#sum.add(part);
         this.#keySum.add(part);
       },
-      transactions: (userCompactedBelow) => this.#sum.add(hashTransactionMarker(userCompactedBelow)),
+      transactions: (userCompactedBelow) =>
+        this.#sum.add(hashTransactionMarker(userCompactedBelow)),
       binaryKeys: () => {
         this.#hasBinaryKeysRecord = true;
         this.#sum.add(hashBinaryKeysMarker());
@@ -79,7 +87,10 @@ export class SnapshotSummarizer {
     });
   }
 
-  /** Returns the summary of all snapshot chunks. Throws if they did not contain the store's revision. */
+  /**
+   * Returns the summary of all snapshot chunks. Throws if they did not contain the store's
+   * revision.
+   */
   finish(): SnapshotContentSummary {
     if (this.#revision === null) throw new RangeError('the revision is missing');
     return {

@@ -1,7 +1,7 @@
 /**
- * Writes the store's state at one revision as the chunks of a snapshot, and restores it. Writes can continue meanwhile
- * (dissertation §5.1). Nothing is copied at the start: the store keeps old versions for the snapshot, and the session table
- * copies a session before it changes.
+ * Writes the store's state at one revision as the chunks of a snapshot, and restores it. Writes can
+ * continue meanwhile (dissertation §5.1). Nothing is copied at the start: the store keeps old
+ * versions for the snapshot, and the session table copies a session before it changes.
  */
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -10,9 +10,19 @@ import { smallestKeyAfter } from './key-order.ts';
 import type { Lease } from './lease-table.ts';
 import { KvMachine } from './machine.ts';
 import { createEmptyParts, type KvMachineParts } from './machine-parts.ts';
-import type { ClientSessionLimits, ClientSessionRecord, ClientSessionTableSnapshot } from './session-table.ts';
+import type {
+  ClientSessionLimits,
+  ClientSessionRecord,
+  ClientSessionTableSnapshot,
+} from './session-table.ts';
 import { decodeSnapshotChunk, SnapshotChunkEncoder } from './snapshot-records.ts';
-import { hashBinaryKeysMarker, hashEtcdMarker, hashKeyBytes, hashTransactionMarker, hashWithRevision } from './state-parts.ts';
+import {
+  hashBinaryKeysMarker,
+  hashEtcdMarker,
+  hashKeyBytes,
+  hashTransactionMarker,
+  hashWithRevision,
+} from './state-parts.ts';
 import { PausedKeyScan, type RevisionPin, type VersionedKeyStore } from './versions.ts';
 
 export interface SnapshotCountsAndHash {
@@ -22,31 +32,42 @@ export interface SnapshotCountsAndHash {
   readonly hash: number;
 }
 
-/** A chunk ends within a session only above this size, so that all releases write ordinary sessions alike. */
+/**
+ * A chunk ends within a session only above this size, so that all releases write ordinary sessions
+ * alike.
+ */
 const MAX_SESSION_CHUNK_BYTES = 2 * LIMITS.snapshotChunkBytes;
 const EMPTY_CHUNK = Buffer.alloc(0);
 
-/** The chunks of one snapshot. Dispose of it after use: until then the store keeps old versions for it. */
+/**
+ * The chunks of one snapshot. Dispose of it after use: until then the store keeps old versions for
+ * it.
+ */
 export interface SnapshotChunkSource extends Disposable {
   readonly counts: SnapshotCountsAndHash;
   readonly usesBinaryKeys: boolean;
   /** The chunks of the history up to the same revision; null if it is empty. */
   readonly history: Pick<HistoryEncoder, 'next'> | null;
   /**
-   * Returns the next chunk of the snapshot, of about `chunkBytes` and valid until the next call; null after the last one. An
-   * empty chunk means that the scan has paused: continue in the next turn of the event loop. Chunk borders depend only on the
-   * state, so that all members write the same bytes.
+   * Returns the next chunk of the snapshot, of about `chunkBytes` and valid until the next call;
+   * null after the last one. An empty chunk means that the scan has paused: continue in the next
+   * turn of the event loop. Chunk borders depend only on the state, so that all members write the
+   * same bytes.
    */
   next(): Buffer | null;
 }
 
-export function createSnapshotChunkSource(machine: KvMachine, chunkBytes: number): SnapshotChunkSource {
+export function createSnapshotChunkSource(
+  machine: KvMachine,
+  chunkBytes: number,
+): SnapshotChunkSource {
   return new PinnedChunkSource(machine, chunkBytes);
 }
 
 /**
- * Reads the state of one revision while writes continue. The constructor pins that revision. `next` then encodes the sessions,
- * the keys and the leases, in that order, and disposing releases the pin.
+ * Reads the state of one revision while writes continue. The constructor pins that revision. `next`
+ * then encodes the sessions, the keys and the leases, in that order, and disposing releases the
+ * pin.
  */
 class PinnedChunkSource implements SnapshotChunkSource {
   readonly counts: SnapshotCountsAndHash;
@@ -60,7 +81,10 @@ class PinnedChunkSource implements SnapshotChunkSource {
   readonly #sessionSnapshot: ClientSessionTableSnapshot;
   readonly #sessions: Iterator<ClientSessionRecord>;
   #sessionsDone = false;
-  /** The replies of the current session that are not written yet, last first. They may fill many chunks. */
+  /**
+   * The replies of the current session that are not written yet, last first. They may fill many
+   * chunks.
+   */
   #replies: ClientSessionRecord['replies'][number][] = [];
   /** The writing of a large reply that has paused. */
   #unfinishedReply: Iterator<void> | null = null;
@@ -69,7 +93,10 @@ class PinnedChunkSource implements SnapshotChunkSource {
   readonly #userCompactedBelow: Revision | null;
   readonly #usesEtcd: boolean;
   readonly #leases: readonly Lease[];
-  /** Number of leases written to the snapshot; -1 until the `transactions` record, which precedes them, is written. */
+  /**
+   * Number of leases written to the snapshot; -1 until the `transactions` record, which precedes
+   * them, is written.
+   */
   #leasesDone = -1;
 
   constructor(machine: KvMachine, chunkBytes: number) {
@@ -84,8 +111,15 @@ class PinnedChunkSource implements SnapshotChunkSource {
     this.#leases = [...leases.all.values()];
     this.#userCompactedBelow = userCompactedBelow;
     this.#usesEtcd = parts.usesEtcd;
-    this.counts = { keys: versions.newest.size, sessions: this.#sessionSnapshot.size, hash: hashWithRevision(sum, at) };
-    this.history = machine.history.deletedRanges.knownAfter < at ? new HistoryEncoder(machine, chunkBytes) : null;
+    this.counts = {
+      keys: versions.newest.size,
+      sessions: this.#sessionSnapshot.size,
+      hash: hashWithRevision(sum, at),
+    };
+    this.history =
+      machine.history.deletedRanges.knownAfter < at
+        ? new HistoryEncoder(machine, chunkBytes)
+        : null;
     this.usesBinaryKeys = parts.usesBinaryKeys;
     this.#writer.state(at);
     if (this.usesBinaryKeys) this.#writer.binaryKeys();
@@ -104,7 +138,8 @@ class PinnedChunkSource implements SnapshotChunkSource {
     while (this.#writer.size < this.#chunkBytes && this.#nextKey !== null) {
       if (!this.#writeKey(this.#nextKey)) return EMPTY_CHUNK;
     }
-    while (this.#writer.size < this.#chunkBytes && this.#leasesDone < this.#leases.length) this.#writeLease();
+    while (this.#writer.size < this.#chunkBytes && this.#leasesDone < this.#leases.length)
+      this.#writeLease();
     return this.#writer.size === 0 ? null : this.#writer.take();
   }
 
@@ -150,7 +185,10 @@ class PinnedChunkSource implements SnapshotChunkSource {
   }
 }
 
-/** Builds a state machine from a snapshot. Call `add` for each chunk in order, and then `finish`, which verifies the result. */
+/**
+ * Builds a state machine from a snapshot. Call `add` for each chunk in order, and then `finish`,
+ * which verifies the result.
+ */
 export class SnapshotRestorer {
   readonly #parts: KvMachineParts;
   #revision: Revision | null = null;
@@ -159,15 +197,24 @@ export class SnapshotRestorer {
   #usesEtcd = false;
   #hasBinaryKeysRecord = false;
   readonly #binaryKeys: string[] = [];
-  /** Whether a key has a lease or a binary value. Only a store that has used extended commands can have such keys. */
+  /**
+   * Whether a key has a lease or a binary value. Only a store that has used extended commands can
+   * have such keys.
+   */
   #hasExtendedKeys = false;
 
-  /** Begins with an empty state. `limits` apply to client sessions; the default is in base/limits.ts. */
+  /**
+   * Begins with an empty state. `limits` apply to client sessions; the default is in
+   * base/limits.ts.
+   */
   constructor(limits?: ClientSessionLimits) {
     this.#parts = createEmptyParts(limits);
   }
 
-  /** Adds the next chunk of the snapshot to the state. Throws for an invalid chunk, and for chunks in the wrong order. */
+  /**
+   * Adds the next chunk of the snapshot to the state. Throws for an invalid chunk, and for chunks
+   * in the wrong order.
+   */
   add(bytes: Buffer): void {
     const { leases, sessions, sum, versions } = this.#parts;
     decodeSnapshotChunk(bytes, {
@@ -194,12 +241,14 @@ export class SnapshotRestorer {
       },
       transactions: (below) => {
         this.#checkState();
-        if (this.#userCompactedBelow !== null) throw new RangeError('the transactions record occurs twice');
+        if (this.#userCompactedBelow !== null)
+          throw new RangeError('the transactions record occurs twice');
         this.#userCompactedBelow = asRevision(below);
         sum.add(hashTransactionMarker(below));
       },
       lease: (id, ttlMs) => {
-        if (this.#userCompactedBelow === null) throw new RangeError('leases come after the use of transactions');
+        if (this.#userCompactedBelow === null)
+          throw new RangeError('leases come after the use of transactions');
         leases.restore(id, ttlMs);
       },
       binaryKeys: () => {
@@ -213,14 +262,22 @@ export class SnapshotRestorer {
     });
   }
 
-  /** Returns the restored state machine. Throws if its state does not match the summary in the snapshot's footer. */
+  /**
+   * Returns the restored state machine. Throws if its state does not match the summary in the
+   * snapshot's footer.
+   */
   finish({ keys, sessions, hash }: SnapshotCountsAndHash): KvMachine {
     if (this.#revision === null) throw new RangeError('the snapshot has no state');
     this.#parts.versions.restored();
     const lost = this.#parts.leases.findUnrestored();
     if (lost !== null) throw new RangeError(`a key is attached to lease ${lost}, which is missing`);
-    if (this.#hasExtendedKeys && this.#userCompactedBelow === null) throw new RangeError('the transactions record is missing');
-    const state = { revision: this.#revision, userCompactedBelow: this.#userCompactedBelow, usesEtcd: this.#usesEtcd };
+    if (this.#hasExtendedKeys && this.#userCompactedBelow === null)
+      throw new RangeError('the transactions record is missing');
+    const state = {
+      revision: this.#revision,
+      userCompactedBelow: this.#userCompactedBelow,
+      usesEtcd: this.#usesEtcd,
+    };
     const { sum } = this.#parts;
     const backupHash = hashWithRevision(sum, this.#revision);
     const usesBinaryKeys = this.#hasBinaryKeysRecord || this.#binaryKeys.length > 0;
@@ -228,7 +285,9 @@ export class SnapshotRestorer {
     for (const key of this.#binaryKeys) sum.add(hashKeyBytes(key));
     const machine = new KvMachine({ ...this.#parts, ...state, usesBinaryKeys });
     if (machine.size !== keys || machine.sessionCount !== sessions) {
-      throw new RangeError(`the snapshot does not contain the ${keys} keys and ${sessions} sessions that it declares`);
+      throw new RangeError(
+        `the snapshot does not contain the ${keys} keys and ${sessions} sessions that it declares`,
+      );
     }
     const actualHash = this.#hasBinaryKeysRecord ? machine.hash() : backupHash;
     if (actualHash !== hash) throw new RangeError("the state does not match the snapshot's hash");

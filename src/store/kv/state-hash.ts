@@ -1,16 +1,23 @@
 /**
- * Hashes with which replicas compare the states of their stores. They are not cryptographic. All arithmetic is on 32-bit integers
- * and the bytes of UTF-8, so that every platform comes to the same number.
+ * Hashes with which replicas compare the states of their stores. They are not cryptographic. All
+ * arithmetic is on 32-bit integers and the bytes of UTF-8, so that every platform comes to the same
+ * number.
  */
 
 const SCRATCH_BYTES = 16_384;
 const encoder = new TextEncoder();
 const scratch = new Uint8Array(SCRATCH_BYTES);
 const scratchView = new DataView(scratch.buffer);
-/** A UTF-16 unit takes at most three bytes of the shared scratch buffer. Longer texts get their own buffer. */
+/**
+ * A UTF-16 unit takes at most three bytes of the shared scratch buffer. Longer texts get their own
+ * buffer.
+ */
 const MAX_UNITS = Math.floor(SCRATCH_BYTES / 3);
 
-/** A 53-bit hash of texts and numbers in order. It has two 32-bit lanes like FNV-1a, and takes 32-bit words. */
+/**
+ * A 53-bit hash of texts and numbers in order. It has two 32-bit lanes like FNV-1a, and takes
+ * 32-bit words.
+ */
 export class StateHasher {
   #low = 0x811c9dc5;
   #high = 0x9747b28c;
@@ -21,7 +28,8 @@ export class StateHasher {
   }
 
   text(text: string): void {
-    // The text is encoded as UTF-8 first, because hashing bytes takes a seventh of the time of a loop over characters.
+    // The text is encoded as UTF-8 first, because hashing bytes takes a seventh of the time of a
+    // loop over characters.
     if (text.length <= MAX_UNITS) {
       this.bytes(scratchView, 0, encoder.encodeInto(text, scratch).written);
     } else {
@@ -45,7 +53,8 @@ export class StateHasher {
     this.#high = high;
     if (alignedEnd === from + count) return;
     let rest = 0;
-    for (let at = from + count - 1; at >= alignedEnd; at -= 1) rest = (rest << 8) | view.getUint8(at);
+    for (let at = from + count - 1; at >= alignedEnd; at -= 1)
+      rest = (rest << 8) | view.getUint8(at);
     this.#mix(rest);
   }
 
@@ -59,7 +68,10 @@ export class StateHasher {
     return (this.#high & 0x1f_ffff) * 0x1_0000_0000 + (this.#low >>> 0);
   }
 
-  /** The first lane, mixed; `high` returns the second. In a sum of unmixed lanes, small differences could cancel out. */
+  /**
+   * The first lane, mixed; `high` returns the second. In a sum of unmixed lanes, small differences
+   * could cancel out.
+   */
   low(): number {
     return mix(this.#low ^ (this.#high >>> 7));
   }
@@ -74,7 +86,10 @@ export class StateHasher {
   }
 }
 
-/** The finalizer of MurmurHash3 (Appleby): each bit of the input affects about half of the bits of the result. */
+/**
+ * The finalizer of MurmurHash3 (Appleby): each bit of the input affects about half of the bits of
+ * the result.
+ */
 function mix(word: number): number {
   let mixed = word ^ (word >>> 16);
   mixed = Math.imul(mixed, 0x85ebca6b);
@@ -83,7 +98,10 @@ function mix(word: number): number {
   return mixed ^ (mixed >>> 16);
 }
 
-/** The sum of the hashes of all parts of a state. Parts are added and removed in any order, without the others. */
+/**
+ * The sum of the hashes of all parts of a state. Parts are added and removed in any order, without
+ * the others.
+ */
 export class StateHashSum {
   #low = 0;
   #high = 0;

@@ -1,6 +1,6 @@
 /**
- * What the applied commands have left in the state besides data: the newer features that they used, and a user's compaction.
- * Snapshots contain these marks, and each is a part of the state's hash.
+ * What the applied commands have left in the state besides data: the newer features that they used,
+ * and a user's compaction. Snapshots contain these marks, and each is a part of the state's hash.
  */
 
 import { asRevision, type Revision } from '../../base/brand.ts';
@@ -37,7 +37,8 @@ export class StateMarks {
 
   /** Marks the features that a command uses. `data` is its text in the log. */
   noteFeatures(command: KvCommand, data: string): void {
-    if (this.#userCompactedBelow === null && needsTransactionFeature(command)) this.setCompactedBelow(asRevision(0));
+    if (this.#userCompactedBelow === null && needsTransactionFeature(command))
+      this.setCompactedBelow(asRevision(0));
     if (!this.#usesEtcd && needsEtcdFeature(command)) {
       this.#usesEtcd = true;
       this.#sum.add(hashEtcdMarker());
@@ -49,7 +50,8 @@ export class StateMarks {
   }
 
   setCompactedBelow(revision: Revision): void {
-    if (this.#userCompactedBelow !== null) this.#sum.remove(hashTransactionMarker(this.#userCompactedBelow));
+    if (this.#userCompactedBelow !== null)
+      this.#sum.remove(hashTransactionMarker(this.#userCompactedBelow));
     this.#userCompactedBelow = revision;
     this.#sum.add(hashTransactionMarker(revision));
   }

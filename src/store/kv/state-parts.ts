@@ -1,8 +1,16 @@
-import type { KvCommandRefusalReason, KvCommandReply, StoredKeyValue, TransactionOperationResult } from './commands.ts';
+import type {
+  KvCommandRefusalReason,
+  KvCommandReply,
+  StoredKeyValue,
+  TransactionOperationResult,
+} from './commands.ts';
 import { bytesOf, isBinary, type StoredValue } from './memory/value-bytes.ts';
 import { StateHasher, type StateHashSum } from './state-hash.ts';
 
-/** First input of the hash of each part of the store's state, so that parts of different kinds never have equal input. */
+/**
+ * First input of the hash of each part of the store's state, so that parts of different kinds never
+ * have equal input.
+ */
 const KIND = {
   key: 1,
   session: 2,
@@ -40,7 +48,10 @@ const REFUSAL: Readonly<Record<KvCommandRefusalReason, number>> = {
   'key-not-found': 9,
 };
 
-/** The hasher that all functions for parts of the state share and return. Its hash is valid only until the next call. */
+/**
+ * The hasher that all functions for parts of the state share and return. Its hash is valid only
+ * until the next call.
+ */
 const hash = new StateHasher();
 
 export function hashKeyValue(kv: StoredKeyValue): StateHasher {
@@ -77,14 +88,25 @@ export interface HashedKeyMetadata {
   readonly lease: number;
 }
 
-/** Hashes a key whose value is given as bytes: `facts.valueBytes` bytes at offset `valueAt` in `view`. */
-export function hashKeyWithPackedValue(key: string, view: DataView, valueAt: number, meta: HashedKeyMetadata): StateHasher {
+/**
+ * Hashes a key whose value is given as bytes: `facts.valueBytes` bytes at offset `valueAt` in
+ * `view`.
+ */
+export function hashKeyWithPackedValue(
+  key: string,
+  view: DataView,
+  valueAt: number,
+  meta: HashedKeyMetadata,
+): StateHasher {
   begin(KIND.key);
   hash.text(key);
   return valuePart(view, valueAt, meta);
 }
 
-/** Like `hashKeyWithPackedValue`, but the key is also given as bytes: `keyBytes` bytes at offset `keyAt` in `keys`. */
+/**
+ * Like `hashKeyWithPackedValue`, but the key is also given as bytes: `keyBytes` bytes at offset
+ * `keyAt` in `keys`.
+ */
 export function hashPackedKeyValue(
   keys: DataView,
   keyAt: number,
@@ -142,8 +164,9 @@ export function hashBinaryKeysMarker(): StateHasher {
 }
 
 /**
- * A further part for a key that is not UTF-8. The hash of a key takes all such bytes for the same character, and cannot change,
- * because backups contain it. Backups have neither this part nor the marker.
+ * A further part for a key that is not UTF-8. The hash of a key takes all such bytes for the same
+ * character, and cannot change, because backups contain it. Backups have neither this part nor the
+ * marker.
  */
 export function hashKeyBytes(key: string): StateHasher {
   begin(KIND.keyBytes);
@@ -158,7 +181,11 @@ export function hashLeaseAlias(id: number, alias: string): StateHasher {
   return hash;
 }
 
-export function hashSessionReply(session: number, sequence: number, reply: KvCommandReply): StateHasher {
+export function hashSessionReply(
+  session: number,
+  sequence: number,
+  reply: KvCommandReply,
+): StateHasher {
   begin(KIND.reply);
   hash.number(session);
   hash.number(sequence);

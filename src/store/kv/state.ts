@@ -1,15 +1,21 @@
 /**
- * The data of the store, and how a revision changes it. Each change of a key also updates its lease, the history and the hash.
+ * The data of the store, and how a revision changes it. Each change of a key also updates its
+ * lease, the history and the hash.
  *
- * `KvMachine` decides what a command does. It changes one key with `put` or `delete`, and several with `beginRevision`. Such a
- * revision stays unfinished until `continueRevision` has changed all its keys, which may take several turns
- * (docs/decisions/0020-large-revisions.md). No key may be read or written before that.
+ * `KvMachine` decides what a command does. It changes one key with `put` or `delete`, and several
+ * with `beginRevision`. Such a revision stays unfinished until `continueRevision` has changed all
+ * its keys, which may take several turns (docs/decisions/0020-large-revisions.md). No key may be
+ * read or written before that.
  */
 
 import { assert } from '../../base/assert.ts';
 import { asRevision, type Revision } from '../../base/brand.ts';
 import { countKeyChangeUtf16Units } from './change.ts';
-import type { EtcdTransactionCommand, KvCommandRefusalReason, TransactionCommand } from './commands.ts';
+import type {
+  EtcdTransactionCommand,
+  KvCommandRefusalReason,
+  TransactionCommand,
+} from './commands.ts';
 import { type KeyChange, type KeyChangeOrigin, KvHistory } from './history.ts';
 import type { EndedLease, LeaseTable } from './lease-table.ts';
 import type { KvMachineParts } from './machine-parts.ts';
@@ -19,7 +25,11 @@ import type { SessionTable } from './session-table.ts';
 import type { StateHashSum } from './state-hash.ts';
 import { StateMarks } from './state-marks.ts';
 import { hashKeyBytes, hashWithRevision } from './state-parts.ts';
-import { type EvaluatedTransaction, evaluateTransaction, type TransactionWrite } from './transaction.ts';
+import {
+  type EvaluatedTransaction,
+  evaluateTransaction,
+  type TransactionWrite,
+} from './transaction.ts';
 import type { VersionedKeyStore } from './versions.ts';
 
 /** A revision whose reply is decided, but whose keys are not all changed yet. */
@@ -31,7 +41,10 @@ interface UnfinishedRevision {
   readonly origin: KeyChangeOrigin;
   /** Ranges that contain all deleted keys. */
   readonly deletes: readonly KeyRangeBounds[];
-  /** The changes so far. It is emptied if the history has no room for them, so that the deleted values do not fill the heap. */
+  /**
+   * The changes so far. It is emptied if the history has no room for them, so that the deleted
+   * values do not fill the heap.
+   */
   readonly changes: KeyChange[];
   doneKeys: number;
   doneUnits: number;
@@ -97,11 +110,19 @@ export class KvState {
   }
 
   /** Works out what a transaction would do, and changes nothing. */
-  evaluate(command: TransactionCommand | EtcdTransactionCommand): EvaluatedTransaction | KvCommandRefusalReason {
-    return evaluateTransaction({ versions: this.versions, leases: this.leases, next: this.nextRevision }, command);
+  evaluate(
+    command: TransactionCommand | EtcdTransactionCommand,
+  ): EvaluatedTransaction | KvCommandRefusalReason {
+    return evaluateTransaction(
+      { versions: this.versions, leases: this.leases, next: this.nextRevision },
+      command,
+    );
   }
 
-  /** Returns the revision that the store will have after these keys are changed, and the list that collects their changes. */
+  /**
+   * Returns the revision that the store will have after these keys are changed, and the list that
+   * collects their changes.
+   */
   beginRevision(
     keys: readonly string[],
     writes: UnfinishedRevision['writes'],
@@ -113,7 +134,10 @@ export class KvState {
     return { revision: this.nextRevision, changes: this.#unfinished.changes };
   }
 
-  /** Changes up to `maxKeys` more keys of the unfinished revision, if there is one. The last key adds it to the history. */
+  /**
+   * Changes up to `maxKeys` more keys of the unfinished revision, if there is one. The last key
+   * adds it to the history.
+   */
   continueRevision(maxKeys: number): void {
     const unfinished = this.#unfinished;
     if (unfinished === null) return;
@@ -121,7 +145,10 @@ export class KvState {
     this.versions.inBulk(() => {
       for (const key of keys.slice(doneKeys, doneKeys + maxKeys)) {
         const write = writes.get(key) ?? null;
-        const change = write === null ? this.#delete(key, origin) : this.#put(key, write.value, origin, write.lease);
+        const change =
+          write === null
+            ? this.#delete(key, origin)
+            : this.#put(key, write.value, origin, write.lease);
         assert(change !== null, 'a revision deletes only keys that exist');
         unfinished.doneKeys += 1;
         unfinished.doneUnits += countKeyChangeUtf16Units(change);
@@ -164,26 +191,52 @@ export class KvState {
     return hashWithRevision(this.#sum, this.#revision);
   }
 
-  /** Writes a key. This is a change even if the value stays the same. The key is detached from its previous lease. */
+  /**
+   * Writes a key. This is a change even if the value stays the same. The key is detached from its
+   * previous lease.
+   */
   #put(key: string, value: StoredValue, origin: KeyChangeOrigin, lease = 0): KeyChange {
     const revision = this.nextRevision;
     const { kv, previous } = this.versions.put(key, value, revision, lease);
     if (previous?.lease !== undefined) this.leases.detach(previous.lease, kv.key);
     if (lease !== 0) this.leases.attach(lease, kv.key);
     if (previous !== null)
-      return { type: 'put', revision, origin, kv, previous: this.#history.shared(previous), deletedAt: null };
+      return {
+        type: 'put',
+        revision,
+        origin,
+        kv,
+        previous: this.#history.shared(previous),
+        deletedAt: null,
+      };
     if (this.#isBinary(key)) this.#sum.add(hashKeyBytes(key));
-    return { type: 'put', revision, origin, kv, previous, deletedAt: this.#history.deletionOf(key) };
+    return {
+      type: 'put',
+      revision,
+      origin,
+      kv,
+      previous,
+      deletedAt: this.#history.deletionOf(key),
+    };
   }
 
-  /** Deletes a key from the store, and detaches it from its lease. Returns null if the key does not exist. */
+  /**
+   * Deletes a key from the store, and detaches it from its lease. Returns null if the key does not
+   * exist.
+   */
   #delete(key: string, origin: KeyChangeOrigin): KeyChange | null {
     const revision = this.nextRevision;
     const previous = this.versions.delete(key, revision);
     if (previous === null) return null;
     if (this.#isBinary(key)) this.#sum.remove(hashKeyBytes(key));
     if (previous.lease !== undefined) this.leases.detach(previous.lease, previous.key);
-    return { type: 'delete', revision, origin, key: previous.key, previous: this.#history.shared(previous) };
+    return {
+      type: 'delete',
+      revision,
+      origin,
+      key: previous.key,
+      previous: this.#history.shared(previous),
+    };
   }
 
   /** Adds the command's key changes to the history as the next revision. */

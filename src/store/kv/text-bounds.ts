@@ -1,10 +1,17 @@
 /**
- * Rounds the bounds of ranges up to text. Many ranges of text keys have a binary bound, such as the end of the prefix `¿`. In a
- * store without binary keys, the rounded range has the same keys, and older releases can read its command.
+ * Rounds the bounds of ranges up to text. Many ranges of text keys have a binary bound, such as the
+ * end of the prefix `¿`. In a store without binary keys, the rounded range has the same keys, and
+ * older releases can read its command.
  */
 import { isEscapedByteAt } from '../../base/byte-text.ts';
 import { bisect } from '../../base/numbers.ts';
-import type { EtcdComparison, EtcdOperation, EtcdStep, EtcdTransaction, KvCommand } from './commands.ts';
+import type {
+  EtcdComparison,
+  EtcdOperation,
+  EtcdStep,
+  EtcdTransaction,
+  KvCommand,
+} from './commands.ts';
 import { compareKeys, prefixRangeEnd, smallestKeyAfter } from './key-order.ts';
 import { type KeyRangeBounds, resolveKeyRange } from './range.ts';
 
@@ -33,30 +40,45 @@ function characterAt(rank: number): string {
 
 export function roundRange(range: KeyRangeBounds): KeyRangeBounds {
   const start = leastTextFrom(range.start);
-  return start === null ? NO_KEYS : { start, end: range.end === null ? null : leastTextFrom(range.end) };
+  return start === null
+    ? NO_KEYS
+    : { start, end: range.end === null ? null : leastTextFrom(range.end) };
 }
 
 /** Keys that cannot be written as a range, such as that of a put, stay as they are. */
 export function withTextBounds(command: KvCommand): KvCommand {
   if (command.type === 'etcd-transaction') return { ...command, ...roundTransaction(command) };
   if (command.type !== 'transaction') return command;
-  return { ...command, success: command.success.map(roundOperation), failure: command.failure.map(roundOperation) };
+  return {
+    ...command,
+    success: command.success.map(roundOperation),
+    failure: command.failure.map(roundOperation),
+  };
 }
 
 function roundTransaction({ compares, success, failure }: EtcdTransaction): EtcdTransaction {
   const round = (step: EtcdStep): EtcdStep =>
     step.type === 'nested' ? { ...step, ...roundTransaction(step) } : roundOperation(step);
-  return { compares: compares.map(roundComparison), success: success.map(round), failure: failure.map(round) };
+  return {
+    compares: compares.map(roundComparison),
+    success: success.map(round),
+    failure: failure.map(round),
+  };
 }
 
 function roundComparison(comparison: EtcdComparison): EtcdComparison {
   const { key, end = smallestKeyAfter(key) } = comparison;
   const range = roundRange({ start: key, end });
-  return range.start === key && range.end === end ? comparison : { ...comparison, key: range.start, end: range.end };
+  return range.start === key && range.end === end
+    ? comparison
+    : { ...comparison, key: range.start, end: range.end };
 }
 
 function roundOperation<Operation extends EtcdOperation>(operation: Operation): Operation {
   if (operation.type === 'put') return operation;
   if (operation.type === 'delete') return { ...operation, ...roundRange(operation) };
-  return { ...operation, query: { ...operation.query, ...roundRange(resolveKeyRange(operation.query)), prefix: null } };
+  return {
+    ...operation,
+    query: { ...operation.query, ...roundRange(resolveKeyRange(operation.query)), prefix: null },
+  };
 }

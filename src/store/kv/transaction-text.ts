@@ -1,6 +1,6 @@
 /**
- * Encodes a transaction as text for a log entry, and decodes it. The text follows the fields of the client session.
- * Each number and each sign ends with a space.
+ * Encodes a transaction as text for a log entry, and decodes it. The text follows the fields of the
+ * client session. Each number and each sign ends with a space.
  *
  *     <comparison count> <success count> <failure count> <comparison>...<operation>...<operation>...
  *
@@ -18,7 +18,11 @@
  *                  S <sort by: k n c m v> <least created> <most created> <least modified> <most modified> <range>
  *                  T <transaction>
  */
-import { type CommandFields, createFlatKeyString, encodeKvCommandValueField } from './command-fields.ts';
+import {
+  type CommandFields,
+  createFlatKeyString,
+  encodeKvCommandValueField,
+} from './command-fields.ts';
 import type {
   EtcdComparison,
   EtcdStep,
@@ -68,14 +72,20 @@ const FLAGS = REVERSE | KEYS_ONLY | COUNT_ONLY;
 
 export function encodeTransactionBody({ compares, success, failure }: EtcdTransaction): string {
   const counts = `${compares.length} ${success.length} ${failure.length} `;
-  return counts + compares.map(comparisonText).join('') + success.map(stepText).join('') + failure.map(stepText).join('');
+  return (
+    counts +
+    compares.map(comparisonText).join('') +
+    success.map(stepText).join('') +
+    failure.map(stepText).join('')
+  );
 }
 
 function comparisonText(comparison: EtcdComparison): string {
   const { key, end, result, target } = comparison;
   const range = end === undefined ? '' : `R ${end?.length ?? '-'} ${end ?? ''}`;
   const sign = target === 'public-lease' ? 'L' : signOf(TARGETS, target);
-  const value = target === 'value' ? encodeKvCommandValueField(comparison.operand) : `${comparison.operand} `;
+  const value =
+    target === 'value' ? encodeKvCommandValueField(comparison.operand) : `${comparison.operand} `;
   return `${range}${sign} ${signOf(RESULTS, result)} ${key.length} ${key}${value}`;
 }
 
@@ -86,8 +96,12 @@ function stepText(step: EtcdStep): string {
     return `S ${signOf(ORDERS, sortBy)} ${created.join(' ')} ${modified.join(' ')} ${operationText(step)}`;
   }
   if (step.type !== 'put') return operationText(step);
-  const flags = (step.keepsValue === true ? KEEPS_VALUE : 0) | (step.keepsLease === true ? KEEPS_LEASE : 0);
-  return (flags === 0 && step.publicLease === undefined ? '' : `P ${flags} ${step.publicLease ?? 0} `) + operationText(step);
+  const flags =
+    (step.keepsValue === true ? KEEPS_VALUE : 0) | (step.keepsLease === true ? KEEPS_LEASE : 0);
+  return (
+    (flags === 0 && step.publicLease === undefined ? '' : `P ${flags} ${step.publicLease ?? 0} `) +
+    operationText(step)
+  );
 }
 
 function operationText(operation: TransactionOperation): string {
@@ -98,7 +112,8 @@ function operationText(operation: TransactionOperation): string {
       return `d ${operation.start.length} ${operation.end?.length ?? '-'} ${operation.start}${operation.end ?? ''}`;
     case 'range': {
       const { start, end, prefix, limit, reverse, keysOnly, countOnly } = operation.query;
-      const flags = (reverse ? REVERSE : 0) | (keysOnly ? KEYS_ONLY : 0) | (countOnly ? COUNT_ONLY : 0);
+      const flags =
+        (reverse ? REVERSE : 0) | (keysOnly ? KEYS_ONLY : 0) | (countOnly ? COUNT_ONLY : 0);
       const lengths = `${start.length} ${end?.length ?? '-'} ${prefix?.length ?? '-'}`;
       return `r ${limit} ${flags} ${lengths} ${start}${end ?? ''}${prefix ?? ''}`;
     }
@@ -110,8 +125,14 @@ function signOf<Meaning>(signs: ReadonlyMap<string, Meaning>, wanted: Meaning): 
   throw new RangeError(`there is no operator for ${wanted}`);
 }
 
-/** Decodes a transaction from the text of a log entry. Returns null for text that `encodeTransactionBody` does not write. */
-export function decodeTransactionBody(fields: CommandFields, request: SessionRequestId | null): TransactionCommand | null {
+/**
+ * Decodes a transaction from the text of a log entry. Returns null for text that
+ * `encodeTransactionBody` does not write.
+ */
+export function decodeTransactionBody(
+  fields: CommandFields,
+  request: SessionRequestId | null,
+): TransactionCommand | null {
   const counts = [fields.number(), fields.number(), fields.number()];
   const compares = readAll(fields, counts[0] ?? 0, readComparison);
   const success = readAll(fields, counts[1] ?? 0, readOperation);
@@ -124,7 +145,9 @@ export function decodeEtcdTransactionBody(
   request: SessionRequestId | null,
 ): EtcdTransactionCommand | null {
   const transaction = readEtcdTransaction(fields, 0);
-  return transaction !== null && fields.isComplete ? { type: 'etcd-transaction', ...transaction, request } : null;
+  return transaction !== null && fields.isComplete
+    ? { type: 'etcd-transaction', ...transaction, request }
+    : null;
 }
 
 function readEtcdTransaction(fields: CommandFields, depth: number): EtcdTransaction | null {
@@ -133,13 +156,15 @@ function readEtcdTransaction(fields: CommandFields, depth: number): EtcdTransact
   const compares = readAll(fields, counts[0], readEtcdComparison);
   const success = readAll(fields, counts[1], () => readStep(fields, depth));
   const failure = readAll(fields, counts[2], () => readStep(fields, depth));
-  const isComplete = compares.length === counts[0] && success.length === counts[1] && failure.length === counts[2];
+  const isComplete =
+    compares.length === counts[0] && success.length === counts[1] && failure.length === counts[2];
   return isComplete ? { compares, success, failure } : null;
 }
 
 function readEtcdComparison(fields: CommandFields): EtcdComparison | null {
   const endLength = fields.skips('R ') ? fields.numberOrDash() : undefined;
-  const range = endLength === undefined ? {} : { end: endLength === null ? null : fields.take(endLength) };
+  const range =
+    endLength === undefined ? {} : { end: endLength === null ? null : fields.take(endLength) };
   const comparison = fields.skips('L ') ? readLeaseComparison(fields) : readComparison(fields);
   return comparison && Object.assign(comparison, range);
 }
@@ -147,7 +172,9 @@ function readEtcdComparison(fields: CommandFields): EtcdComparison | null {
 function readLeaseComparison(fields: CommandFields): EtcdComparison | null {
   const result = fields.oneOf(RESULTS);
   const key = fields.key(fields.number());
-  return result === null || key === null ? null : { key, result, target: 'public-lease', operand: fields.int64() };
+  return result === null || key === null
+    ? null
+    : { key, result, target: 'public-lease', operand: fields.int64() };
 }
 
 function readStep(fields: CommandFields, depth: number): EtcdStep | null {
@@ -160,7 +187,9 @@ function readStep(fields: CommandFields, depth: number): EtcdStep | null {
     const created = [fields.number(), fields.number()] as const;
     const modified = [fields.number(), fields.number()] as const;
     const range = readOperation(fields);
-    return sortBy !== null && range?.type === 'range' ? { ...range, selection: { sortBy, created, modified } } : null;
+    return sortBy !== null && range?.type === 'range'
+      ? { ...range, selection: { sortBy, created, modified } }
+      : null;
   }
   if (!fields.skips('P ')) return readOperation(fields);
   const flags = fields.flags(KEEPS_VALUE | KEEPS_LEASE);
@@ -174,7 +203,11 @@ function readStep(fields: CommandFields, depth: number): EtcdStep | null {
   });
 }
 
-function readAll<Item>(fields: CommandFields, count: number, read: (fields: CommandFields) => Item | null): readonly Item[] {
+function readAll<Item>(
+  fields: CommandFields,
+  count: number,
+  read: (fields: CommandFields) => Item | null,
+): readonly Item[] {
   const items: Item[] = [];
   while (items.length < count) {
     const item = read(fields);
@@ -190,7 +223,9 @@ function readComparison(fields: CommandFields): TransactionKeyComparison | null 
   const key = fields.key(fields.number());
   if (target === null || result === null || key === null) return null;
   const comparison: TransactionKeyComparison =
-    target === 'value' ? { key, result, target, operand: fields.value() } : { key, result, target, operand: fields.number() };
+    target === 'value'
+      ? { key, result, target, operand: fields.value() }
+      : { key, result, target, operand: fields.number() };
   return fields.hasFailed ? null : comparison;
 }
 

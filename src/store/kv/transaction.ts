@@ -1,5 +1,6 @@
 /**
- * Computes what a transaction reads and changes without modifying the store, so that the transaction can be refused at any point.
+ * Computes what a transaction reads and changes without modifying the store, so that the
+ * transaction can be refused at any point.
  */
 
 import type { Revision } from '../../base/brand.ts';
@@ -34,23 +35,26 @@ import {
 import { isSelected, sortRows } from './row-selection.ts';
 import { createKeyValueAfterPut, type VersionedKeyStore } from './versions.ts';
 
-/** How many rows a transaction may read, and what each counts toward `LIMITS.transactionReadBytes`. */
+/**
+ * How many rows a transaction may read, and what each counts toward `LIMITS.transactionReadBytes`.
+ */
 interface ReadBudget {
   readonly rows: number;
   readonly bytesOf: (kv: StoredKeyValue) => number;
 }
 
 // Every release must refuse the same transactions, so these measures cannot change.
-const BUDGETS: Readonly<Record<(TransactionCommand | EtcdTransactionCommand)['type'], ReadBudget>> = {
-  transaction: {
-    rows: LIMITS.transactionRows,
-    bytesOf: (kv) => maxJsonKeyBytes(kv.key) + maxJsonValueBytes(kv.value),
-  },
-  'etcd-transaction': {
-    rows: LIMITS.etcdTransactionRows,
-    bytesOf: (kv) => byteTextLength(kv.key) + bytesOf(kv.value).length,
-  },
-};
+const BUDGETS: Readonly<Record<(TransactionCommand | EtcdTransactionCommand)['type'], ReadBudget>> =
+  {
+    transaction: {
+      rows: LIMITS.transactionRows,
+      bytesOf: (kv) => maxJsonKeyBytes(kv.key) + maxJsonValueBytes(kv.value),
+    },
+    'etcd-transaction': {
+      rows: LIMITS.etcdTransactionRows,
+      bytesOf: (kv) => byteTextLength(kv.key) + bytesOf(kv.value).length,
+    },
+  };
 
 export interface StoreStateBeforeTransaction {
   readonly versions: VersionedKeyStore;
@@ -77,17 +81,23 @@ export interface EvaluatedTransaction {
   readonly deletes: readonly KeyRangeBounds[];
 }
 
-/** Computes the results and changes without changing the store. Returns the reason if the transaction is refused. */
+/**
+ * Computes the results and changes without changing the store. Returns the reason if the
+ * transaction is refused.
+ */
 export function evaluateTransaction(
   state: StoreStateBeforeTransaction,
   command: TransactionCommand | EtcdTransactionCommand,
 ): EvaluatedTransaction | KvCommandRefusalReason {
-  const maxChanges = 'isUnbounded' in command ? Number.POSITIVE_INFINITY : LIMITS.changesPerRevision;
+  const maxChanges =
+    'isUnbounded' in command ? Number.POSITIVE_INFINITY : LIMITS.changesPerRevision;
   const evaluation = new TransactionEvaluation(state, BUDGETS[command.type], maxChanges);
   const operations = evaluation.choose(command);
   if (operations === null) return 'reads-too-large';
-  // Both branches are checked, so that a refusal does not depend on the store's content. etcd's API does so before it proposes.
-  const checked = command.type === 'transaction' ? [command.success, command.failure] : [operations];
+  // Both branches are checked, so that a refusal does not depend on the store's content. etcd's API
+  // does so before it proposes.
+  const checked =
+    command.type === 'transaction' ? [command.success, command.failure] : [operations];
   if (checked.some(changesKeyTwice)) return 'duplicate-key';
   const results: TransactionOperationResult[] = [];
   for (const operation of operations) {
@@ -97,10 +107,20 @@ export function evaluateTransaction(
   }
   const [succeeded = true, ...nested] = evaluation.outcomes;
   const deletes = operations.filter((operation) => operation.type === 'delete');
-  return { succeeded, nested, results, deletes, changed: evaluation.changed, writes: evaluation.writes };
+  return {
+    succeeded,
+    nested,
+    results,
+    deletes,
+    changed: evaluation.changed,
+    writes: evaluation.writes,
+  };
 }
 
-/** True if two puts have the same key, or a delete includes the key of a put. Two deletes may overlap. */
+/**
+ * True if two puts have the same key, or a delete includes the key of a put. Two deletes may
+ * overlap.
+ */
 function changesKeyTwice(operations: readonly EtcdOperation[]): boolean {
   const puts = operations.filter((operation) => operation.type === 'put');
   const deletes = operations.filter((operation) => operation.type === 'delete');
@@ -108,7 +128,11 @@ function changesKeyTwice(operations: readonly EtcdOperation[]): boolean {
   return deletes.some((range) => puts.some(({ key }) => isInRange(key, range)));
 }
 
-function holds(comparison: EtcdComparison, kv: StoredKeyValue | null, leases: ReadonlyLeaseTable): boolean {
+function holds(
+  comparison: EtcdComparison,
+  kv: StoredKeyValue | null,
+  leases: ReadonlyLeaseTable,
+): boolean {
   const order = orderOf(comparison, kv, leases);
   if (order === null) return false;
   switch (comparison.result) {
@@ -123,8 +147,15 @@ function holds(comparison: EtcdComparison, kv: StoredKeyValue | null, leases: Re
   }
 }
 
-/** Compares the key's value or number with the operand. Null for the value of a key that does not exist. */
-function orderOf(comparison: EtcdComparison, kv: StoredKeyValue | null, leases: ReadonlyLeaseTable): number | null {
+/**
+ * Compares the key's value or number with the operand. Null for the value of a key that does not
+ * exist.
+ */
+function orderOf(
+  comparison: EtcdComparison,
+  kv: StoredKeyValue | null,
+  leases: ReadonlyLeaseTable,
+): number | null {
   switch (comparison.target) {
     case 'value':
       return kv === null ? null : compareValues(kv.value, comparison.operand);
@@ -145,10 +176,17 @@ function compareValues(a: StoredValue, b: StoredValue): number {
   return a === b ? 0 : Buffer.compare(bytesOf(a), bytesOf(b));
 }
 
-function select(rows: readonly StoredKeyValue[], selection: RowSelection, { reverse, limit, keysOnly }: RangeQuery) {
+function select(
+  rows: readonly StoredKeyValue[],
+  selection: RowSelection,
+  { reverse, limit, keysOnly }: RangeQuery,
+) {
   const selected = rows.filter((kv) => isSelected(kv, selection));
   const kvs = sortRows(selected, selection, reverse).slice(0, limit === 0 ? undefined : limit);
-  return { kvs: keysOnly ? kvs.map((kv) => ({ ...kv, value: '' })) : kvs, more: kvs.length < selected.length };
+  return {
+    kvs: keysOnly ? kvs.map((kv) => ({ ...kv, value: '' })) : kvs,
+    more: kvs.length < selected.length,
+  };
 }
 
 class TransactionEvaluation {
@@ -158,11 +196,17 @@ class TransactionEvaluation {
   readonly #maxChanges: number;
   /** Number of keys that the transaction attaches to each lease. */
   readonly #attached = new Map<number, number>();
-  /** The puts since the last read. Only a read needs their versions and ranks, which cost searches of the store. */
+  /**
+   * The puts since the last read. Only a read needs their versions and ranks, which cost searches
+   * of the store.
+   */
   readonly #unread: TransactionWrite[] = [];
   /** The versions that the puts before the last read have written. */
   readonly #written: StoredKeyValue[] = [];
-  /** The store's keys that the transaction has not changed. Operations visit only these, however much their ranges overlap. */
+  /**
+   * The store's keys that the transaction has not changed. Operations visit only these, however
+   * much their ranges overlap.
+   */
   #unchanged: readonly RankSpan[];
   /** Whether the comparisons held: of the transaction, then of each nested one that runs. */
   readonly outcomes: boolean[] = [];
@@ -187,7 +231,9 @@ class TransactionEvaluation {
   #choose({ compares, success, failure }: EtcdTransaction): readonly EtcdOperation[] {
     const succeeded = compares.every((comparison) => this.#holds(comparison));
     this.outcomes.push(succeeded);
-    return (succeeded ? success : failure).flatMap((step) => (step.type === 'nested' ? this.#choose(step) : step));
+    return (succeeded ? success : failure).flatMap((step) =>
+      step.type === 'nested' ? this.#choose(step) : step,
+    );
   }
 
   #holds(comparison: EtcdComparison): boolean {
@@ -199,7 +245,9 @@ class TransactionEvaluation {
     if (from === to) return holds(comparison, null, leases);
     this.#rowsLeft -= to - from;
     if (this.#rowsLeft < 0) return false;
-    return versions.slice(from, to, to - from, { reverse: false, keysOnly }).every((kv) => holds(comparison, kv, leases));
+    return versions
+      .slice(from, to, to - from, { reverse: false, keysOnly })
+      .every((kv) => holds(comparison, kv, leases));
   }
 
   run(operation: EtcdOperation): TransactionOperationResult | KvCommandRefusalReason {
@@ -214,7 +262,8 @@ class TransactionEvaluation {
     const before = keepsValue || keepsLease ? this.#state.versions.get(key, !keepsValue) : null;
     if (before === null && (keepsValue || keepsLease)) return 'key-not-found';
     // No lease has the number 0.
-    const named = publicLease === undefined ? put.lease : (this.#state.leases.find(publicLease) ?? 0);
+    const named =
+      publicLease === undefined ? put.lease : (this.#state.leases.find(publicLease) ?? 0);
     const lease = keepsLease ? (before?.lease ?? null) : named;
     if (lease !== null) {
       const held = leases.get(lease);
@@ -223,7 +272,11 @@ class TransactionEvaluation {
       if (held.keys.size + attached > LIMITS.changesPerRevision) return 'too-many-changes';
       this.#attached.set(lease, attached);
     }
-    const write = { key, value: keepsValue && before !== null ? before.value : put.value, lease: lease ?? 0 };
+    const write = {
+      key,
+      value: keepsValue && before !== null ? before.value : put.value,
+      lease: lease ?? 0,
+    };
     this.changed.push(key);
     this.writes.set(key, write);
     this.#unread.push(write);
@@ -245,8 +298,14 @@ class TransactionEvaluation {
     return { type: 'delete', deleted: this.changed.length - before };
   }
 
-  /** Reads the whole range or refuses: after a partial result, a delete could remove keys that the client has not read. */
-  #range(query: RangeQuery, selection?: RowSelection): TransactionOperationResult | KvCommandRefusalReason {
+  /**
+   * Reads the whole range or refuses: after a partial result, a delete could remove keys that the
+   * client has not read.
+   */
+  #range(
+    query: RangeQuery,
+    selection?: RowSelection,
+  ): TransactionOperationResult | KvCommandRefusalReason {
     const { versions, next } = this.#state;
     const list = versions.newest;
     for (const { key, value, lease } of this.#unread.splice(0)) {
@@ -260,13 +319,20 @@ class TransactionEvaluation {
     const scan =
       selection === undefined
         ? query
-        : { ...query, limit: 0, reverse: false, keysOnly: query.keysOnly && selection.sortBy !== 'value' };
+        : {
+            ...query,
+            limit: 0,
+            reverse: false,
+            keysOnly: query.keysOnly && selection.sortBy !== 'value',
+          };
     const wanted = maxRangeRows(count, scan, { rows: count });
     this.#rowsLeft -= wanted;
     if (this.#rowsLeft < 0) return 'reads-too-large';
     const rows = this.#read(spans, written, wanted, scan);
     const { kvs, more } =
-      selection === undefined ? { kvs: rows, more: !query.countOnly && wanted < count } : select(rows, selection, query);
+      selection === undefined
+        ? { kvs: rows, more: !query.countOnly && wanted < count }
+        : select(rows, selection, query);
     for (const kv of kvs) {
       this.#bytesLeft -= this.#budget.bytesOf(kv);
       if (this.#bytesLeft < 0) return 'reads-too-large';
@@ -282,11 +348,14 @@ class TransactionEvaluation {
   ): readonly StoredKeyValue[] {
     const rows: StoredKeyValue[] = [];
     for (const [from, to] of query.reverse ? spans.toReversed() : spans) {
-      if (rows.length < wanted) rows.push(...this.#state.versions.slice(from, to, wanted - rows.length, query));
+      if (rows.length < wanted)
+        rows.push(...this.#state.versions.slice(from, to, wanted - rows.length, query));
     }
     if (written.length === 0) return rows;
     rows.push(...written.map((kv) => (query.keysOnly ? { ...kv, value: '' } : kv)));
-    return rows.sort((a, b) => (query.reverse ? -1 : 1) * compareKeys(a.key, b.key)).slice(0, wanted);
+    return rows
+      .sort((a, b) => (query.reverse ? -1 : 1) * compareKeys(a.key, b.key))
+      .slice(0, wanted);
   }
 
   #unchangedIn([start, end]: RankSpan): readonly RankSpan[] {
@@ -296,6 +365,9 @@ class TransactionEvaluation {
   }
 
   #exclude([from, to]: RankSpan): void {
-    this.#unchanged = [...this.#unchangedIn([0, from]), ...this.#unchangedIn([to, Number.POSITIVE_INFINITY])];
+    this.#unchanged = [
+      ...this.#unchangedIn([0, from]),
+      ...this.#unchangedIn([to, Number.POSITIVE_INFINITY]),
+    ];
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Stores the keys with their versions. One skip list has the newest version of each key. A version that a write
- * replaces or deletes is dropped, unless a reader has pinned a revision at which it is visible. Then it moves to a
- * second list, which is empty without pins. So a pin costs memory only for the keys that are written while it exists,
- * and does not slow down reads of the newest state.
+ * Stores the keys with their versions. One skip list has the newest version of each key. A version
+ * that a write replaces or deletes is dropped, unless a reader has pinned a revision at which it is
+ * visible. Then it moves to a second list, which is empty without pins. So a pin costs memory only
+ * for the keys that are written while it exists, and does not slow down reads of the newest state.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -33,7 +33,10 @@ interface PastVersion {
   readonly until: Revision;
 }
 
-/** Keeps the versions of one revision for a reader. `lapsed`: the pin was cancelled, because too much was written. */
+/**
+ * Keeps the versions of one revision for a reader. `lapsed`: the pin was cancelled, because too
+ * much was written.
+ */
 export interface RevisionPin {
   readonly revision: Revision;
   readonly lapsed: boolean;
@@ -42,11 +45,17 @@ interface HeldPin {
   readonly revision: Revision;
   readonly lasting: boolean;
   lapsed: boolean;
-  /** The pin's reader has finished with all keys before this one, so their old versions are not kept for it. */
+  /**
+   * The pin's reader has finished with all keys before this one, so their old versions are not kept
+   * for it.
+   */
   from: string;
 }
 
-/** A scan at an older revision pauses after skipping this many keys, which takes one or two milliseconds. */
+/**
+ * A scan at an older revision pauses after skipping this many keys, which takes one or two
+ * milliseconds.
+ */
 const MAX_PASSED = 1_024;
 
 /** Returned by a scan that has skipped MAX_PASSED keys. The next call continues at `from`. */
@@ -87,23 +96,33 @@ export function createKeyValueAfterPut(
 export class VersionedKeyStore {
   readonly #values: PackedValues;
   readonly #newest: SkipList<StoredKeyValue>;
-  /** Cache from a key to its slot in the skip list, plus 1. A slot takes one memory access less than a position in the list. */
+  /**
+   * Cache from a key to its slot in the skip list, plus 1. A slot takes one memory access less than
+   * a position in the list.
+   */
   readonly #places = new PositionCache((place) => this.#newest.keyInSlot(place - 1));
   #past = new SkipList<PastVersion[]>(createSeededRandom(SEED));
   #pastVersions = 0;
   /** Pins of readers, which keep old key versions, in ascending order of revision. */
   #pins: HeldPin[] = [];
-  /** Key at which the removal of old versions that no reader needs continues; null if no removal is in progress. */
+  /**
+   * Key at which the removal of old versions that no reader needs continues; null if no removal is
+   * in progress.
+   */
   #sweepFrom: string | null = null;
   readonly #maxPastVersions: number;
   /** Total length of all keys in the store, in UTF-16 units. */
   #keyUnits = 0;
 
   /**
-   * Creates an empty store. It adds the hashes of all keys to `sum`, the hash of the store's state, and keeps it up to date. If
-   * readers need more than `maxPastVersions` old versions, the oldest pin that is not `lasting` is cancelled.
+   * Creates an empty store. It adds the hashes of all keys to `sum`, the hash of the store's state,
+   * and keeps it up to date. If readers need more than `maxPastVersions` old versions, the oldest
+   * pin that is not `lasting` is cancelled.
    */
-  constructor(maxPastVersions: number = LIMITS.pinnedVersions, sum: StateHashSum = new StateHashSum()) {
+  constructor(
+    maxPastVersions: number = LIMITS.pinnedVersions,
+    sum: StateHashSum = new StateHashSum(),
+  ) {
     this.#values = new PackedValues(sum);
     this.#newest = new SkipList<StoredKeyValue>(createSeededRandom(SEED), null, this.#values);
     this.#maxPastVersions = maxPastVersions;
@@ -123,7 +142,10 @@ export class VersionedKeyStore {
     const list = this.#newest;
     const at = (rank: number): { readonly key: string; readonly valueBytes: number } => {
       const place = list.placeOf(rank);
-      return { key: list.keyAt(place), valueBytes: this.#values.record(list.slotAt(place)).valueBytes };
+      return {
+        key: list.keyAt(place),
+        valueBytes: this.#values.record(list.slotAt(place)).valueBytes,
+      };
     };
     return { size: list.size, rank: (key) => list.rank(key), at };
   }
@@ -152,13 +174,20 @@ export class VersionedKeyStore {
     const list = this.#newest;
     const rows: StoredKeyValue[] = [];
     let place = list.placeOf(reverse ? to - 1 : from);
-    for (; rows.length < Math.min(limit, to - from); place = reverse ? list.previous(place) : list.next(place)) {
+    for (
+      ;
+      rows.length < Math.min(limit, to - from);
+      place = reverse ? list.previous(place) : list.next(place)
+    ) {
       rows.push(this.#values.get(list.slotAt(place), list.keyAt(place), keysOnly));
     }
     return rows;
   }
 
-  /** Sorts keys of the store. Neighbours share long prefixes, which are slow to compare, so their order is read from the list. */
+  /**
+   * Sorts keys of the store. Neighbours share long prefixes, which are slow to compare, so their
+   * order is read from the list.
+   */
   inOrder(keys: ReadonlySet<string>): string[] {
     const list = this.#newest;
     const [any = ''] = keys;
@@ -168,10 +197,17 @@ export class VersionedKeyStore {
     return sorted.length === keys.size ? sorted : sortKeys(keys);
   }
 
-  /** Lists those of `keys` that a walk along the list meets. It gives up once most of the keys on its way are others. */
+  /**
+   * Lists those of `keys` that a walk along the list meets. It gives up once most of the keys on
+   * its way are others.
+   */
   #collect(keys: ReadonlySet<string>, from: number, step: (place: number) => number): string[] {
     const found: string[] = [];
-    for (let place = from, steps = 0; place !== 0 && steps < 2 * found.length + SPARE_STEPS; steps += 1) {
+    for (
+      let place = from, steps = 0;
+      place !== 0 && steps < 2 * found.length + SPARE_STEPS;
+      steps += 1
+    ) {
       const key = this.#newest.keyAt(place);
       if (keys.has(key)) found.push(key);
       place = step(place);
@@ -183,7 +219,11 @@ export class VersionedKeyStore {
   countNewer(at: Revision, rank: number, limit: number, reverse: boolean): number {
     const list = this.#newest;
     let count = 0;
-    for (let place = list.placeOf(rank); count < limit && this.#values.createRevision(list.slotAt(place)) > at; count += 1) {
+    for (
+      let place = list.placeOf(rank);
+      count < limit && this.#values.createRevision(list.slotAt(place)) > at;
+      count += 1
+    ) {
       place = reverse ? list.previous(place) : list.next(place);
     }
     return count;
@@ -193,13 +233,20 @@ export class VersionedKeyStore {
   writtenSince(revision: number, from: number, to: number): string[] {
     const list = this.#newest;
     const keys: string[] = [];
-    for (let rank = from, place = list.placeOf(from); rank < to; rank += 1, place = list.next(place)) {
+    for (
+      let rank = from, place = list.placeOf(from);
+      rank < to;
+      rank += 1, place = list.next(place)
+    ) {
       if (this.#values.modRevision(list.slotAt(place)) >= revision) keys.push(list.keyAt(place));
     }
     return keys;
   }
 
-  /** Writes a key; returns its new and its previous version. `at` is the revision of the change; `lease` 0 means none. */
+  /**
+   * Writes a key; returns its new and its previous version. `at` is the revision of the change;
+   * `lease` 0 means none.
+   */
   put(
     key: string,
     value: StoredValue,
@@ -233,7 +280,9 @@ export class VersionedKeyStore {
     return { kv, previous };
   }
 
-  /** Adds a key from a chunk of a snapshot to the store. Keys must be restored in ascending order. */
+  /**
+   * Adds a key from a chunk of a snapshot to the store. Keys must be restored in ascending order.
+   */
   restore(key: string, record: SnapshotKeyRecord, chunk: OffHeapMemoryPage): void {
     const slot = this.#newest.appendSlot(key);
     this.#keyUnits += key.length;
@@ -246,7 +295,10 @@ export class VersionedKeyStore {
     this.#places.settle(this.#newest.size);
   }
 
-  /** Deletes a key and returns its last version; null if it does not exist. `at` is the revision of the deletion. */
+  /**
+   * Deletes a key and returns its last version; null if it does not exist. `at` is the revision of
+   * the deletion.
+   */
   delete(key: string, at: Revision): StoredKeyValue | null {
     const before = this.#newest.delete(key);
     if (before === null) return null;
@@ -260,16 +312,25 @@ export class VersionedKeyStore {
     return this.#values.inBulk(change);
   }
 
-  /** Keeps the state at `now`, the newest revision, until `unpin`. A `lasting` pin is never cancelled. */
+  /**
+   * Keeps the state at `now`, the newest revision, until `unpin`. A `lasting` pin is never
+   * cancelled.
+   */
   pin(now: Revision, lasting = false): RevisionPin {
     const newest = this.#pins.at(-1);
-    assert(newest === undefined || newest.revision <= now, 'revisions only grow', () => ({ pinned: newest, now }));
+    assert(newest === undefined || newest.revision <= now, 'revisions only grow', () => ({
+      pinned: newest,
+      now,
+    }));
     const pin: HeldPin = { revision: now, lasting, lapsed: false, from: '' };
     this.#pins.push(pin);
     return pin;
   }
 
-  /** Ends a reader's pin: the store may drop the old versions that only this pin needs. Ending a pin twice is harmless. */
+  /**
+   * Ends a reader's pin: the store may drop the old versions that only this pin needs. Ending a pin
+   * twice is harmless.
+   */
   unpin(pin: RevisionPin): void {
     const left = this.#pins.filter((each) => each !== pin);
     if (left.length === this.#pins.length) return;
@@ -283,7 +344,9 @@ export class VersionedKeyStore {
     this.#sweepFrom = null;
   }
 
-  /** Returns the key as it was at the revision of `pin`, which must neither have lapsed nor ended. */
+  /**
+   * Returns the key as it was at the revision of `pin`, which must neither have lapsed nor ended.
+   */
   getAt(key: string, pin: RevisionPin): StoredKeyValue | null {
     const kv = this.get(key);
     if (kv !== null && kv.modRevision <= pin.revision) return kv;
@@ -291,11 +354,14 @@ export class VersionedKeyStore {
   }
 
   /**
-   * Returns a function that iterates over the keys that existed at the revision of `pin`. Each call returns the first
-   * key at or after `from`, or null if there is none before `end`. `from` must not decrease between calls. After skipping
-   * many keys that are newer than the pin, a call returns the key to continue from, so that the event loop is not blocked.
+   * Returns a function that iterates over the keys that existed at the revision of `pin`. Each call
+   * returns the first key at or after `from`, or null if there is none before `end`. `from` must
+   * not decrease between calls. After skipping many keys that are newer than the pin, a call
+   * returns the key to continue from, so that the event loop is not blocked.
    */
-  walkAt(pin: RevisionPin): (from: string, end: string | null) => StoredKeyValue | PausedKeyScan | null {
+  walkAt(
+    pin: RevisionPin,
+  ): (from: string, end: string | null) => StoredKeyValue | PausedKeyScan | null {
     return this.#walk(
       pin,
       (slot, key) => this.#values.get(slot, key),
@@ -304,12 +370,18 @@ export class VersionedKeyStore {
   }
 
   /**
-   * Like `walkAt`, but returns the values as bytes, which are valid until the next change of the store.
-   * The pin serves only this iteration: old versions of keys before `from` are dropped.
+   * Like `walkAt`, but returns the values as bytes, which are valid until the next change of the
+   * store. The pin serves only this iteration: old versions of keys before `from` are dropped.
    */
-  packedWalkAt(pin: RevisionPin): (from: string, end: string | null) => PackedKeyValue | PausedKeyScan | null {
+  packedWalkAt(
+    pin: RevisionPin,
+  ): (from: string, end: string | null) => PackedKeyValue | PausedKeyScan | null {
     const held = this.#pins.find((each) => each === pin);
-    const next = this.#walk(pin, (slot, key) => ({ key, ...this.#values.record(slot) }), packKeyValue);
+    const next = this.#walk(
+      pin,
+      (slot, key) => ({ key, ...this.#values.record(slot) }),
+      packKeyValue,
+    );
     return (from, end) => {
       if (held !== undefined) held.from = from;
       return next(from, end);
@@ -331,7 +403,8 @@ export class VersionedKeyStore {
         const key = minBound(newest.key, past.key);
         if (key === null || (end !== null && compareKeys(key, end) >= 0)) return null;
         const slot = newest.key === key ? newest.slot : null;
-        if (slot !== null && this.#values.modRevision(slot) <= pin.revision) return ofNewest(slot, key);
+        if (slot !== null && this.#values.modRevision(slot) <= pin.revision)
+          return ofNewest(slot, key);
         const former = past.key === key ? versionAt(past.payload, pin.revision) : null;
         if (former !== null) return ofPast(former);
         from = smallestKeyAfter(key);
@@ -361,8 +434,8 @@ export class VersionedKeyStore {
     if (versions === null) this.#past.set(kv.key, [{ kv, until }]);
     else versions.push({ kv, until });
     this.#pastVersions += 1;
-    // While old key versions are being removed, no reader's pin is cancelled, because the removal frees memory faster than writes
-    // use it.
+    // While old key versions are being removed, no reader's pin is cancelled, because the removal
+    // frees memory faster than writes use it.
     if (this.#pastVersions <= this.#maxPastVersions || this.#sweepFrom !== null) return;
     const oldest = this.#pins.find(({ lasting }) => !lasting);
     if (oldest === undefined) return;
@@ -370,7 +443,9 @@ export class VersionedKeyStore {
     this.unpin(oldest);
   }
 
-  /** Whether the version is visible at a pinned revision whose reader has not yet passed the key. */
+  /**
+   * Whether the version is visible at a pinned revision whose reader has not yet passed the key.
+   */
   #isWanted({ key, modRevision }: StoredKeyValue): boolean {
     for (let at = this.#pins.length - 1; at >= 0; at -= 1) {
       const pin = this.#pins[at];
@@ -380,7 +455,10 @@ export class VersionedKeyStore {
     return false;
   }
 
-  /** Drops old key versions that no reader needs, a few keys at a time, so that ending a pin never blocks the event loop. */
+  /**
+   * Drops old key versions that no reader needs, a few keys at a time, so that ending a pin never
+   * blocks the event loop.
+   */
   #sweep(): void {
     if (this.#sweepFrom === null) return;
     for (let i = 0; i < SWEEP_STEP; i += 1) {
@@ -408,7 +486,9 @@ function versionAt(versions: readonly PastVersion[] | null, at: Revision): Store
   return versions?.find(({ kv, until }) => kv.modRevision <= at && at < until)?.kv ?? null;
 }
 
-/** Finds keys in ascending order without a new search for each, as long as the list does not change. */
+/**
+ * Finds keys in ascending order without a new search for each, as long as the list does not change.
+ */
 class Walker<T extends object> {
   readonly #list: SkipList<T>;
   #place = 0;
@@ -423,7 +503,8 @@ class Walker<T extends object> {
       this.#place = this.#list.seek(from);
       this.#edits = this.#list.edits;
     }
-    while (this.#place !== 0 && compareKeys(this.#list.keyAt(this.#place), from) < 0) this.#place = this.#list.next(this.#place);
+    while (this.#place !== 0 && compareKeys(this.#list.keyAt(this.#place), from) < 0)
+      this.#place = this.#list.next(this.#place);
   }
 
   get key(): string | null {

@@ -5,7 +5,10 @@ import { classifyConnectFailure } from './connect-problem.ts';
 /** While an address keeps failing in the same way, it is probed again after this long. */
 const REPEAT_MS = 10_000;
 
-/** Either end may give up first on a stalled handshake. These failures then alternate, so an answer stays until the next one. */
+/**
+ * Either end may give up first on a stalled handshake. These failures then alternate, so an answer
+ * stays until the next one.
+ */
 const isGivenUp = (failure: string): boolean => /no answer within|ECONNRESET/.test(failure);
 
 interface Probe {
@@ -17,8 +20,9 @@ interface Probe {
 }
 
 /**
- * Remembers what answers at the addresses of the nodes to which connections fail. The owner calls `noteFailure` after each failed
- * attempt, which may start a probe. An answer holds only for the failure that led to it.
+ * Remembers what answers at the addresses of the nodes to which connections fail. The owner calls
+ * `noteFailure` after each failed attempt, which may start a probe. An answer holds only for the
+ * failure that led to it.
  */
 export class AddressProbes {
   readonly #onAnswer: (node: NodeId) => void;
@@ -31,11 +35,26 @@ export class AddressProbes {
 
   noteFailure(node: NodeId, url: string, failure: string): void {
     const { signal } = this.#stopped;
-    if (signal.aborted || ['not-listening', 'no-such-host'].includes(classifyConnectFailure(failure))) return;
+    if (
+      signal.aborted ||
+      ['not-listening', 'no-such-host'].includes(classifyConnectFailure(failure))
+    )
+      return;
     const known = this.#probes.get(node);
-    if (known?.running || (known?.failure === failure && performance.now() - known.startedAt < REPEAT_MS)) return;
-    const isSame = known !== undefined && (known.failure === failure || [known.failure, failure].every(isGivenUp));
-    const probe: Probe = { failure, startedAt: performance.now(), running: null, answer: isSame ? known.answer : undefined };
+    if (
+      known?.running ||
+      (known?.failure === failure && performance.now() - known.startedAt < REPEAT_MS)
+    )
+      return;
+    const isSame =
+      known !== undefined &&
+      (known.failure === failure || [known.failure, failure].every(isGivenUp));
+    const probe: Probe = {
+      failure,
+      startedAt: performance.now(),
+      running: null,
+      answer: isSame ? known.answer : undefined,
+    };
     this.#probes.set(node, probe);
     probe.running = import('./probe-address.ts')
       .then(({ probeAddress }) => probeAddress(url, signal))
@@ -54,7 +73,11 @@ export class AddressProbes {
 
   /** Resolves when the running probes have ended, as far as they are for a failure that matches. */
   async settle(matches: (failure: string) => boolean = () => true): Promise<void> {
-    await Promise.all([...this.#probes.values()].filter(({ failure }) => matches(failure)).map(({ running }) => running));
+    await Promise.all(
+      [...this.#probes.values()]
+        .filter(({ failure }) => matches(failure))
+        .map(({ running }) => running),
+    );
   }
 
   stop(): void {

@@ -1,4 +1,7 @@
-/** Counts what clients hold on a node, such as connections, against a limit. Refusals go to the log and to the status. */
+/**
+ * Counts what clients hold on a node, such as connections, against a limit. Refusals go to the log
+ * and to the status.
+ */
 import type { Clock } from '../../base/clock.ts';
 import type { RpcError } from '../../base/errors.ts';
 import { OverloadCounter } from '../../base/overload-counter.ts';

@@ -1,4 +1,7 @@
-/** Describes why a connection failed, with a hint for the user, and verifies the certificates of nodes. */
+/**
+ * Describes why a connection failed, with a hint for the user, and verifies the certificates of
+ * nodes.
+ */
 import type { PeerCertificate } from 'node:tls';
 import type { NodeId } from '../../base/brand.ts';
 import { errorMessageOf, isError, systemErrorCodeOf } from '../../base/cluster-error.ts';
@@ -21,18 +24,30 @@ const UNKNOWN_AUTHORITY: ReadonlySet<string> = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
   'CERT_SIGNATURE_FAILURE',
 ]);
-/** Matches OpenSSL's error messages for a server that does not respond with TLS, such as one that listens for plain HTTP. */
+/**
+ * Matches OpenSSL's error messages for a server that does not respond with TLS, such as one that
+ * listens for plain HTTP.
+ */
 const NO_TLS = /wrong version number|packet length too long|unknown protocol/i;
-const ABRUPT_END: ReadonlySet<string> = new Set(['ECONNRESET', 'EPIPE', 'HPE_INVALID_CONSTANT', 'HPE_INVALID_VERSION']);
+const ABRUPT_END: ReadonlySet<string> = new Set([
+  'ECONNRESET',
+  'EPIPE',
+  'HPE_INVALID_CONSTANT',
+  'HPE_INVALID_VERSION',
+]);
 
-/** Describes why a connection to `url` failed. `error` is from the system, from TLS or from the HTTP parser. */
+/**
+ * Describes why a connection to `url` failed. `error` is from the system, from TLS or from the HTTP
+ * parser.
+ */
 export function describeConnectError(url: string, error: unknown): string {
   if (!isError(error)) return String(error);
   const code = systemErrorCodeOf(error) ?? '';
   const isSecure = url.startsWith('wss:');
   if (UNKNOWN_AUTHORITY.has(code))
     return `its certificate is from an authority that is not trusted here (${code}); use the CA certificate of the cluster`;
-  if (isSecure && NO_TLS.test(error.message)) return 'it does not speak TLS: write ws:// instead of wss://';
+  if (isSecure && NO_TLS.test(error.message))
+    return 'it does not speak TLS: write ws:// instead of wss://';
   if (ABRUPT_END.has(code)) {
     const hint = isSecure
       ? 'if it speaks no TLS, write ws:// instead of wss://'
@@ -44,8 +59,12 @@ export function describeConnectError(url: string, error: unknown): string {
   return words === undefined ? code || error.message : `${words} (${code})`;
 }
 
-/** Drops the hint of `describeConnectError` about TLS, which does not apply to an address that the cluster itself uses. */
-export const withoutTlsHint = (failure: string): string => failure.replace(/: if it speaks (?:no )?TLS.*$/, '');
+/**
+ * Drops the hint of `describeConnectError` about TLS, which does not apply to an address that the
+ * cluster itself uses.
+ */
+export const withoutTlsHint = (failure: string): string =>
+  failure.replace(/: if it speaks (?:no )?TLS.*$/, '');
 
 const CAUSES = {
   'not-listening': /\bECONNREFUSED\b/,
@@ -60,7 +79,10 @@ export type ConnectFailureCause = keyof typeof CAUSES | 'other';
 
 /** Finds the cause in the description of a failed connection, by the error code that it quotes. */
 export function classifyConnectFailure(text: string): ConnectFailureCause {
-  return (Object.keys(CAUSES) as (keyof typeof CAUSES)[]).find((cause) => CAUSES[cause].test(text)) ?? 'other';
+  return (
+    (Object.keys(CAUSES) as (keyof typeof CAUSES)[]).find((cause) => CAUSES[cause].test(text)) ??
+    'other'
+  );
 }
 
 const REPLACED = 'which a restore or a recovery has replaced';
@@ -68,24 +90,36 @@ const REPLACED = 'which a restore or a recovery has replaced';
 export const describeReplacedNode = (clusterId: string | undefined): string =>
   `it is halted in the old cluster ${clusterId}, ${REPLACED}`;
 
-export const isReplacedFailure = (failure: string | undefined): boolean => failure?.includes(REPLACED) === true;
+export const isReplacedFailure = (failure: string | undefined): boolean =>
+  failure?.includes(REPLACED) === true;
 
-const NO_RESPONSE = /does not answer|no answer|in time|no sign of life|timed? ?out|\bE(?:HOST|NET)UNREACH\b/i;
+const NO_RESPONSE =
+  /does not answer|no answer|in time|no sign of life|timed? ?out|\bE(?:HOST|NET)UNREACH\b/i;
 
-/** Whether a connection failed because nothing came back, as opposed to a response that ended it. */
+/**
+ * Whether a connection failed because nothing came back, as opposed to a response that ended it.
+ */
 export const isSilentFailure = (failure: string): boolean => NO_RESPONSE.test(failure);
 
 /** Describes why a call to the node at `url` failed, as a clause without the URL. */
 export function describeDialFailure(url: string, error: unknown): string {
-  const detail = (error instanceof RpcError ? error.data.detail : undefined) ?? errorMessageOf(error);
-  return detail.replace(`cannot reach ${url}: `, '').replace(`${url} `, '').replace(/\.$/, '').slice(0, MAX_FAILURE_LENGTH);
+  const detail =
+    (error instanceof RpcError ? error.data.detail : undefined) ?? errorMessageOf(error);
+  return detail
+    .replace(`cannot reach ${url}: `, '')
+    .replace(`${url} `, '')
+    .replace(/\.$/, '')
+    .slice(0, MAX_FAILURE_LENGTH);
 }
 
 /**
- * Returns a certificate check for a client that knows which node must answer. The cluster's certificate authority
- * vouches for the names of its nodes, so a certificate with the node's name need not contain the address.
+ * Returns a certificate check for a client that knows which node must answer. The cluster's
+ * certificate authority vouches for the names of its nodes, so a certificate with the node's name
+ * need not contain the address.
  */
-export function createCertificateVerifier(node: NodeId): (host: string, certificate: PeerCertificate) => Error | undefined {
+export function createCertificateVerifier(
+  node: NodeId,
+): (host: string, certificate: PeerCertificate) => Error | undefined {
   return (host, certificate) => {
     const names = (certificate.subjectaltname ?? '').split(', ');
     return names.includes(`DNS:${node}`)

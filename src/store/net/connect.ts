@@ -7,7 +7,11 @@ import { type Clock, realClock } from '../../base/clock.ts';
 import { type ErrorKind, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { escapeForTerminal } from '../../base/safe.ts';
-import { createCertificateVerifier, describeConnectError, describeReplacedNode } from './connect-problem.ts';
+import {
+  createCertificateVerifier,
+  describeConnectError,
+  describeReplacedNode,
+} from './connect-problem.ts';
 import { lookup } from './real-lookup.ts';
 import { NO_RELAY, parseRelayPath, RELAY_FAILED, RELAY_FAILURE_HEADER } from './relay-protocol.ts';
 import {
@@ -31,29 +35,42 @@ export interface WebSocketDialOptions {
   readonly url: string;
   readonly token: string;
   readonly headers?: Readonly<Record<string, string>>;
-  /** PEM texts for a `wss:` URL: the certificate authority to trust, and the certificate and key that a peer presents. */
+  /**
+   * PEM texts for a `wss:` URL: the certificate authority to trust, and the certificate and key
+   * that a peer presents.
+   */
   readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string } | null;
   /** Id of the node that must answer. Its certificate may name this id instead of the address. */
   readonly node?: NodeId;
-  /** Timeout in milliseconds for opening the connection, from the DNS lookup to the WebSocket upgrade. */
+  /**
+   * Timeout in milliseconds for opening the connection, from the DNS lookup to the WebSocket
+   * upgrade.
+   */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
   /** Called with the node's reason if it refuses with HTTP 403, before the promise rejects. */
   readonly onRefused?: (reason: string, headers: IncomingHttpHeaders) => void;
 }
 
-/** How a program reaches nodes: `dialWebSocket` in real time, or the sockets and the clock of a simulated machine. */
+/**
+ * How a program reaches nodes: `dialWebSocket` in real time, or the sockets and the clock of a
+ * simulated machine.
+ */
 export interface DialHost {
   readonly clock: Clock;
-  readonly dial: <Taken>(options: WebSocketDialOptions, take: (socket: FrameSocket) => Taken) => Promise<Taken>;
+  readonly dial: <Taken>(
+    options: WebSocketDialOptions,
+    take: (socket: FrameSocket) => Taken,
+  ) => Promise<Taken>;
 }
 
 export const REAL_DIAL_HOST: DialHost = { clock: realClock, dial: dialWebSocket };
 
 /**
- * Opens a connection to a node. The RpcSocket listens before the first frame can arrive. Rejects with an RpcError:
- * UNAUTHENTICATED or FORBIDDEN if the node refused, OVERLOADED if it accepts no more connections, NO_QUORUM if it cannot be
- * reached. No request was sent, so the failure is always definite.
+ * Opens a connection to a node. The RpcSocket listens before the first frame can arrive. Rejects
+ * with an RpcError: UNAUTHENTICATED or FORBIDDEN if the node refused, OVERLOADED if it accepts no
+ * more connections, NO_QUORUM if it cannot be reached. No request was sent, so the failure is
+ * always definite.
  */
 export function connectRpcSocket(
   options: WebSocketDialOptions,
@@ -63,8 +80,14 @@ export function connectRpcSocket(
   return dial(options, (socket) => new RpcSocket(socket, { role: 'server', clock, ...rpc }));
 }
 
-/** Opens a WebSocket to a node and passes it to `take` before any frame is read. Resolves with the result of `take`. */
-export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socket: WebSocket) => Taken): Promise<Taken> {
+/**
+ * Opens a WebSocket to a node and passes it to `take` before any frame is read. Resolves with the
+ * result of `take`.
+ */
+export function dialWebSocket<Taken>(
+  options: WebSocketDialOptions,
+  take: (socket: WebSocket) => Taken,
+): Promise<Taken> {
   const { url, tls, node, timeoutMs = LIMITS.handshakeMs, signal, onRefused } = options;
   return new Promise((resolve, reject) => {
     let socket: WebSocket;
@@ -94,7 +117,9 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
       signal?.removeEventListener('abort', abort);
     };
     signal?.addEventListener('abort', abort, { once: true });
-    socket.once('upgrade', (response) => rememberConnectionFeatures(socket, response.socket, response.headers));
+    socket.once('upgrade', (response) =>
+      rememberConnectionFeatures(socket, response.socket, response.headers),
+    );
     let status = 0;
     socket.once('unexpected-response', (request, response) => {
       status = response.statusCode ?? 0;
@@ -102,7 +127,11 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
         request.destroy();
         settled();
         const limit = response.headers[LIMIT_HEADER]?.toString();
-        reject(relayError(url, response) ?? replacedError(url, response.headers) ?? refusalError(url, status, limit, reason));
+        reject(
+          relayError(url, response) ??
+            replacedError(url, response.headers) ??
+            refusalError(url, status, limit, reason),
+        );
       };
       if (status !== FORBIDDEN) end();
       else if (onRefused !== undefined)
@@ -116,9 +145,13 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
     });
     socket.on('error', (error) => {
       settled();
-      // If the error comes after the connection has opened, this has no effect: the promise is already resolved, and the socket's
-      // new owner listens for errors.
-      reject(status === 0 ? unreachableNode(url, describeConnectError(url, error)) : refusalError(url, status));
+      // If the error comes after the connection has opened, this has no effect: the promise is
+      // already resolved, and the socket's new owner listens for errors.
+      reject(
+        status === 0
+          ? unreachableNode(url, describeConnectError(url, error))
+          : refusalError(url, status),
+      );
     });
     socket.once('open', () => {
       settled();
@@ -127,11 +160,17 @@ export function dialWebSocket<Taken>(options: WebSocketDialOptions, take: (socke
   });
 }
 
-export function handshakeHeadersOf({ headers, token }: WebSocketDialOptions): Readonly<Record<string, string>> {
+export function handshakeHeadersOf({
+  headers,
+  token,
+}: WebSocketDialOptions): Readonly<Record<string, string>> {
   return { ...CLIENT_FEATURE_HEADERS, ...headers, Authorization: `Bearer ${token.trim()}` };
 }
 
-/** Reads the first line of a node's refusal. If the response never ends, the timeout of the handshake ends the connection. */
+/**
+ * Reads the first line of a node's refusal. If the response never ends, the timeout of the
+ * handshake ends the connection.
+ */
 function readReason(response: IncomingMessage, done: (reason: string) => void): void {
   let text = '';
   response.setEncoding('utf8');
@@ -145,7 +184,10 @@ export function unreachableNode(url: string, problem: string): RpcError {
   return new RpcError('NO_QUORUM', { detail: `cannot reach ${url}: ${problem}` });
 }
 
-/** The error for a handshake that a node was asked to relay, and could not; null for any other refusal. */
+/**
+ * The error for a handshake that a node was asked to relay, and could not; null for any other
+ * refusal.
+ */
 export function relayError(
   url: string,
   { headers, statusCode }: Pick<IncomingMessage, 'headers' | 'statusCode'>,
@@ -153,14 +195,25 @@ export function relayError(
   if (parseRelayPath(/\/members\/[^/]*$/.exec(url)?.[0]) === null) return null;
   const failure = headers[RELAY_FAILURE_HEADER]?.toString().slice(0, MAX_REASON_LENGTH);
   if (failure !== undefined)
-    return new RpcError('NO_QUORUM', { detail: `cannot reach ${url}: ${failure}`, reason: RELAY_FAILED });
-  return statusCode === NOT_FOUND ? new RpcError('NO_QUORUM', { detail: `${url} is not relayed`, reason: NO_RELAY }) : null;
+    return new RpcError('NO_QUORUM', {
+      detail: `cannot reach ${url}: ${failure}`,
+      reason: RELAY_FAILED,
+    });
+  return statusCode === NOT_FOUND
+    ? new RpcError('NO_QUORUM', { detail: `${url} is not relayed`, reason: NO_RELAY })
+    : null;
 }
 
-/** The error for a handshake that a node of a replaced cluster has refused; null for any other refusal. */
+/**
+ * The error for a handshake that a node of a replaced cluster has refused; null for any other
+ * refusal.
+ */
 export function replacedError(url: string, headers: IncomingHttpHeaders): RpcError | null {
   if (headers[REPLACED_HEADER] === undefined) return null;
-  return unreachableNode(url, describeReplacedNode(headers[CLUSTER_HEADER]?.toString().slice(0, MAX_REASON_LENGTH)));
+  return unreachableNode(
+    url,
+    describeReplacedNode(headers[CLUSTER_HEADER]?.toString().slice(0, MAX_REASON_LENGTH)),
+  );
 }
 
 const KIND_BY_STATUS: ReadonlyMap<number, ErrorKind> = new Map([
@@ -174,7 +227,12 @@ const REASON_BY_STATUS: ReadonlyMap<number, string> = new Map([
   [503, 'it cannot accept more connections'],
 ]);
 
-export function refusalError(url: string, status: number, limit?: string, givenReason?: string): RpcError {
+export function refusalError(
+  url: string,
+  status: number,
+  limit?: string,
+  givenReason?: string,
+): RpcError {
   const kind = KIND_BY_STATUS.get(status) ?? 'NO_QUORUM';
   const reason = limit?.slice(0, MAX_REASON_LENGTH) ?? givenReason ?? REASON_BY_STATUS.get(status);
   const detail = `${url} refused the connection (HTTP ${status})${reason === undefined ? '' : `: ${reason}`}`;

@@ -1,7 +1,8 @@
 /**
- * Shares a node's file descriptors among the connections of both ports. A socket is pending until it logs in. Pending sockets
- * may use all places that clients leave free, and a few of their own. When these run out, the oldest one is closed, so sockets
- * that never log in cannot keep others out. Admins have places beyond the limit, and members are never refused.
+ * Shares a node's file descriptors among the connections of both ports. A socket is pending until
+ * it logs in. Pending sockets may use all places that clients leave free, and a few of their own.
+ * When these run out, the oldest one is closed, so sockets that never log in cannot keep others
+ * out. Admins have places beyond the limit, and members are never refused.
  */
 import type { Duplex } from 'node:stream';
 import { realClock } from '../../base/clock.ts';
@@ -21,7 +22,11 @@ export class ConnectionTable {
   readonly #counted = new Set<Duplex>();
 
   constructor(
-    limit: ClientLimit = new ClientLimit('connections', { limit: LIMITS.minConnections, source: 'memory' }, realClock),
+    limit: ClientLimit = new ClientLimit(
+      'connections',
+      { limit: LIMITS.minConnections, source: 'memory' },
+      realClock,
+    ),
     pendingPlaces: number = LIMITS.pendingConnections,
     log: NetworkLogger = () => {},
   ) {
@@ -30,12 +35,22 @@ export class ConnectionTable {
     this.#log = log;
   }
 
-  /** The least time between the pings and background calls of an idle connection. It bounds their total rate. */
-  readonly pollMs = (): number => Math.min(this.limit.used * LIMITS.pollPerConnectionMs, LIMITS.maxPollMs);
+  /**
+   * The least time between the pings and background calls of an idle connection. It bounds their
+   * total rate.
+   */
+  readonly pollMs = (): number =>
+    Math.min(this.limit.used * LIMITS.pollPerConnectionMs, LIMITS.maxPollMs);
 
-  /** Adds a socket that was just accepted. It is closed unless it is admitted within `loginMs`, which begin again if `isInUse`. */
+  /**
+   * Adds a socket that was just accepted. It is closed unless it is admitted within `loginMs`,
+   * which begin again if `isInUse`.
+   */
   add(socket: Duplex, loginMs: number, isInUse?: () => boolean): void {
-    const timer: NodeJS.Timeout = setTimeout(() => (isInUse?.() ? timer.refresh() : socket.destroy()), loginMs);
+    const timer: NodeJS.Timeout = setTimeout(
+      () => (isInUse?.() ? timer.refresh() : socket.destroy()),
+      loginMs,
+    );
     this.#pending.set(socket, timer);
     socket.on('end', noteClientWork);
     socket.once('close', () => {
@@ -43,18 +58,23 @@ export class ConnectionTable {
       this.#removePending(socket);
       if (this.#counted.delete(socket)) this.limit.used -= 1;
     });
-    if (this.#pending.size <= this.#pendingPlaces + Math.max(0, this.limit.limit - this.limit.used)) return;
+    if (this.#pending.size <= this.#pendingPlaces + Math.max(0, this.limit.limit - this.limit.used))
+      return;
     const [oldest = socket] = this.#pending.keys();
     this.#removePending(oldest);
     oldest.destroy();
     this.#log('warn', 'too many connections have not logged in: the oldest one is closed');
   }
 
-  /** Gives a place to a socket that has logged in. Returns the error for the caller if there is none: the socket stays pending. */
+  /**
+   * Gives a place to a socket that has logged in. Returns the error for the caller if there is
+   * none: the socket stays pending.
+   */
   admit(socket: Duplex, role: AccessToken['role']): RpcError | null {
     if (!this.#pending.has(socket)) return null;
     if (role !== 'peer') {
-      if (this.limit.used >= this.limit.limit + (role === 'admin' ? LIMITS.adminConnections : 0)) return this.limit.refuse();
+      if (this.limit.used >= this.limit.limit + (role === 'admin' ? LIMITS.adminConnections : 0))
+        return this.limit.refuse();
       this.#counted.add(socket);
       this.limit.used += 1;
     }

@@ -13,7 +13,10 @@ import { DISK_HEADERS, type DiskClaim, decodeDiskClaim } from './peers/disk-mess
 import { decodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './peers/member-list-header.ts';
 import { CLUSTER_HEADER } from './rpc/connection-features.ts';
 
-/** An access token that a caller presents to a node. Its name says what it is for: "backup", "billing". */
+/**
+ * An access token that a caller presents to a node. Its name says what it is for: "backup",
+ * "billing".
+ */
 export interface AccessToken {
   readonly role: 'client' | 'admin' | 'peer';
   readonly token: string;
@@ -30,11 +33,16 @@ export interface ClientIdentity {
   readonly limits?: TokenLimits;
 }
 
-export type AuthenticatedCaller = ClientIdentity | { readonly role: 'peer'; readonly node: NodeId; readonly route: PeerRoute };
+export type AuthenticatedCaller =
+  | ClientIdentity
+  | { readonly role: 'peer'; readonly node: NodeId; readonly route: PeerRoute };
 
 /** The addresses and the disk in a peer's handshake. */
 export interface PeerRoute {
-  /** Where the peer is: first according to its node.json, then according to its log. Empty before release 0.3.0. */
+  /**
+   * Where the peer is: first according to its node.json, then according to its log. Empty before
+   * release 0.3.0.
+   */
   readonly urls: readonly string[];
   /** The URL at which the peer has reached this node. */
   readonly dialled: string;
@@ -54,16 +62,31 @@ export const PEER_HANDSHAKE_HEADERS = {
   urls: 'x-raftkv-urls',
 } as const;
 
-/** A follower sends its peer token in this header of the connection on which it forwards calls. That connection is never refused. */
+/**
+ * A follower sends its peer token in this header of the connection on which it forwards calls. That
+ * connection is never refused.
+ */
 export const FORWARDER_HEADER = 'x-raftkv-forwarder';
 
-/** In a peer's handshake and in its refusal: the restored or recovered cluster in which the sender runs. */
+/**
+ * In a peer's handshake and in its refusal: the restored or recovered cluster in which the sender
+ * runs.
+ */
 export const SUCCESSOR_HEADER = 'x-raftkv-successor';
 
-/** Names the kind of a peer's refusal, so that no program has to read its sentence. Releases up to 0.6.0 do not send it. */
+/**
+ * Names the kind of a peer's refusal, so that no program has to read its sentence. Releases up to
+ * 0.6.0 do not send it.
+ */
 export const REFUSAL_KIND_HEADER = 'x-raftkv-refusal';
 
-export type RefusalKind = AdmissionRefusal['kind'] | 'other-cluster' | 'other-member' | 'lease-reads' | 'certificate' | 'other';
+export type RefusalKind =
+  | AdmissionRefusal['kind']
+  | 'other-cluster'
+  | 'other-member'
+  | 'lease-reads'
+  | 'certificate'
+  | 'other';
 
 export interface PeerReportedMembers {
   readonly peer: NodeId;
@@ -71,13 +94,21 @@ export interface PeerReportedMembers {
 }
 
 /** What the checks read of an HTTP request. */
-export interface HandshakeRequest extends Pick<IncomingMessage, 'headers' | 'method' | 'rawHeaders' | 'url'> {
+export interface HandshakeRequest
+  extends Pick<IncomingMessage, 'headers' | 'method' | 'rawHeaders' | 'url'> {
   readonly socket: { readonly remoteAddress?: string | undefined };
 }
 
 export type HandshakeAuthResult =
-  | { readonly ok: true; readonly identity: AuthenticatedCaller; readonly reported?: PeerReportedMembers }
-  /** `hint` explains the refusal, but never tells an unauthenticated caller which value would be accepted. */
+  | {
+      readonly ok: true;
+      readonly identity: AuthenticatedCaller;
+      readonly reported?: PeerReportedMembers;
+    }
+  /**
+   * `hint` explains the refusal, but never tells an unauthenticated caller which value would be
+   * accepted.
+   */
   | {
       readonly ok: false;
       readonly status: number;
@@ -86,7 +117,10 @@ export type HandshakeAuthResult =
       readonly reported?: PeerReportedMembers;
       /** The caller is an authenticated peer with another cluster id. */
       readonly isOtherCluster?: boolean;
-      /** The caller has the peer token but does not claim to be a node. `member` and `sync` check their token this way. */
+      /**
+       * The caller has the peer token but does not claim to be a node. `member` and `sync` check
+       * their token this way.
+       */
       readonly isTokenCheck?: boolean;
     };
 
@@ -94,23 +128,36 @@ export interface HandshakeAuthConfig {
   readonly self: NodeId;
   readonly clusterId: string;
   readonly members: readonly NodeId[];
-  /** Returns this node's voter list, to compare with the one that a peer sends in its handshake. Absent: no comparison. */
+  /**
+   * Returns this node's voter list, to compare with the one that a peer sends in its handshake.
+   * Absent: no comparison.
+   */
   readonly memberList?: () => VoterList;
   readonly decidesAlone?: () => boolean;
   readonly tokens: readonly AccessToken[];
-  /** Names that the Host header may have besides the loopback ones, in lower case and without a port. */
+  /**
+   * Names that the Host header may have besides the loopback ones, in lower case and without a
+   * port.
+   */
   readonly hostNames: readonly string[];
-  /** Whether voters withhold their votes during a leader's lease. All members must agree, or a lease proves nothing. */
+  /**
+   * Whether voters withhold their votes during a leader's lease. All members must agree, or a lease
+   * proves nothing.
+   */
   readonly leases?: boolean;
   /** Whether peers must prove their node id by a certificate, besides the token. */
   readonly peerCertificates: boolean;
 }
 
-/** A client certificate with this organizational unit gives the role `admin` on the port for etcd's API. */
+/**
+ * A client certificate with this organizational unit gives the role `admin` on the port for etcd's
+ * API.
+ */
 export const ADMIN_CERTIFICATE_UNIT = 'raftkv-tui admin';
 
 const LOOPBACK_NAMES: readonly string[] = ['127.0.0.1', '[::1]', 'localhost'];
-const UNKNOWN_HOST = "unknown host name; add it to hostNames in this node's node.json, and restart the node";
+const UNKNOWN_HOST =
+  "unknown host name; add it to hostNames in this node's node.json, and restart the node";
 const PROBE_PATH = /^\/(?:livez|readyz|health)(?:\?|$)/;
 const MAX_HEADERS = 100;
 const VISIBLE = /^[!-~]{1,64}$/;
@@ -146,7 +193,10 @@ export class HandshakeAuthenticator {
     return this.#tokenOf(authorization)?.limits;
   }
 
-  /** Replaces the peers and host names that this node accepts in new handshakes. Open connections stay open. */
+  /**
+   * Replaces the peers and host names that this node accepts in new handshakes. Open connections
+   * stay open.
+   */
   replaceMembers(members: readonly NodeId[], hostNames: readonly string[]): void {
     this.#members = members;
     this.#hostNames = new Set([...LOOPBACK_NAMES, ...hostNames]);
@@ -156,12 +206,21 @@ export class HandshakeAuthenticator {
     const refusal = this.#checkMisuse(request);
     if (refusal !== null) return refusal;
     const token = this.#tokenOf(request.headers.authorization);
-    if (token === null) return refuse(401, 'send the token of this cluster as "Authorization: Bearer TOKEN"');
+    if (token === null)
+      return refuse(401, 'send the token of this cluster as "Authorization: Bearer TOKEN"');
     const { limits, role } = token;
     if (role === 'peer') return this.#checkPeer(request);
     const name = nameClient(token, request.headers[CLIENT_NAME_HEADER]);
     const life = request.headers[LIFE_HEADER];
-    return { ok: true, identity: { role, name, ...(limits && { limits }), ...(typeof life === 'string' && { life }) } };
+    return {
+      ok: true,
+      identity: {
+        role,
+        name,
+        ...(limits && { limits }),
+        ...(typeof life === 'string' && { life }),
+      },
+    };
   }
 
   /** Decides whether to answer a plain HTTP request. `role` is null without a valid token. */
@@ -174,23 +233,34 @@ export class HandshakeAuthenticator {
     const name = hostName(headers.host ?? '');
     // Load balancers probe without a Host header. A browser always sends one.
     const isBareProbe = headers.host === undefined && PROBE_PATH.test(url);
-    // Requests for plain HTTP pages may name this node by any IP address. Monitors do so, and unlike a name it cannot be
-    // redirected by DNS rebinding.
-    if (!isBareProbe && !this.#hostNames.has(name) && isIP(name.replace(/^\[|\]$/g, '')) === 0) return refuse(403, UNKNOWN_HOST);
-    if (isCrossOrigin(headers)) return refuse(403, 'requests from pages of another origin are not allowed');
+    // Requests for plain HTTP pages may name this node by any IP address. Monitors do so, and
+    // unlike a name it cannot be redirected by DNS rebinding.
+    if (!isBareProbe && !this.#hostNames.has(name) && isIP(name.replace(/^\[|\]$/g, '')) === 0)
+      return refuse(403, UNKNOWN_HOST);
+    if (isCrossOrigin(headers))
+      return refuse(403, 'requests from pages of another origin are not allowed');
     return { ok: true, role: this.roleOf(headers.authorization) };
   }
 
-  /** Rejects handshakes that no client of this store sends, such as those of web pages or of programs with a wrong port. */
+  /**
+   * Rejects handshakes that no client of this store sends, such as those of web pages or of
+   * programs with a wrong port.
+   */
   #checkMisuse({ headers, method, url, rawHeaders }: HandshakeRequest): HandshakeAuthResult | null {
     if (rawHeaders.length > 2 * MAX_HEADERS) return refuse(431, 'too many headers');
-    // Rejects requests that call this node by an unknown host name: an attacker can make a domain point to this machine (DNS
-    // rebinding).
+    // Rejects requests that call this node by an unknown host name: an attacker can make a domain
+    // point to this machine (DNS rebinding).
     if (!this.#hostNames.has(hostName(headers.host ?? ''))) return refuse(403, UNKNOWN_HOST);
-    // Rejects web pages of other origins: any page may open a WebSocket to this machine, and browsers send its origin.
-    if (!isOwnPage(headers)) return refuse(403, 'requests from pages of another origin are not allowed');
+    // Rejects web pages of other origins: any page may open a WebSocket to this machine, and
+    // browsers send its origin.
+    if (!isOwnPage(headers))
+      return refuse(403, 'requests from pages of another origin are not allowed');
     if (method !== 'GET') return refuse(405, 'a WebSocket handshake is a GET');
-    if (url !== '/') return refuse(404, 'the only path is "/", without a query; the token belongs in the Authorization header');
+    if (url !== '/')
+      return refuse(
+        404,
+        'the only path is "/", without a query; the token belongs in the Authorization header',
+      );
     if (headers['content-length'] !== undefined || headers['transfer-encoding'] !== undefined) {
       return refuse(400, 'a WebSocket handshake has no body');
     }
@@ -203,32 +273,57 @@ export class HandshakeAuthenticator {
     if (text === undefined) return null;
     const presented = digestOf(text);
     let found: AccessToken | null = null;
-    for (const { token, digest } of this.#digests) if (timingSafeEqual(digest, presented)) found = token;
+    for (const { token, digest } of this.#digests)
+      if (timingSafeEqual(digest, presented)) found = token;
     return found;
   }
 
   #checkPeer({ headers, socket }: HandshakeRequest): HandshakeAuthResult {
-    const { self, clusterId, leases = false, memberList, decidesAlone, peerCertificates } = this.#rules;
+    const {
+      self,
+      clusterId,
+      leases = false,
+      memberList,
+      decidesAlone,
+      peerCertificates,
+    } = this.#rules;
     const members = this.#members;
     const name = headers[PEER_HANDSHAKE_HEADERS.node] ?? headers[DISK_HEADERS.haltedNode];
     if (name === undefined && headers[PEER_HANDSHAKE_HEADERS.cluster] === undefined)
-      return { ...refuse(403, 'the peer token is only for nodes; use the client or admin token'), isTokenCheck: true };
+      return {
+        ...refuse(403, 'the peer token is only for nodes; use the client or admin token'),
+        isTokenCheck: true,
+      };
     const flaw = peerCertificates ? findCertificateFlaw(String(name), socket as TLSSocket) : null;
     if (headers[PEER_HANDSHAKE_HEADERS.cluster] !== clusterId)
-      return { ...refuse(403, 'a peer of another cluster'), kind: 'other-cluster', isOtherCluster: flaw === null };
+      return {
+        ...refuse(403, 'a peer of another cluster'),
+        kind: 'other-cluster',
+        isOtherCluster: flaw === null,
+      };
     if (headers[PEER_HANDSHAKE_HEADERS.target] !== self)
-      return { ...refuse(403, 'the connection is meant for a different node'), kind: 'other-member' };
+      return {
+        ...refuse(403, 'the connection is meant for a different node'),
+        kind: 'other-member',
+      };
     if ((headers[PEER_HANDSHAKE_HEADERS.leases] === 'on') !== leases)
       return { ...refuse(403, 'leaseReads must be the same at all members'), kind: 'lease-reads' };
-    if (typeof name !== 'string' || name === self || !VISIBLE.test(name)) return refuse(403, 'invalid peer name');
-    if (flaw !== null) return { ...refuse(403, `no certificate of that member: ${flaw}`), kind: 'certificate' };
+    if (typeof name !== 'string' || name === self || !VISIBLE.test(name))
+      return refuse(403, 'invalid peer name');
+    if (flaw !== null)
+      return { ...refuse(403, `no certificate of that member: ${flaw}`), kind: 'certificate' };
     const peer = asNodeId(name);
     const reported = { peer, list: decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]) };
     const scheme = peerCertificates ? 'wss://' : 'ws://';
     const urls = String(headers[PEER_HANDSHAKE_HEADERS.urls] ?? '')
       .split(' ', 2)
       .filter((url) => url.startsWith(scheme) && URL.canParse(url));
-    const own = { self, members, list: memberList?.() ?? null, decidesAlone: decidesAlone?.() ?? false };
+    const own = {
+      self,
+      members,
+      list: memberList?.() ?? null,
+      decidesAlone: decidesAlone?.() ?? false,
+    };
     const refusal = judgePeer(own, { ...reported, hasAddress: urls.length > 0 });
     if (refusal !== null) return { ...refuse(403, refusal.hint), kind: refusal.kind, reported };
     const route = {
@@ -250,24 +345,37 @@ function digestOf(token: string): Buffer {
   return hash('sha256', token, 'buffer');
 }
 
-/** True for a program, which sends no browser headers, and for a page that this host and port has served. */
+/**
+ * True for a program, which sends no browser headers, and for a page that this host and port has
+ * served.
+ */
 function isOwnPage(headers: IncomingHttpHeaders): boolean {
   const { host = '', origin } = headers;
-  if (origin === undefined) return !Object.keys(headers).some((name) => name.startsWith('sec-fetch-'));
+  if (origin === undefined)
+    return !Object.keys(headers).some((name) => name.startsWith('sec-fetch-'));
   return (
-    URL.canParse(origin) && URL.canParse(`http://${host}`) && new URL(origin).host === hostOf(new URL(origin).protocol, host)
+    URL.canParse(origin) &&
+    URL.canParse(`http://${host}`) &&
+    new URL(origin).host === hostOf(new URL(origin).protocol, host)
   );
 }
 
-/** Whether a browser asks for a page of another site. Requests of programs and from the address bar have no page. */
+/**
+ * Whether a browser asks for a page of another site. Requests of programs and from the address bar
+ * have no page.
+ */
 function isCrossOrigin(headers: IncomingHttpHeaders): boolean {
   const site = headers['sec-fetch-site'];
   return (
-    (site !== undefined && site !== 'same-origin' && site !== 'none') || (headers.origin !== undefined && !isOwnPage(headers))
+    (site !== undefined && site !== 'same-origin' && site !== 'none') ||
+    (headers.origin !== undefined && !isOwnPage(headers))
   );
 }
 
-/** Normalizes a Host header like `URL.host`, without the default port, to compare it with the page's origin. */
+/**
+ * Normalizes a Host header like `URL.host`, without the default port, to compare it with the page's
+ * origin.
+ */
 function hostOf(protocol: string, host: string): string {
   return new URL(`${protocol}//${host}`).host;
 }
@@ -277,11 +385,18 @@ function hostName(host: string): string {
   return host.toLowerCase().replace(/:\d*$/, '');
 }
 
-/** Null if the cluster's authority signed the certificate, and it has `name` as a DNS subject alternative name. */
+/**
+ * Null if the cluster's authority signed the certificate, and it has `name` as a DNS subject
+ * alternative name.
+ */
 function findCertificateFlaw(name: string, socket: TLSSocket): string | null {
   const { raw, subjectaltname = '' } = socket.getPeerCertificate() ?? {};
   if (socket.authorized === true)
-    return subjectaltname.split(', ').includes(`DNS:${name}`) ? null : `it lacks the name DNS:${name}`;
+    return subjectaltname.split(', ').includes(`DNS:${name}`)
+      ? null
+      : `it lacks the name DNS:${name}`;
   // OpenSSL's code itself would be taken for a verdict on the certificate of this node.
-  return raw === undefined ? 'none has arrived' : String(socket.authorizationError).toLowerCase().replaceAll('_', ' ');
+  return raw === undefined
+    ? 'none has arrived'
+    : String(socket.authorizationError).toLowerCase().replaceAll('_', ' ');
 }

@@ -8,8 +8,14 @@ export interface HttpPage {
   readonly body: string;
 }
 
-/** Returns the plain HTTP page of a node at `path`; null if there is none. `role` is null for a request without a valid token. */
-export type HttpPageHandler = (path: string, role: AuthenticatedCaller['role'] | null) => Promise<HttpPage | null>;
+/**
+ * Returns the plain HTTP page of a node at `path`; null if there is none. `role` is null for a
+ * request without a valid token.
+ */
+export type HttpPageHandler = (
+  path: string,
+  role: AuthenticatedCaller['role'] | null,
+) => Promise<HttpPage | null>;
 
 export const createTextHttpPage = (status: number, body: string): HttpPage => ({
   status,
@@ -22,8 +28,15 @@ export const createJsonHttpPage = (status: number, value: unknown): HttpPage => 
   body: `${JSON.stringify(value)}\n`,
 });
 
-/** Closes the connection too: monitors return only seconds later, and idle sockets count as unauthenticated. */
-export function sendHttpPage(response: ServerResponse, { status, contentType, body }: HttpPage, headers: object = {}): void {
+/**
+ * Closes the connection too: monitors return only seconds later, and idle sockets count as
+ * unauthenticated.
+ */
+export function sendHttpPage(
+  response: ServerResponse,
+  { status, contentType, body }: HttpPage,
+  headers: object = {},
+): void {
   response.writeHead(status, {
     Connection: 'close',
     'Cache-Control': 'no-store',

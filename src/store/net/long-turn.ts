@@ -1,11 +1,15 @@
 /**
- * Notices a long turn of the event loop while it lasts. Node serves all ready sockets before it runs a timer, and has no limit
- * on their number. When thousands of clients call or disconnect at once, one turn takes seconds, even if their calls only join
- * a queue. So the work for each client reports here, and what cannot wait for a timer runs in between.
+ * Notices a long turn of the event loop while it lasts. Node serves all ready sockets before it
+ * runs a timer, and has no limit on their number. When thousands of clients call or disconnect at
+ * once, one turn takes seconds, even if their calls only join a queue. So the work for each client
+ * reports here, and what cannot wait for a timer runs in between.
  */
 import { performance } from 'node:perf_hooks';
 
-/** Gets the time for which this turn has served clients. It runs in the middle of their work, so it must not change state. */
+/**
+ * Gets the time for which this turn has served clients. It runs in the middle of their work, so it
+ * must not change state.
+ */
 type Listener = (busyMs: number) => void;
 
 const listeners = new Set<Listener>();

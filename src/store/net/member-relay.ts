@@ -8,32 +8,50 @@ import { lookup } from './real-lookup.ts';
 import { RELAY_FAILURE_HEADER, RELAY_HEADER } from './relay-protocol.ts';
 import { LIMIT_HEADER } from './rpc/connection-features.ts';
 
-/** Shorter than a client's timeout for a connection, so that the client learns where the attempt has failed. */
+/**
+ * Shorter than a client's timeout for a connection, so that the client learns where the attempt has
+ * failed.
+ */
 const UPSTREAM_TIMEOUT_MS = 1_500;
-const PASSED_HEADERS = /^(?:authorization|connection|upgrade|retry-after|www-authenticate|sec-websocket-.*|x-raftkv-.*)$/;
+const PASSED_HEADERS =
+  /^(?:authorization|connection|upgrade|retry-after|www-authenticate|sec-websocket-.*|x-raftkv-.*)$/;
 
 export interface RelayRequest {
   readonly member: NodeId;
-  /** The member's address in this node's configuration. It never comes from the caller. Null if there is no such member. */
+  /**
+   * The member's address in this node's configuration. It never comes from the caller. Null if
+   * there is no such member.
+   */
   readonly url: string | null;
   readonly ca: string | null;
   readonly role: ClientIdentity['role'];
   readonly headers: IncomingHttpHeaders;
   readonly socket: Duplex;
   readonly head: Buffer;
-  readonly refuse: (status: number, hint: string, headers: Readonly<Record<string, string>>) => void;
+  readonly refuse: (
+    status: number,
+    hint: string,
+    headers: Readonly<Record<string, string>>,
+  ) => void;
 }
 
 /**
- * Connects a client that reaches only this node with another member. The server calls `open` with a handshake that it has
- * accepted. The relay repeats that handshake at the member, and then copies bytes in both directions. It adds no token and no
- * certificate of its own, so the member gives the caller exactly the rights of the caller's token.
+ * Connects a client that reaches only this node with another member. The server calls `open` with a
+ * handshake that it has accepted. The relay repeats that handshake at the member, and then copies
+ * bytes in both directions. It adds no token and no certificate of its own, so the member gives the
+ * caller exactly the rights of the caller's token.
  */
 export class MemberRelay {
   readonly #self: NodeId;
   readonly #connections: ConnectionTable;
-  /** The sockets of the callers, each with the Authorization header of its handshake and the role that it gave. */
-  readonly #open = new Map<Duplex, readonly [authorization: string | undefined, role: ClientIdentity['role']]>();
+  /**
+   * The sockets of the callers, each with the Authorization header of its handshake and the role
+   * that it gave.
+   */
+  readonly #open = new Map<
+    Duplex,
+    readonly [authorization: string | undefined, role: ClientIdentity['role']]
+  >();
 
   constructor(self: NodeId, connections: ConnectionTable) {
     this.#self = self;
@@ -49,13 +67,20 @@ export class MemberRelay {
       refuse(502, problem, { ...own, [RELAY_FAILURE_HEADER]: problem });
       return;
     }
-    const { request } = process.getBuiltinModule(url.startsWith('wss:') ? 'node:https' : 'node:http');
+    const { request } = process.getBuiltinModule(
+      url.startsWith('wss:') ? 'node:https' : 'node:http',
+    );
     const trust = {
       ...(ca !== null && { ca }),
       minVersion: 'TLSv1.3',
       checkServerIdentity: createCertificateVerifier(member),
     } as const;
-    const upstream = request(url.replace(/^ws/, 'http'), { ...trust, lookup, agent: false, headers: passedHeadersOf(headers) });
+    const upstream = request(url.replace(/^ws/, 'http'), {
+      ...trust,
+      lookup,
+      agent: false,
+      headers: passedHeadersOf(headers),
+    });
     const timer = setTimeout(
       () => upstream.destroy(new Error(`no answer within ${UPSTREAM_TIMEOUT_MS} ms`)),
       UPSTREAM_TIMEOUT_MS,
@@ -67,7 +92,8 @@ export class MemberRelay {
       clearTimeout(timer);
       upstream.destroy();
     };
-    const fail = (problem: string): void => refuseOnce(502, problem, { [RELAY_FAILURE_HEADER]: problem.replace(/[^ -~]/g, ' ') });
+    const fail = (problem: string): void =>
+      refuseOnce(502, problem, { [RELAY_FAILURE_HEADER]: problem.replace(/[^ -~]/g, ' ') });
     this.#open.set(socket, [headers.authorization, role]);
     socket.once('close', () => {
       this.#open.delete(socket);
@@ -76,7 +102,8 @@ export class MemberRelay {
     });
     upstream.on('error', (error) => fail(describeConnectError(url, error)));
     upstream.once('response', ({ headers: answered, statusCode = 0 }) => {
-      if ([401, 403, 503].includes(statusCode)) refuseOnce(statusCode, `${member} refuses`, passedHeadersOf(answered));
+      if ([401, 403, 503].includes(statusCode))
+        refuseOnce(statusCode, `${member} refuses`, passedHeadersOf(answered));
       else fail(`it refused the connection (HTTP ${statusCode})`);
     });
     upstream.once('upgrade', (response: IncomingMessage, far: Duplex, farHead: Buffer) => {
@@ -88,7 +115,9 @@ export class MemberRelay {
       const full = this.#connections.admit(far, role);
       if (full !== null) return refuseOnce(503, full.message, { [LIMIT_HEADER]: full.message });
       isAnswered = true;
-      const lines = Object.entries({ ...passedHeadersOf(response.headers), ...own }).map(([name, value]) => `${name}: ${value}`);
+      const lines = Object.entries({ ...passedHeadersOf(response.headers), ...own }).map(
+        ([name, value]) => `${name}: ${value}`,
+      );
       socket.write(`HTTP/1.1 101 Switching Protocols\r\n${lines.join('\r\n')}\r\n\r\n`);
       socket.write(farHead);
       far.write(head);
@@ -100,7 +129,10 @@ export class MemberRelay {
   }
 
   /** Ends the connections whose login matches. Default: all. */
-  close(matches: (authorization: string | undefined, role: ClientIdentity['role']) => boolean = () => true): void {
+  close(
+    matches: (authorization: string | undefined, role: ClientIdentity['role']) => boolean = () =>
+      true,
+  ): void {
     for (const [socket, login] of this.#open) if (matches(...login)) socket.destroy();
   }
 }

@@ -14,7 +14,10 @@ export const resolveHost: Resolve<LookupAddress[]> = shareLookups(realClock, asy
 /** For the `lookup` option of a connection that accepts both address families. */
 export const lookup: LookupFunction = (host, { all }, callback) => {
   resolveHost(host).then(
-    (found) => (all === true ? callback(null, found) : callback(null, found[0]?.address ?? '', found[0]?.family)),
+    (found) =>
+      all === true
+        ? callback(null, found)
+        : callback(null, found[0]?.address ?? '', found[0]?.family),
     (error: Error) => callback(error, ''),
   );
 };

@@ -1,15 +1,22 @@
-/** How a client asks a node for a connection to another member: by a handshake at the path `/members/ID`. */
+/**
+ * How a client asks a node for a connection to another member: by a handshake at the path
+ * `/members/ID`.
+ */
 
 /** In the response: the node that has relayed the handshake. */
 export const RELAY_HEADER = 'x-raftkv-relay';
 /** In a response with status 502: why that node could not connect to the member, as a clause. */
 export const RELAY_FAILURE_HEADER = 'x-raftkv-relay-failure';
 
-/** The `reason` of the error if the node could not connect to the member, and if it does not know the path. */
+/**
+ * The `reason` of the error if the node could not connect to the member, and if it does not know
+ * the path.
+ */
 export const RELAY_FAILED = 'relay-failed';
 export const NO_RELAY = 'no-relay';
 
-export const relayUrlOf = (nodeUrl: string, member: string): string => `${nodeUrl.replace(/\/$/, '')}/members/${member}`;
+export const relayUrlOf = (nodeUrl: string, member: string): string =>
+  `${nodeUrl.replace(/\/$/, '')}/members/${member}`;
 
 /** The member that the path of a handshake names; null for any other path. */
 export function parseRelayPath(path: string | undefined): string | null {

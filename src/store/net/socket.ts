@@ -1,4 +1,7 @@
-/** The part of a WebSocket that the code above it uses. A socket of `ws` fits it, and so does one of the simulator. */
+/**
+ * The part of a WebSocket that the code above it uses. A socket of `ws` fits it, and so does one of
+ * the simulator.
+ */
 import type { RaftMessage } from '../raft/messages.ts';
 
 export interface FrameSocket {
@@ -7,7 +10,10 @@ export interface FrameSocket {
   readonly CLOSED: number;
   readonly bufferedAmount: number;
   readonly isPaused: boolean;
-  /** Present on a simulated socket, which carries Raft messages itself so that a debugger can hold or drop each one. */
+  /**
+   * Present on a simulated socket, which carries Raft messages itself so that a debugger can hold
+   * or drop each one.
+   */
   readonly raft?: RaftMessagePort;
   send(text: string): void;
   ping(text?: string): void;

@@ -25,8 +25,9 @@ import { ReplicaService, type ReplicaServiceOptions } from './replica-service.ts
 import type { NodePublisher } from './report/publisher.ts';
 
 /**
- * The half of a node that answers clients, over JSON-RPC and etcd's API, from the replica of the `PeerSide`. `NodeParts` passes
- * each JSON-RPC connection to `serveClient`. etcd's API has a port of its own.
+ * The half of a node that answers clients, over JSON-RPC and etcd's API, from the replica of the
+ * `PeerSide`. `NodeParts` passes each JSON-RPC connection to `serveClient`. etcd's API has a port
+ * of its own.
  */
 export class ClientSide {
   readonly handlers: ReadonlyMap<string, RpcHandler>;
@@ -36,7 +37,10 @@ export class ClientSide {
   readonly #clients: ClientTable;
   readonly #forwarder: Forwarder;
   /** The parts that both protocols share. */
-  readonly #api: Pick<EtcdPortOptions, 'self' | 'clusterId' | 'service' | 'pace' | 'forwarder' | 'overloads'> & {
+  readonly #api: Pick<
+    EtcdPortOptions,
+    'self' | 'clusterId' | 'service' | 'pace' | 'forwarder' | 'overloads'
+  > & {
     readonly admin: ReplicaService;
     readonly watches: WatchRegistry;
   };
@@ -56,10 +60,15 @@ export class ClientSide {
     this.#context = context;
     this.#peerSide = peerSide;
     this.#forwarder = this.#createForwarder();
-    const hasLease = (lease: string): boolean => this.#peerSide.replica.machine.leaseIds.find(lease) !== null;
+    const hasLease = (lease: string): boolean =>
+      this.#peerSide.replica.machine.leaseIds.find(lease) !== null;
     this.#clients = new ClientTable(opened.faults.clients, hasLease, clock);
     const { writerOf } = this.#clients;
-    const service = new ReplicaService({ ...parts, writerOf, probe: host.probe?.calls }, publisher, faults);
+    const service = new ReplicaService(
+      { ...parts, writerOf, probe: host.probe?.calls },
+      publisher,
+      faults,
+    );
     const watches = new WatchRegistry(service, clock, context.limits.watches);
     const shared = {
       pace: new ReadPacer(clock, () => this.#peerSide.replica.machine.isBusy).run,
@@ -67,9 +76,17 @@ export class ClientSide {
       forwarder: this.#forwarder,
       overloads: context.overloads,
     };
-    this.#api = { self: context.id, clusterId: config.clusterId, service, admin: service, ...shared };
+    this.#api = {
+      self: context.id,
+      clusterId: config.clusterId,
+      service,
+      admin: service,
+      ...shared,
+    };
     this.handlers = this.#createHandlers();
-    this.served = new ServedSockets(clock, () => Math.max(0, ...this.#peerSide.peers.links().map(({ rttMs }) => rttMs ?? 0)));
+    this.served = new ServedSockets(clock, () =>
+      Math.max(0, ...this.#peerSide.peers.links().map(({ rttMs }) => rttMs ?? 0)),
+    );
   }
 
   /** Null unless the node serves etcd's API. */
@@ -77,17 +94,30 @@ export class ClientSide {
     return this.#etcd;
   }
 
-  serveClient(socket: FrameSocket, identity: ClientIdentity, isInternal: boolean, admission: CallAdmission): void {
+  serveClient(
+    socket: FrameSocket,
+    identity: ClientIdentity,
+    isInternal: boolean,
+    admission: CallAdmission,
+  ): void {
     const { life, limits, name, role } = identity;
-    const ends = { terminate: () => socket.terminate(), whenClosed: (run: () => void) => socket.on('close', run) };
+    const ends = {
+      terminate: () => socket.terminate(),
+      whenClosed: (run: () => void) => socket.on('close', run),
+    };
     // Faults are healed with the admin token, so they never affect it here.
-    const link = isInternal ? undefined : this.#clients.join({ name, port: 'json-rpc', isExempt: role === 'admin', ...ends });
+    const link = isInternal
+      ? undefined
+      : this.#clients.join({ name, port: 'json-rpc', isExempt: role === 'admin', ...ends });
     const served = new RpcSocket(socket, {
       clock: this.#context.host.clock,
       role,
       link,
       callerName: name,
-      handlers: this.#peerSide.guard.life.guard(limits === undefined ? this.handlers : this.#limitHandlers(limits), life),
+      handlers: this.#peerSide.guard.life.guard(
+        limits === undefined ? this.handlers : this.#limitHandlers(limits),
+        life,
+      ),
       admission,
       pollMs: this.#context.limits.connections.pollMs,
       log: this.#context.wireLog,
@@ -104,7 +134,9 @@ export class ClientSide {
   ): Promise<void> {
     const { host, loaded, limits, metrics, wireLog } = this.#context;
     const { config, configuredMembers = config.members, etcdTls: tls = loaded.tls } = loaded;
-    const { hostname } = new URL(configuredMembers.find(({ id }) => id === this.#context.id)?.url ?? '');
+    const { hostname } = new URL(
+      configuredMembers.find(({ id }) => id === this.#context.id)?.url ?? '',
+    );
     const options: EtcdPortOptions = {
       ...this.#api,
       clock: host.clock,
@@ -124,7 +156,9 @@ export class ClientSide {
       log: wireLog,
       onBug: this.#onBug,
     };
-    const etcd = host.etcdApi?.createPort(options) ?? new (await import('../net/etcd-api/port.ts')).EtcdPort(options);
+    const etcd =
+      host.etcdApi?.createPort(options) ??
+      new (await import('../net/etcd-api/port.ts')).EtcdPort(options);
     await etcd.listen();
     this.#etcd = etcd;
   }
@@ -134,7 +168,10 @@ export class ClientSide {
     this.#forwarder.close();
   }
 
-  /** An unexpected error in a handler affects only its own call, but a violated invariant stops the node. */
+  /**
+   * An unexpected error in a handler affects only its own call, but a violated invariant stops the
+   * node.
+   */
   readonly #onBug = (error: unknown): void => {
     this.#context.host.probe?.onBug(error);
     if (error instanceof InvariantViolation) this.#context.hooks.onFatal(error);
@@ -144,17 +181,21 @@ export class ClientSide {
     const { loaded, limits, metrics, host, trace } = this.#context;
     const { record } = this.#context.hooks;
     const { hostNames } = loaded.config;
-    const credentials = (): NodeCredentials['fingerprints'] => this.#context.credentials.fingerprints;
+    const credentials = (): NodeCredentials['fingerprints'] =>
+      this.#context.credentials.fingerprints;
     const { pollMs } = limits.connections;
-    const listClients = (): ReturnType<ClientTable['list']> => this.#clients.list(this.#api.watches.countByClient());
+    const listClients = (): ReturnType<ClientTable['list']> =>
+      this.#clients.list(this.#api.watches.countByClient());
     return metrics.measure(
       createPublicRpcHandlers({
         ...this.#api,
         clock: host.clock,
         oldMachines: () => this.#peerSide.oldMachines.list(),
-        check: () => this.#context.hooks.check?.([...this.#peerSide.replica.members.addresses.values()]),
+        check: () =>
+          this.#context.hooks.check?.([...this.#peerSide.replica.members.addresses.values()]),
         noteFailedStart: (peer, error) => {
-          if (this.#peerSide.replica.members.addresses.has(peer)) this.#context.health?.links.noteFailedStart(peer, error);
+          if (this.#peerSide.replica.members.addresses.has(peer))
+            this.#context.health?.links.noteFailedStart(peer, error);
         },
         credentials,
         etcdCalls: host.etcdApi,

@@ -1,6 +1,7 @@
 /**
- * Everything that a node needs from the world around it. `startNode` assembles a node from its configuration and a host, and the
- * node touches nothing else. real-host.ts is the host of a process, and the simulator has one for each simulated process.
+ * Everything that a node needs from the world around it. `startNode` assembles a node from its
+ * configuration and a host, and the node touches nothing else. real-host.ts is the host of a
+ * process, and the simulator has one for each simulated process.
  */
 
 import type { Clock } from '../../base/clock.ts';
@@ -44,7 +45,9 @@ export interface NodeHost extends PeerHost {
   /** Writes the files beside node.json. */
   readonly configDisk: Disk;
   readonly probe?: NodeProbe;
-  /** Absent on a real host, whose node loads that code when it needs it. Loading takes real time. */
+  /**
+   * Absent on a real host, whose node loads that code when it needs it. Loading takes real time.
+   */
   readonly etcdApi?: EtcdApiHost | undefined;
   /** Returns a source with a new seed. */
   createRandom(): RandomSource;
@@ -54,7 +57,10 @@ export interface NodeHost extends PeerHost {
   /** Creates the data folder if it is missing, and keeps other processes out of it. */
   claimFolder(loaded: LoadedNodeConfig, log: NodeLogger): Promise<ClaimedFolder>;
   listen(options: ListenOptions): Promise<NodeListener>;
-  /** Frees the old data of a node that starts again in the same process, which V8 does not do by itself. */
+  /**
+   * Frees the old data of a node that starts again in the same process, which V8 does not do by
+   * itself.
+   */
   collectGarbage?(): Promise<void>;
   /** Called before the node loads its data. */
   monitorMemory(config: NodeConfig): MemoryMonitor;
@@ -66,13 +72,20 @@ export interface NodeHost extends PeerHost {
 
 export interface ClaimedFolder {
   readonly disk: Disk;
-  /** Removes the record from which an injected power loss would bring old contents back. Returns a disk that keeps none. */
+  /**
+   * Removes the record from which an injected power loss would bring old contents back. Returns a
+   * disk that keeps none.
+   */
   stopRecording(): Promise<Disk>;
   release(): Promise<void>;
 }
 
 export interface ListenOptions extends Omit<NodeWebSocketServerOptions, 'onConnection'> {
-  readonly onConnection: (socket: FrameSocket, identity: AuthenticatedCaller, isInternal: boolean) => void;
+  readonly onConnection: (
+    socket: FrameSocket,
+    identity: AuthenticatedCaller,
+    isInternal: boolean,
+  ) => void;
 }
 
 export type NodeListener = Pick<
@@ -80,7 +93,10 @@ export type NodeListener = Pick<
   'authenticator' | 'close' | 'port' | 'replaceCredentials' | 'replaceMembers'
 >;
 
-export type EtcdListener = Pick<EtcdPort, 'announceStop' | 'close' | 'isDrained' | 'listen' | 'replaceCredentials' | 'status'>;
+export type EtcdListener = Pick<
+  EtcdPort,
+  'announceStop' | 'close' | 'isDrained' | 'listen' | 'replaceCredentials' | 'status'
+>;
 
 export interface EtcdApiHost extends EtcdCalls {
   createPort(options: EtcdPortOptions): EtcdListener;
@@ -97,16 +113,23 @@ export interface ProcessMonitor {
   stop(): void;
 }
 
-/** Stands between the RPC handlers and the replica. Each method must call the function that it gets. */
+/**
+ * Stands between the RPC handlers and the replica. Each method must call the function that it gets.
+ */
 export interface CallProbe {
-  propose(command: KvCommand, propose: (command: KvCommand) => Promise<AppliedCommandReply>): Promise<AppliedCommandReply>;
+  propose(
+    command: KvCommand,
+    propose: (command: KvCommand) => Promise<AppliedCommandReply>,
+  ): Promise<AppliedCommandReply>;
   keepAlive(
     leases: readonly number[],
     renew: () => Promise<readonly LeaseRenewalResult[]>,
   ): Promise<readonly LeaseRenewalResult[]>;
 }
 
-/** Lets the simulator observe a node from inside, and give it limits that node.json does not offer. */
+/**
+ * Lets the simulator observe a node from inside, and give it limits that node.json does not offer.
+ */
 export interface NodeProbe {
   readonly calls: CallProbe | null;
   adjustStorage(options: RaftLogStoreOptions): RaftLogStoreOptions;

@@ -23,7 +23,10 @@ import { type RunningNode, startNodeInThisProcess } from './start-node.ts';
 const EXIT = { ok: 0, failed: 1, bug: 70, disk: 74, config: 78 } as const;
 
 /** Runs one node in the foreground until SIGTERM or SIGINT; resolves with the exit code. */
-export async function runNodeUntilSignal(configFile: string, confirmed: NodeStartConfirmations = {}): Promise<number> {
+export async function runNodeUntilSignal(
+  configFile: string,
+  confirmed: NodeStartConfirmations = {},
+): Promise<number> {
   ignoreStreamErrors(process.stdout);
   const stopped = Promise.withResolvers<number>();
   const credentials = Promise.withResolvers<CredentialWatch>();
@@ -37,7 +40,8 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
     const bug = error instanceof InvariantViolation || error.name === 'TypeError';
     log('error', 'fatal', { error: error.message, stack: error.stack });
     runs?.end(error);
-    // Exits immediately, without closing anything: a node must acknowledge nothing more after a disk error or a bug.
+    // Exits immediately, without closing anything: a node must acknowledge nothing more after a
+    // disk error or a bug.
     process.exit(bug ? EXIT.bug : EXIT.disk);
   };
   process.on('unhandledRejection', (reason) => fatal(toError(reason)));
@@ -46,31 +50,43 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
     process.once(signal, () => {
       log('info', 'stopping', { signal });
       notifySystemd('stopping', log);
-      // If the signal arrives while the node is still reading its store, the process ends immediately, since the node has
-      // acknowledged nothing.
+      // If the signal arrives while the node is still reading its store, the process ends
+      // immediately, since the node has acknowledged nothing.
       if (node === null) return stopped.resolve(EXIT.ok);
-      // The lock of the folder is released later, and a supervisor may kill a node that is slow to stop.
+      // The lock of the folder is released later, and a supervisor may kill a node that is slow to
+      // stop.
       if (!isStopping) runs?.end(null);
       if (!isStopping) drainAndStop(node).then(() => stopped.resolve(EXIT.ok), fatal);
       isStopping = true;
     });
   }
-  // Commands send no faults to a paused node, and do not learn when a signal from outside resumes it.
+  // Commands send no faults to a paused node, and do not learn when a signal from outside resumes
+  // it.
   process.on('SIGCONT', () => node?.readFaultPlan());
   // A node that is still reading its store has read the old tokens, so the reload waits for it.
   process.on('SIGHUP', () => void credentials.promise.then((watch) => watch.reload()));
   if (!HAS_SIGNALS) obeyRequestFiles(dirname(configFile), realClock);
   const clusterFile = process.env[CLUSTER_FILE_ENV_VARIABLE];
   if (clusterFile !== undefined)
-    watchForDeletedCluster(clusterFile, realClock, () => fatal(new Error('the folder of the cluster was deleted')));
+    watchForDeletedCluster(clusterFile, realClock, () =>
+      fatal(new Error('the folder of the cluster was deleted')),
+    );
   try {
     const onServing = createReadyNotifier(process.env[NODE_READY_FD_ENV_VARIABLE]);
     const config = await loadNodeConfig(configFile);
     log = createNodeLogger(config.config.id);
     runs = new RunHistory(config.dataDir);
-    problems = (await checkLoaded(config, listPorts(config.config))).filter(({ level }) => level !== 'note');
-    for (const { remedy, text } of problems) log('warn', `the check before the start found that ${text}`, { remedy });
-    const hooks = { ...confirmed, ...createCheckHooks(configFile, config), onFatal: fatal, onServing };
+    problems = (await checkLoaded(config, listPorts(config.config))).filter(
+      ({ level }) => level !== 'note',
+    );
+    for (const { remedy, text } of problems)
+      log('warn', `the check before the start found that ${text}`, { remedy });
+    const hooks = {
+      ...confirmed,
+      ...createCheckHooks(configFile, config),
+      onFatal: fatal,
+      onServing,
+    };
     const starting = startNodeInThisProcess(config, hooks, runs).then((started) => {
       node = started;
       runs?.begin();
@@ -91,7 +107,10 @@ export async function runNodeUntilSignal(configFile: string, confirmed: NodeStar
 }
 
 /** Calls that arrive together share one check. */
-function createCheckHooks(configFile: string, running: LoadedNodeConfig): Pick<NodeStartOptions, 'check' | 'observeLog'> {
+function createCheckHooks(
+  configFile: string,
+  running: LoadedNodeConfig,
+): Pick<NodeStartOptions, 'check' | 'observeLog'> {
   const errors = new RecentErrors();
   let pending: Promise<NodeCheck> | null = null;
   return {

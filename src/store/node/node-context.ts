@@ -17,19 +17,30 @@ import { TracePublisher } from './trace/trace-publisher.ts';
 export interface NodeStartConfirmations {
   /** The node starts with the undamaged part of its log, although no other node has the rest. */
   readonly acceptLoss?: boolean;
-  /** The operator confirms that the cluster is new, so an empty data directory does not mean that data was lost. */
+  /**
+   * The operator confirms that the cluster is new, so an empty data directory does not mean that
+   * data was lost.
+   */
   readonly isNewCluster?: boolean;
 }
 
 export interface NodeStartOptions extends NodeStartConfirmations {
-  /** Whether the first member of a new cluster campaigns as soon as it reaches a majority. Default: true. */
+  /**
+   * Whether the first member of a new cluster campaigns as soon as it reaches a majority. Default:
+   * true.
+   */
   readonly campaignsAtOnce?: boolean;
-  /** Answers `node.check`, given the URLs of the members. Only a node with a configuration file has it. */
+  /**
+   * Answers `node.check`, given the URLs of the members. Only a node with a configuration file has
+   * it.
+   */
   readonly check?: (urls: readonly string[]) => Promise<NodeCheck>;
   /** Wraps the node's logger, and so sees the lines that the log leaves out too. */
   readonly observeLog?: (log: NodeLogger) => NodeLogger;
   readonly onFatal: (error: Error) => void;
-  /** Called with the term each time this node has become leader and can answer linearizable reads. */
+  /**
+   * Called with the term each time this node has become leader and can answer linearizable reads.
+   */
   readonly onServing?: ((term: number) => void) | null;
 }
 
@@ -78,7 +89,12 @@ export function createNodeContext(
     wireLog,
     credentials,
     process: monitor,
-    health: host.monitorHealth?.({ dataDir: loaded.dataDir, neededFiles: opened.neededFiles, stalledMs, log }),
+    health: host.monitorHealth?.({
+      dataDir: loaded.dataDir,
+      neededFiles: opened.neededFiles,
+      stalledMs,
+      log,
+    }),
     limits: createClientLimits(loaded.config, monitor.resources, wireLog, host.clock, overloads),
     overloads,
     trace: new TracePublisher(id, host.traceClock),

@@ -15,7 +15,11 @@ import type { NodeLogger } from './log/node-log.ts';
 import { createNodeContext, type NodeContext, type PartsOptions } from './node-context.ts';
 import { stopInOrder } from './orderly-stop.ts';
 import { PeerSide } from './peer-side.ts';
-import { collectMemberStatus, type NodeFailures, type ReplicaServiceOptions } from './replica-service.ts';
+import {
+  collectMemberStatus,
+  type NodeFailures,
+  type ReplicaServiceOptions,
+} from './replica-service.ts';
 import { NodePublisher } from './report/publisher.ts';
 import { MAX_ERROR_LENGTH } from './report/replica-reporter.ts';
 import { createNodeHttpStatusPages } from './report/status-pages.ts';
@@ -39,20 +43,28 @@ export class NodeParts {
     hooks: PartsOptions,
     startedAt: Millis,
   ) {
-    this.#context = createNodeContext({ host, loaded, opened, log, hooks }, () => this.#readStatus());
+    this.#context = createNodeContext({ host, loaded, opened, log, hooks }, () =>
+      this.#readStatus(),
+    );
     this.id = this.#context.id;
     this.#peerSide = new PeerSide(this.#context, recovered, memory, {
       server: () => this.#server,
       onChange: () => this.#publisher.changed(),
       onEvent: (event) => this.#publisher.raft(event),
-      // A client that has connected before the halt sees two clusters for as long as that connection is open.
+      // A client that has connected before the halt sees two clusters for as long as that
+      // connection is open.
       onReplaced: () => this.#clientSide.served.close(),
     });
     const parts = this.#serviceOptions(startedAt);
     this.#readStatus = this.#createStatusReader(parts);
     this.#publisher = new NodePublisher(this.id, this.#readStatus, host.clock);
     const enabled = loaded.config.faults?.enabled === true;
-    this.#faults = new PublishedFaults({ enabled, injector: opened.faults, publisher: this.#publisher, log });
+    this.#faults = new PublishedFaults({
+      enabled,
+      injector: opened.faults,
+      publisher: this.#publisher,
+      log,
+    });
     this.#clientSide = new ClientSide(
       this.#context,
       this.#peerSide,
@@ -60,7 +72,11 @@ export class NodeParts {
       this.#publisher,
       this.#faults,
     );
-    const probed = { replica: this.#peerSide.replica, handlers: this.#clientSide.handlers, status: this.#readStatus };
+    const probed = {
+      replica: this.#peerSide.replica,
+      handlers: this.#clientSide.handlers,
+      status: this.#readStatus,
+    };
     host.probe?.onAssembled({
       ...probed,
       faults: opened.faults,
@@ -75,7 +91,10 @@ export class NodeParts {
 
   /** The limits in force, by the names of their settings. */
   get limits(): { readonly maxConnections: number; readonly maxWatches: number } {
-    return { maxConnections: this.#context.limits.connections.limit.limit, maxWatches: this.#context.limits.watches.limit };
+    return {
+      maxConnections: this.#context.limits.connections.limit.limit,
+      maxWatches: this.#context.limits.watches.limit,
+    };
   }
 
   async open(): Promise<void> {
@@ -103,17 +122,21 @@ export class NodeParts {
       log: wireLog,
       pages,
       onConnection: (socket, identity, isInternal) => {
-        if (identity.role !== 'peer') return this.#clientSide.serveClient(socket, identity, isInternal, admission);
+        if (identity.role !== 'peer')
+          return this.#clientSide.serveClient(socket, identity, isInternal, admission);
         this.#peerSide.accept(socket, identity);
       },
     });
-    if (config.etcdApi !== undefined) await this.#clientSide.openEtcdPort(config.etcdApi, this.#server, { admission, pages });
+    if (config.etcdApi !== undefined)
+      await this.#clientSide.openEtcdPort(config.etcdApi, this.#server, { admission, pages });
     health?.start();
     this.#peerSide.start();
     if (host.hasMetrics)
-      void this.#context.metrics.load().then((metrics) => opened.observeSyncs((ms) => metrics.observeSync(ms)));
-    // A single-node cluster has elected its leader before the port is open, so whether the node can serve is checked again after
-    // opening it.
+      void this.#context.metrics
+        .load()
+        .then((metrics) => opened.observeSyncs((ms) => metrics.observeSync(ms)));
+    // A single-node cluster has elected its leader before the port is open, so whether the node can
+    // serve is checked again after opening it.
     this.#peerSide.reportServing();
   }
 
@@ -141,7 +164,10 @@ export class NodeParts {
       links: () => this.#peerSide.peers.links(),
       transferLeadership: (to) => this.#peerSide.replica.transferLeadership(to),
       refuseForwardedCalls: () => this.#clientSide.served.refuseForwardedCalls(),
-      ports: this.#clientSide.etcd === null ? [this.#clientSide.served] : [this.#clientSide.served, this.#clientSide.etcd],
+      ports:
+        this.#clientSide.etcd === null
+          ? [this.#clientSide.served]
+          : [this.#clientSide.served, this.#clientSide.etcd],
     });
     if (!hasFinished) this.#context.log('info', 'not waiting longer for calls in flight');
     this.#clientSide.served.close();
@@ -181,7 +207,8 @@ export class NodeParts {
       dataDir: loaded.dataDir,
       replica: this.#peerSide.replica,
       logStore: opened.logStore,
-      links: () => this.#peerSide.peers.links().map((link) => ({ ...link, ...health?.links.describe(link) })),
+      links: () =>
+        this.#peerSide.peers.links().map((link) => ({ ...link, ...health?.links.describe(link) })),
       urlOf: (peer) => this.#peerSide.peers.urlOf(peer),
       host,
       process: this.#context.process,

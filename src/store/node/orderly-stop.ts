@@ -1,12 +1,15 @@
 /**
- * What a node does between SIGTERM and closing its ports, so that no client is left with an unknown outcome.
+ * What a node does between SIGTERM and closing its ports, so that no client is left with an unknown
+ * outcome.
  *
- * 1. A leader hands over its leadership. From the start it refuses the calls that followers forward, which they then repeat.
+ * 1. A leader hands over its leadership. From the start it refuses the calls that followers
+ *    forward, which they then repeat.
  * 2. Both ports announce the stop, each in its own protocol.
- * 3. The calls in flight finish. The replica still runs, and forwards them if they need the new leader.
+ * 3. The calls in flight finish. The replica still runs, and forwards them if they need the new
+ *    leader.
  *
- * All of it is bounded. It ends early when a majority is out of reach, as when the whole cluster is stopped, since no write can
- * finish then.
+ * All of it is bounded. It ends early when a majority is out of reach, as when the whole cluster is
+ * stopped, since no write can finish then.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { type Clock, sleep } from '../../base/clock.ts';
@@ -27,7 +30,10 @@ export interface DrainablePort {
 export interface OrderlyStopParts {
   readonly clock: Pick<Clock, 'now' | 'after'>;
   readonly electionMs: number;
-  readonly status: () => Pick<RaftStatus, 'id' | 'role' | 'leader' | 'configuration' | 'peers' | 'transferTo'>;
+  readonly status: () => Pick<
+    RaftStatus,
+    'id' | 'role' | 'leader' | 'configuration' | 'peers' | 'transferTo'
+  >;
   readonly links: () => readonly Pick<PeerConnectionStatus, 'peer' | 'connected'>[];
   readonly transferLeadership: (to: NodeId) => void;
   readonly refuseForwardedCalls: () => void;
@@ -42,11 +48,15 @@ export async function stopInOrder(parts: OrderlyStopParts): Promise<boolean> {
   await handOver(parts, startedAt + LIMITS.stopMs / 2);
   for (const port of ports) port.announceStop();
   const isDrained = (): boolean => ports.every((port) => port.isDrained);
-  while (!isDrained() && reachesMajority(parts) && clock.now() < startedAt + LIMITS.stopMs) await sleep(clock, POLL_MS);
+  while (!isDrained() && reachesMajority(parts) && clock.now() < startedAt + LIMITS.stopMs)
+    await sleep(clock, POLL_MS);
   return isDrained();
 }
 
-/** Waits until another node leads. If the chosen voter disconnects or does not take over, the next one is tried. */
+/**
+ * Waits until another node leads. If the chosen voter disconnects or does not take over, the next
+ * one is tried.
+ */
 async function handOver(parts: OrderlyStopParts, until: number): Promise<void> {
   const { clock } = parts;
   if (parts.status().role !== 'leader') return;
@@ -55,9 +65,15 @@ async function handOver(parts: OrderlyStopParts, until: number): Promise<void> {
     const status = parts.status();
     if (status.leader !== null && status.leader !== status.id) return;
     const connected = connectedPeers(parts);
-    if (status.role === 'leader' && (status.transferTo === null || !connected.has(status.transferTo))) {
+    if (
+      status.role === 'leader' &&
+      (status.transferTo === null || !connected.has(status.transferTo))
+    ) {
       const [best] = status.peers
-        .filter(({ id }) => connected.has(id) && !tried.has(id) && status.configuration.voters.includes(id))
+        .filter(
+          ({ id }) =>
+            connected.has(id) && !tried.has(id) && status.configuration.voters.includes(id),
+        )
         .filter(({ heardAgoMs }) => heardAgoMs !== null && heardAgoMs < parts.electionMs)
         .toSorted((a, b) => b.matchIndex - a.matchIndex);
       if (best === undefined) return;

@@ -54,12 +54,20 @@ interface PeerSideCallbacks {
 type PeerServerOptions = ReturnType<PeerMembership['serverOptions']> &
   Pick<
     Parameters<NodeHost['listen']>[0],
-    'memberList' | 'decidesAlone' | 'onPeerMembers' | 'judgeDisk' | 'onOtherCluster' | 'isReplaced' | 'leases' | 'memberUrl'
+    | 'memberList'
+    | 'decidesAlone'
+    | 'onPeerMembers'
+    | 'judgeDisk'
+    | 'onOtherCluster'
+    | 'isReplaced'
+    | 'leases'
+    | 'memberUrl'
   >;
 
 /**
- * The half of a node that makes it a member: the replica, its links to the peers, and the guard of its disk. It knows nothing of
- * clients. `NodeParts` opens the port with `serverOptions`, then calls `start`, and passes each connection of a peer to `accept`.
+ * The half of a node that makes it a member: the replica, its links to the peers, and the guard of
+ * its disk. It knows nothing of clients. `NodeParts` opens the port with `serverOptions`, then
+ * calls `start`, and passes each connection of a peer to `accept`.
  */
 export class PeerSide {
   readonly replica: Replica;
@@ -80,7 +88,12 @@ export class PeerSide {
   readonly #trimmer: MemoryTrimmer;
   #hasCampaigned = false;
 
-  constructor(context: NodeContext, recovered: RecoveredNodeState, memory: MemoryMonitor, callbacks: PeerSideCallbacks) {
+  constructor(
+    context: NodeContext,
+    recovered: RecoveredNodeState,
+    memory: MemoryMonitor,
+    callbacks: PeerSideCallbacks,
+  ) {
     const { host, loaded, opened, log, hooks } = context;
     const { config } = loaded;
     const { clock } = host;
@@ -94,14 +107,19 @@ export class PeerSide {
       log,
       metrics: context.metrics,
     });
-    const isConfirmed = hooks.isNewCluster === true || hasFirstStartMark(host.files, loaded.dataDir);
+    const isConfirmed =
+      hooks.isNewCluster === true || hasFirstStartMark(host.files, loaded.dataDir);
     this.#isFirstStart = isConfirmed && isNodeStateEmpty(recovered);
     this.guard = this.#createGuard(recovered);
     this.peers = this.#createPeers(random);
     const transport = new FaultyTransport(this.peers, opened.faults.links, clock);
     transport.onDrop = (message) => this.#onDrop(message, 'link-fault');
     this.faultyTransport = transport;
-    this.#transport = createRaftTransport(transport, { config, clock, replica: () => this.replica });
+    this.#transport = createRaftTransport(transport, {
+      config,
+      clock,
+      replica: () => this.replica,
+    });
     this.membership = new PeerMembership(host, loaded, this.peers, log);
     this.growth = createGrowthGuard(config, memory, log, clock, () => this.#trimmer.isFreeing);
     this.oldMachines = new OldMachines(context.host.clock);
@@ -118,7 +136,8 @@ export class PeerSide {
       onSwitch: hooks.onSwitch,
       onFatal: hooks.onFatal,
     });
-    // Loading may have dropped a part of the history. That memory counts as free only if the monitor has seen it in use.
+    // Loading may have dropped a part of the history. That memory counts as free only if the
+    // monitor has seen it in use.
     memory.uses(0);
     this.replica = this.#createReplica(random, recovered);
     this.#trimmer = createMemoryTrimmer(config, memory, log, clock, this.replica);
@@ -150,7 +169,8 @@ export class PeerSide {
     const links = this.#context.health?.links;
     if (links === undefined) return;
     socket.on('close', links.noteIncoming(identity.node, identity.route.ip));
-    if (identity.route.claim !== null) links.noteProcess(identity.node, identity.route.claim.process);
+    if (identity.route.claim !== null)
+      links.noteProcess(identity.node, identity.route.claim.process);
   }
 
   start(): void {
@@ -167,7 +187,10 @@ export class PeerSide {
     this.replica.stop();
   }
 
-  /** Calls `onServing` once a linearizable read succeeds: the leader has then committed an entry of its own term. */
+  /**
+   * Calls `onServing` once a linearizable read succeeds: the leader has then committed an entry of
+   * its own term.
+   */
   reportServing(): void {
     const { onServing = null } = this.#context.hooks;
     const { role, term } = this.replica.coreStatus();
@@ -204,7 +227,8 @@ export class PeerSide {
   #createPeers(random: RandomSource): PeerTransport {
     const { loaded, credentials, host, wireLog, opened, metrics, health } = this.#context;
     const { config, configuredMembers = config.members } = loaded;
-    const configuredUrl = (node: string): string | undefined => configuredMembers.find(({ id }) => id === node)?.url;
+    const configuredUrl = (node: string): string | undefined =>
+      configuredMembers.find(({ id }) => id === node)?.url;
     return new PeerTransport({
       host,
       self: this.#context.id,
@@ -218,7 +242,9 @@ export class PeerSide {
         .map(({ id, url }) => ({ id: asNodeId(id), url: configuredUrl(id) ?? url })),
       ownUrls: () => {
         const recorded = this.replica.members.recordedUrl(this.#context.id);
-        return recorded === undefined ? [] : [configuredUrl(this.#context.id) ?? recorded, recorded];
+        return recorded === undefined
+          ? []
+          : [configuredUrl(this.#context.id) ?? recorded, recorded];
       },
       onLocated: (node, url) => this.#addresses.located(node, url),
       get tls() {
@@ -278,7 +304,8 @@ export class PeerSide {
     const { config } = loaded;
     const { files, probe, randomHex } = host;
     const divergence = readDivergenceFile(files, loaded.dataDir);
-    if (divergence !== null) log('error', describeStateDivergence(this.#context.id, divergence), { ...divergence });
+    if (divergence !== null)
+      log('error', describeStateDivergence(this.#context.id, divergence), { ...divergence });
     const { electionMs = LIMITS.electionMs } = config;
     const voters = config.members.map(({ id }) => asNodeId(id));
     const options: ReplicaOptions = {
@@ -293,7 +320,10 @@ export class PeerSide {
       snapshots: opened.snapshots,
       snapshotPolicy:
         config.snapshotEntries === undefined
-          ? { ...staggeredSnapshotPolicy(voters.indexOf(this.#context.id), voters.length), membersOnDisk: countNodesHere(config) }
+          ? {
+              ...staggeredSnapshotPolicy(voters.indexOf(this.#context.id), voters.length),
+              membersOnDisk: countNodesHere(config),
+            }
           : frequentSnapshotPolicy(config.snapshotEntries),
       historyLimits: historyLimitsOf(config),
       refusesGrowth: (dataBytes) => {
@@ -312,7 +342,8 @@ export class PeerSide {
       divergence,
       knownFeatures: readFeatures(files, loaded.dataDir),
       onFeatures: (known) => opened.features.set(encodeFeatures(known)),
-      onMembers: (members, isCommitted) => this.membership.follow(members, isCommitted, this.#callbacks.server()),
+      onMembers: (members, isCommitted) =>
+        this.membership.follow(members, isCommitted, this.#callbacks.server()),
       isOnlyLifeHolder: (member) => this.guard.life.isOnlyHolder(member),
       onDivergence: (divergence) => this.reporter.onDivergence(divergence),
       onChange: () => {
@@ -327,7 +358,9 @@ export class PeerSide {
       },
       onSnapshotError: (error) => this.reporter.onSnapshotFailed(error),
       onHistoryLost: (error) => this.reporter.onHistoryLost(error),
-      halted: opened.ownDisk.halt ?? (hooks.record.departure && { cause: 'log-conflict', recovery: 'left-cluster' }),
+      halted:
+        opened.ownDisk.halt ??
+        (hooks.record.departure && { cause: 'log-conflict', recovery: 'left-cluster' }),
       onCommit: () => this.guard.committed(),
       onHalt: (halt) => this.#onHalt(halt),
       onFatal: (error) => void this.#onReplicaFailed(error),
@@ -340,7 +373,10 @@ export class PeerSide {
     if (halt.recovery === 'replaced-cluster') this.#callbacks.onReplaced();
   }
 
-  /** The replica has stopped. If its files are gone, the process stays, since it has the only copy of the data. */
+  /**
+   * The replica has stopped. If its files are gone, the process stays, since it has the only copy
+   * of the data.
+   */
   async #onReplicaFailed(error: Error): Promise<void> {
     if (error instanceof StorageError) {
       // The first check may have begun before the files were removed.

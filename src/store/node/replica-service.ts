@@ -1,4 +1,11 @@
-import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId, type Term } from '../../base/brand.ts';
+import {
+  asLogIndex,
+  asMillis,
+  type LogIndex,
+  type Millis,
+  type NodeId,
+  type Term,
+} from '../../base/brand.ts';
 import { defined } from '../../base/defined.ts';
 import { type ErrorKind, RPC_ERRORS, RpcError } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -49,7 +56,10 @@ import type { NodePublisher } from './report/publisher.ts';
 const MIN_REPORTED_WAIT_MS = 1_000;
 
 /** Failures that the node survives, and reports until the next attempt succeeds. */
-export type NodeFailures = Pick<MemberStatus, 'isOutOfFiles' | 'outdatedDisk' | 'reloadFailure' | 'snapshotFailure'>;
+export type NodeFailures = Pick<
+  MemberStatus,
+  'isOutOfFiles' | 'outdatedDisk' | 'reloadFailure' | 'snapshotFailure'
+>;
 
 export interface ReplicaServiceOptions {
   readonly id: NodeId;
@@ -63,11 +73,17 @@ export interface ReplicaServiceOptions {
   readonly urlOf?: (peer: NodeId) => string | null;
   readonly host: Pick<NodeHost, 'clock'>;
   readonly process: Pick<ProcessMonitor, 'usage'>;
-  /** The node's clock, by which the deadlines of requests are measured. Injected clock faults affect it. */
+  /**
+   * The node's clock, by which the deadlines of requests are measured. Injected clock faults affect
+   * it.
+   */
   readonly clock: ReplicaClock;
   readonly growth: Pick<GrowthGuard, 'quotaBytes' | 'shortage'>;
   readonly startedAt: Millis;
-  /** Returns when the node's TLS certificate for new connections expires, in milliseconds since 1970; null without TLS. */
+  /**
+   * Returns when the node's TLS certificate for new connections expires, in milliseconds since
+   * 1970; null without TLS.
+   */
   readonly certificateEndsAt: () => number | null;
   readonly failures: () => NodeFailures;
 }
@@ -101,7 +117,9 @@ export function collectMemberStatus(options: ReplicaServiceOptions): MemberStatu
 }
 
 function withMove(link: PeerConnectionStatus, recorded: string | undefined): PeerConnectionStatus {
-  return link.url === undefined || recorded === undefined || sameUrl(link.url, recorded) ? link : { ...link, movesTo: recorded };
+  return link.url === undefined || recorded === undefined || sameUrl(link.url, recorded)
+    ? link
+    : { ...link, movesTo: recorded };
 }
 
 /** The part of a node's status that needs no real machine. */
@@ -109,7 +127,9 @@ export function replicaStatus(
   replica: Replica,
 ): Omit<MemberStatus, 'cluster' | 'links' | 'loopDelay' | 'sync' | 'memoryBytes' | 'uptimeMs'> {
   const core = replica.coreStatus();
-  const first = asLogIndex(Math.max(core.compactedIndex, core.lastIndex - LIMITS.logTailEntries) + 1);
+  const first = asLogIndex(
+    Math.max(core.compactedIndex, core.lastIndex - LIMITS.logTailEntries) + 1,
+  );
   const { revision, keys, leases } = replica.gauges.appliedCounts;
   const { commitMs, diskMs } = replica.gauges.waits();
   return {
@@ -121,8 +141,12 @@ export function replicaStatus(
     leases,
     tail: { first, terms: replica.terms(first, core.lastIndex) },
     checkpoints: replica.gauges.checkpoints(),
-    ...(replica.stateExchange.divergence === null ? {} : { divergence: replica.stateExchange.divergence }),
-    ...(replica.halted === null ? {} : { halted: { ...replica.halted, detail: describeHalt(core.id, replica.halted) } }),
+    ...(replica.stateExchange.divergence === null
+      ? {}
+      : { divergence: replica.stateExchange.divergence }),
+    ...(replica.halted === null
+      ? {}
+      : { halted: { ...replica.halted, detail: describeHalt(core.id, replica.halted) } }),
     ...(replica.isStuck && { isStuck: true }),
     ...(replica.isCatchingUp && core.leader !== null && { isCatchingUp: true }),
     queues: replica.gauges.queues(),
@@ -132,7 +156,8 @@ export function replicaStatus(
   };
 }
 
-interface ServiceOptions extends Pick<ReplicaServiceOptions, 'id' | 'dataDir' | 'replica' | 'urlOf'> {
+interface ServiceOptions
+  extends Pick<ReplicaServiceOptions, 'id' | 'dataDir' | 'replica' | 'urlOf'> {
   readonly clock: Pick<ReplicaClock, 'now'>;
   readonly logStore: Pick<RaftLogStore, 'isFull'>;
   readonly growth: Pick<GrowthGuard, 'shortage'>;
@@ -142,7 +167,10 @@ interface ServiceOptions extends Pick<ReplicaServiceOptions, 'id' | 'dataDir' | 
   readonly probe?: CallProbe | null | undefined;
 }
 
-/** Serves client requests from the node's replica of the key-value store. All failures are RpcErrors. */
+/**
+ * Serves client requests from the node's replica of the key-value store. All failures are
+ * RpcErrors.
+ */
 export class ReplicaService implements NodeKvService, NodeAdminService {
   readonly #options: ServiceOptions;
   readonly #publisher: NodePublisher;
@@ -155,23 +183,43 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     this.#faults = faults;
   }
 
-  propose(command: KvCommand, deadlineMs: number, origin: WriteOrigin): Promise<AppliedCommandReply> {
+  propose(
+    command: KvCommand,
+    deadlineMs: number,
+    origin: WriteOrigin,
+  ): Promise<AppliedCommandReply> {
     return (
-      this.#options.probe?.propose(command, (probed) => this.#propose(probed, deadlineMs, origin)) ??
-      this.#propose(command, deadlineMs, origin)
+      this.#options.probe?.propose(command, (probed) =>
+        this.#propose(probed, deadlineMs, origin),
+      ) ?? this.#propose(command, deadlineMs, origin)
     );
   }
 
-  #propose(command: KvCommand, deadlineMs: number, origin: WriteOrigin): Promise<AppliedCommandReply> {
+  #propose(
+    command: KvCommand,
+    deadlineMs: number,
+    origin: WriteOrigin,
+  ): Promise<AppliedCommandReply> {
     return new Promise((resolve, reject) => {
       const proposal = toProposal(command);
       const done = (outcome: ProposalOutcome): void => {
         if (outcome.ok) resolve(outcome);
         else if (outcome.detail !== undefined || outcome.retryAfterMs !== undefined)
-          reject(new RpcError(outcome.error, defined({ detail: outcome.detail, retryAfterMs: outcome.retryAfterMs })));
+          reject(
+            new RpcError(
+              outcome.error,
+              defined({ detail: outcome.detail, retryAfterMs: outcome.retryAfterMs }),
+            ),
+          );
         else reject(this.#refusal(outcome.error));
       };
-      this.#options.replica.propose(proposal.data, this.#deadline(deadlineMs), done, proposal, origin);
+      this.#options.replica.propose(
+        proposal.data,
+        this.#deadline(deadlineMs),
+        done,
+        proposal,
+        origin,
+      );
     });
   }
 
@@ -183,17 +231,25 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
       };
       const { replica } = this.#options;
       // A stuck or lagging follower would wait for the read's index until the deadline.
-      replica.read(this.#deadline(deadlineMs), done, replica.isStuck || replica.isLagging ? 'leader' : path);
+      replica.read(
+        this.#deadline(deadlineMs),
+        done,
+        replica.isStuck || replica.isLagging ? 'leader' : path,
+      );
     });
   }
 
   keepAlive(leases: readonly number[], deadlineMs: number): Promise<readonly LeaseRenewalResult[]> {
     return (
-      this.#options.probe?.keepAlive(leases, () => this.#keepAlive(leases, deadlineMs)) ?? this.#keepAlive(leases, deadlineMs)
+      this.#options.probe?.keepAlive(leases, () => this.#keepAlive(leases, deadlineMs)) ??
+      this.#keepAlive(leases, deadlineMs)
     );
   }
 
-  #keepAlive(leases: readonly number[], deadlineMs: number): Promise<readonly LeaseRenewalResult[]> {
+  #keepAlive(
+    leases: readonly number[],
+    deadlineMs: number,
+  ): Promise<readonly LeaseRenewalResult[]> {
     return new Promise((resolve, reject) => {
       this.#options.replica.leases.keepAlive(leases, this.#deadline(deadlineMs), (outcome) => {
         if (outcome.ok) resolve(outcome.leases);
@@ -221,8 +277,9 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   }
 
   /**
-   * Resolves once a majority has confirmed that this node is still the leader. Fails with NOT_LEADER until the node, as a new
-   * leader, has applied an entry of its own term: before, it does not know when leases expire.
+   * Resolves once a majority has confirmed that this node is still the leader. Fails with
+   * NOT_LEADER until the node, as a new leader, has applied an entry of its own term: before, it
+   * does not know when leases expire.
    */
   async #confirmLeader(deadlineMs: number): Promise<void> {
     await this.read(deadlineMs, 'leader');
@@ -235,7 +292,11 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   }
 
   usage(prefix: string, separators: string): PrefixUsageAnswer {
-    const { recentWrites, rows, since, keys } = this.store().prefixUsage(prefix, separators, this.#options.writerOf);
+    const { recentWrites, rows, since, keys } = this.store().prefixUsage(
+      prefix,
+      separators,
+      this.#options.writerOf,
+    );
     const named = rows.map((row) => ({
       ...row,
       writers: row.writers.map(({ name, session, writes }) => ({
@@ -249,7 +310,8 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
 
   nameSession(session: number, name: string): void {
     this.#sessionNames.set(session, name);
-    if (this.#sessionNames.size > LIMITS.sessions) this.#sessionNames.delete(this.#sessionNames.keys().next().value ?? 0);
+    if (this.#sessionNames.size > LIMITS.sessions)
+      this.#sessionNames.delete(this.#sessionNames.keys().next().value ?? 0);
   }
 
   servingError(): RpcError | null {
@@ -266,7 +328,9 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
 
   lagError(): RpcError | null {
     const { id, replica } = this.#options;
-    return replica.isLagging ? new RpcError('NO_QUORUM', { detail: `${describeCatchUp(id)}.` }) : null;
+    return replica.isLagging
+      ? new RpcError('NO_QUORUM', { detail: `${describeCatchUp(id)}.` })
+      : null;
   }
 
   status(): MemberStatus {
@@ -275,14 +339,22 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
 
   role(): MemberRole {
     const { id, role, term, leader, waitsFor } = this.#options.replica.coreStatus();
-    return waitsFor === undefined ? { id, role, term, leader } : { id, role, term, leader, waitsFor };
+    return waitsFor === undefined
+      ? { id, role, term, leader }
+      : { id, role, term, leader, waitsFor };
   }
 
   logRows(from: LogIndex, limit: number): readonly LogRow[] {
     const { compactedIndex } = this.#options.replica.coreStatus();
-    if (from <= compactedIndex) throw new RpcError('COMPACTED', { detail: `the log is compacted up to entry ${compactedIndex}` });
+    if (from <= compactedIndex)
+      throw new RpcError('COMPACTED', {
+        detail: `the log is compacted up to entry ${compactedIndex}`,
+      });
     const rows: LogRow[] = [];
-    for (let units = 0, writes = 0; rows.length < limit && units < LIMITS.logPageBytes && writes < LIMITS.logPageWrites; ) {
+    for (
+      let units = 0, writes = 0;
+      rows.length < limit && units < LIMITS.logPageBytes && writes < LIMITS.logPageWrites;
+    ) {
       const [entry] = this.#options.replica.entries(asLogIndex(from + rows.length), 1);
       if (entry === undefined) break;
       const row = formatRaftLogRow(entry);
@@ -319,14 +391,20 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
       if (voters.includes(id)) return 'voter';
       return outgoing.includes(id) || !learners.includes(id) ? 'leaving' : 'learner';
     };
-    return [...this.#options.replica.members.addresses].map(([id, url]) => ({ id, url, role: roleOf(id) }));
+    return [...this.#options.replica.members.addresses].map(([id, url]) => ({
+      id,
+      url,
+      role: roleOf(id),
+    }));
   }
 
   leader(): MemberAddress | null {
     const { leader } = this.#options.replica.coreStatus();
     // During a move, the recorded address is not yet the one at which the leader listens.
     const url =
-      leader === null ? undefined : (this.#options.urlOf?.(leader) ?? this.#options.replica.members.addresses.get(leader));
+      leader === null
+        ? undefined
+        : (this.#options.urlOf?.(leader) ?? this.#options.replica.members.addresses.get(leader));
     return leader === null || url === undefined ? null : { id: leader, url };
   }
 
@@ -355,18 +433,35 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
     this.#options.replica.campaign();
   }
 
-  changeMembers(change: MembershipChange, isForced: boolean, deadlineMs: number): Promise<MembershipChangeReply> {
+  changeMembers(
+    change: MembershipChange,
+    isForced: boolean,
+    deadlineMs: number,
+  ): Promise<MembershipChangeReply> {
     return new Promise((resolve, reject) => {
       const done = (outcome: MembershipChangeOutcome): void => {
         if (outcome.ok) resolve({ configuration: outcome.configuration, index: outcome.at.index });
         else if (outcome.refusal === null) reject(this.#refusal(outcome.error));
-        else reject(new RpcError(outcome.error, { detail: outcome.refusal.detail, reason: outcome.refusal.reason }));
+        else
+          reject(
+            new RpcError(outcome.error, {
+              detail: outcome.refusal.detail,
+              reason: outcome.refusal.reason,
+            }),
+          );
       };
-      this.#options.replica.members.change({ change, isForced, deadline: this.#deadline(deadlineMs), done });
+      this.#options.replica.members.change({
+        change,
+        isForced,
+        deadline: this.#deadline(deadlineMs),
+        done,
+      });
     });
   }
 
-  /** A node with a new, empty disk refuses even stale reads, so that the client asks another node. */
+  /**
+   * A node with a new, empty disk refuses even stale reads, so that the client asks another node.
+   */
   store(): Replica['machine'] {
     const { machine, peers } = this.#options.replica;
     const { waitsFor } = peers;
@@ -377,24 +472,41 @@ export class ReplicaService implements NodeKvService, NodeAdminService {
   }
 
   #refusal(kind: ErrorKind): RpcError {
-    const disk = this.#options.logStore.isFull ? `The disk of ${this.#options.id} is full: ${this.#options.dataDir}.` : '';
+    const disk = this.#options.logStore.isFull
+      ? `The disk of ${this.#options.id} is full: ${this.#options.dataDir}.`
+      : '';
     if (kind === 'NOT_LEADER') {
       const leader = this.leader();
       const detail = this.#whyNoLeader(disk, leader === null);
-      return new RpcError(kind, { leader: leader?.id ?? null, url: leader?.url ?? null, ...(detail !== null && { detail }) });
+      return new RpcError(kind, {
+        leader: leader?.id ?? null,
+        url: leader?.url ?? null,
+        ...(detail !== null && { detail }),
+      });
     }
-    const shortage = kind === 'STORAGE_FULL' ? this.#options.growth.shortage(this.#options.replica.machine.dataBytes) : null;
+    const shortage =
+      kind === 'STORAGE_FULL'
+        ? this.#options.growth.shortage(this.#options.replica.machine.dataBytes)
+        : null;
     if (shortage?.refusesWrites === true)
-      return new RpcError(kind, { detail: `${shortage.detail}. Reads and deletes continue.`, reason: 'over-limit' });
-    if (disk !== '' && kind === 'STORAGE_FULL') return new RpcError(kind, { detail: `${disk} Reads and deletes continue.` });
+      return new RpcError(kind, {
+        detail: `${shortage.detail}. Reads and deletes continue.`,
+        reason: 'over-limit',
+      });
+    if (disk !== '' && kind === 'STORAGE_FULL')
+      return new RpcError(kind, { detail: `${disk} Reads and deletes continue.` });
     const full = kind === 'STORAGE_FULL' ? this.#options.replica.fullDisk.neededFullPeers : [];
     if (full.length > 0) {
-      const disks = full.length === 1 ? `The disk of ${full[0]} is full` : `The disks of ${full.join(', ')} are full`;
+      const disks =
+        full.length === 1
+          ? `The disk of ${full[0]} is full`
+          : `The disks of ${full.join(', ')} are full`;
       return new RpcError(kind, {
         detail: `${disks}, and the nodes with free space are not a majority. Reads and deletes continue.`,
       });
     }
-    if (disk !== '' && kind === 'NO_QUORUM') return new RpcError(kind, { detail: `${RPC_ERRORS[kind].message} ${disk}` });
+    if (disk !== '' && kind === 'NO_QUORUM')
+      return new RpcError(kind, { detail: `${RPC_ERRORS[kind].message} ${disk}` });
     return kind === 'OVERLOADED' ? new RpcError(kind, OVERLOADS.queue.data) : new RpcError(kind);
   }
 

@@ -1,4 +1,7 @@
-/** Starts one node: opens its disk, then its other parts. Starts it again if its data are outdated, or its cluster is replaced. */
+/**
+ * Starts one node: opens its disk, then its other parts. Starts it again if its data are outdated,
+ * or its cluster is replaced.
+ */
 
 import { asNodeId, type NodeId } from '../../base/brand.ts';
 import { toError } from '../../base/cluster-error.ts';
@@ -22,9 +25,15 @@ export interface RunningNode extends CredentialTarget {
   readonly port: number;
   /** Applies the faults of the plan file, if the node has one. */
   readFaultPlan(): void;
-  /** Hands over the leadership, announces the stop, and waits a bounded time for the calls in flight. Call `stop` next. */
+  /**
+   * Hands over the leadership, announces the stop, and waits a bounded time for the calls in
+   * flight. Call `stop` next.
+   */
   drain(): Promise<void>;
-  /** Stops the node: fails all waiting calls, closes the port and the log, and releases the data directory. */
+  /**
+   * Stops the node: fails all waiting calls, closes the port and the log, and releases the data
+   * directory.
+   */
   stop(): Promise<void>;
 }
 
@@ -37,19 +46,27 @@ export function startNodeInThisProcess(
 }
 
 /**
- * Starts a node, real or simulated. Rejects with StorageError, DirectoryLockHeldError, InsecureListenError or a system error, after closing
- * everything it had opened.
+ * Starts a node, real or simulated. Rejects with StorageError, DirectoryLockHeldError,
+ * InsecureListenError or a system error, after closing everything it had opened.
  */
-export async function startNode(host: NodeHost, loaded: LoadedNodeConfig, hooks: NodeStartOptions): Promise<RunningNode> {
+export async function startNode(
+  host: NodeHost,
+  loaded: LoadedNodeConfig,
+  hooks: NodeStartOptions,
+): Promise<RunningNode> {
   let config = loaded;
   let isStopping = false;
-  /** Null while the node starts again, so that its old state can be freed before the new one is loaded. */
+  /**
+   * Null while the node starts again, so that its old state can be freed before the new one is
+   * loaded.
+   */
   let node: NodeParts | null = null;
   /** With `isOutdated`, the data are moved aside first, and the leader fills the empty disk. */
   const close = async (isOutdated: boolean): Promise<string> => {
     let keptIn = '';
     await node?.stop(async (folder) => {
-      if (isOutdated) keptIn = await setDataAside(host, await folder.stopRecording(), config.dataDir);
+      if (isOutdated)
+        keptIn = await setDataAside(host, await folder.stopRecording(), config.dataDir);
     });
     node = null;
     return keptIn;
@@ -58,17 +75,29 @@ export async function startNode(host: NodeHost, loaded: LoadedNodeConfig, hooks:
     if (isStopping) return;
     const keptIn = await close(isOutdated);
     await host.collectGarbage?.();
-    await start({ acceptLoss: false, isNewCluster: false, ...(isOutdated && { outdatedDisk: { keptIn } }) });
+    await start({
+      acceptLoss: false,
+      isNewCluster: false,
+      ...(isOutdated && { outdatedDisk: { keptIn } }),
+    });
   };
   let port = 0;
   const start = async (changes: Partial<PartsOptions>): Promise<void> => {
     let isRequested = false;
     const request = (isOutdated: boolean) => (): void => {
-      if (!isRequested) started = started.then(() => restart(isOutdated)).catch((error) => hooks.onFatal(toError(error)));
+      if (!isRequested)
+        started = started
+          .then(() => restart(isOutdated))
+          .catch((error) => hooks.onFatal(toError(error)));
       isRequested = true;
     };
     const used = config;
-    node = await startParts(host, used, { ...hooks, ...changes, onRefill: request(true), onSwitch: request(false) });
+    node = await startParts(host, used, {
+      ...hooks,
+      ...changes,
+      onRefill: request(true),
+      onSwitch: request(false),
+    });
     port = node.port;
     if (config !== used) node.replaceCredentials(config);
   };
@@ -99,9 +128,17 @@ export async function startNode(host: NodeHost, loaded: LoadedNodeConfig, hooks:
   };
 }
 
-async function startParts(host: NodeHost, given: LoadedNodeConfig, hooks: Omit<PartsOptions, 'record'>): Promise<NodeParts> {
+async function startParts(
+  host: NodeHost,
+  given: LoadedNodeConfig,
+  hooks: Omit<PartsOptions, 'record'>,
+): Promise<NodeParts> {
   const startedAt = host.clock.now();
-  const quiet = createQuietLogger(host.createLogger(given.config.id), () => host.clock.now(), given.config.logLevel);
+  const quiet = createQuietLogger(
+    host.createLogger(given.config.id),
+    () => host.clock.now(),
+    given.config.logLevel,
+  );
   const log = hooks.observeLog?.(quiet) ?? quiet;
   const stored = readRecoveryRecord(host.files, given);
   const record = stored.steps === undefined ? stored : await finishSwitch(host, given, log);
@@ -110,7 +147,13 @@ async function startParts(host: NodeHost, given: LoadedNodeConfig, hooks: Omit<P
   if (hooks.outdatedDisk !== undefined)
     log('warn', 'the disk was outdated: starting again with an empty one', hooks.outdatedDisk);
   const memory = host.monitorMemory(loaded.config);
-  const { opened, recovered } = await openNodeStorage(host, loaded, hooks.acceptLoss ?? false, log, memory);
+  const { opened, recovered } = await openNodeStorage(
+    host,
+    loaded,
+    hooks.acceptLoss ?? false,
+    log,
+    memory,
+  );
   logDamageFoundInStorage(log, recovered);
   let node: NodeParts | null = null;
   try {
@@ -118,10 +161,18 @@ async function startParts(host: NodeHost, given: LoadedNodeConfig, hooks: Omit<P
       refuseNewClusterWithData(loaded, recovered);
       writeFirstStartMark(opened.faults.disk, loaded.dataDir, log);
     }
-    node = new NodeParts(host, loaded, { opened, recovered, memory }, log, { ...hooks, record }, startedAt);
+    node = new NodeParts(
+      host,
+      loaded,
+      { opened, recovered, memory },
+      log,
+      { ...hooks, record },
+      startedAt,
+    );
     await node.open();
     const { entries, hardState, snapshot, tornBytes } = recovered;
-    for (const file of recovered.damagedSnapshots ?? []) log('warn', 'a damaged snapshot was moved to quarantine', { file });
+    for (const file of recovered.damagedSnapshots ?? [])
+      log('warn', 'a damaged snapshot was moved to quarantine', { file });
     const from = snapshot?.snapshot.last.index ?? 0;
     log('info', 'serving', {
       port: node.port,

@@ -4,7 +4,11 @@ import type { RaftStatus } from './messages.ts';
 import type { RaftRoleHandler } from './roles/role-handler.ts';
 import type { RaftState } from './state.ts';
 
-export function createRaftStatus(state: RaftState, handler: RaftRoleHandler, now: Millis): RaftStatus {
+export function createRaftStatus(
+  state: RaftState,
+  handler: RaftRoleHandler,
+  now: Millis,
+): RaftStatus {
   const { log, timer, term, votedFor, commitIndex } = state;
   const role = state.roleName(handler.role);
   const { votes, peers, transferTo } = handler;
@@ -30,7 +34,12 @@ export function createRaftStatus(state: RaftState, handler: RaftRoleHandler, now
     peers,
     transferTo,
   };
-  // The simulator asks for a status after every turn, and an object without spread parts is built several times as fast.
+  // The simulator asks for a status after every turn, and an object without spread parts is built
+  // several times as fast.
   if (waitsFor === null && awaitedPeers.length === 0) return status;
-  return { ...status, ...(waitsFor !== null && { waitsFor }), ...(awaitedPeers.length > 0 && { awaitedPeers }) };
+  return {
+    ...status,
+    ...(waitsFor !== null && { waitsFor }),
+    ...(awaitedPeers.length > 0 && { awaitedPeers }),
+  };
 }

@@ -1,14 +1,21 @@
 /**
- * Tracks how much of the log and the hard state is on this node's disk. The core runs ahead of the disk, and may count only
- * durable entries towards a commit, and only a durable vote towards an election.
+ * Tracks how much of the log and the hard state is on this node's disk. The core runs ahead of the
+ * disk, and may count only durable entries towards a commit, and only a durable vote towards an
+ * election.
  *
- * `ReadyAssembler` calls `handOut` for each Ready. The core later calls `confirm` when the disk has written that Ready, or
- * `refuse` if its entries did not fit, in the order in which the Readys were handed out. After `refuse`, entries are held back
- * until `tryAgain`. `RaftState` calls `truncate` and `restore` when the log in memory changes under writes that are still
- * pending.
+ * `ReadyAssembler` calls `handOut` for each Ready. The core later calls `confirm` when the disk has
+ * written that Ready, or `refuse` if its entries did not fit, in the order in which the Readys were
+ * handed out. After `refuse`, entries are held back until `tryAgain`. `RaftState` calls `truncate`
+ * and `restore` when the log in memory changes under writes that are still pending.
  */
 import { assert } from '../../base/assert.ts';
-import { asLogIndex, asMillis, type LogIndex, logIndexBefore, type Millis } from '../../base/brand.ts';
+import {
+  asLogIndex,
+  asMillis,
+  type LogIndex,
+  logIndexBefore,
+  type Millis,
+} from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 import type { RaftPersistBatch } from './messages.ts';
 import type { HardState } from './stored-state.ts';
@@ -16,21 +23,30 @@ import type { HardState } from './stored-state.ts';
 interface PendingWrite {
   readonly seq: number;
   readonly handedAt: Millis;
-  /** How long the disk may take for this batch once the earlier ones are written; null for an empty batch. */
+  /**
+   * How long the disk may take for this batch once the earlier ones are written; null for an empty
+   * batch.
+   */
   readonly allowedMs: number | null;
   readonly bytes: number;
   readonly hardState: HardState | null;
-  /** Once this batch is written, the log on disk equals the log in memory up to this index. A truncation lowers it. */
+  /**
+   * Once this batch is written, the log on disk equals the log in memory up to this index. A
+   * truncation lowers it.
+   */
   through: LogIndex;
 }
 
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
-/** A batch gets `stallMs` once more for each such amount that must be written with or before it, up to `MAX_STALL_PERIODS`. */
+/**
+ * A batch gets `stallMs` once more for each such amount that must be written with or before it, up
+ * to `MAX_STALL_PERIODS`.
+ */
 const BYTES_PER_STALL_PERIOD = 512 * 1_024;
 const MAX_STALL_PERIODS = 10;
 /**
- * Followers can commit without the leader's disk, so nothing else limits what waits in memory for it. Beyond this backlog, a
- * completed write does not give the next one more time.
+ * Followers can commit without the leader's disk, so nothing else limits what waits in memory for
+ * it. Beyond this backlog, a completed write does not give the next one more time.
  */
 const MAX_BACKLOG_BYTES = 4 * LIMITS.uncommittedBytes;
 
@@ -51,7 +67,10 @@ export class Durability {
   /** Called with the durable index when the disk has refused the entries after it. */
   onRefused: (durableIndex: LogIndex) => void = () => {};
 
-  /** Begins with the state recovered from disk. The disk counts as stalled if a small write takes longer than `stallMs`. */
+  /**
+   * Begins with the state recovered from disk. The disk counts as stalled if a small write takes
+   * longer than `stallMs`.
+   */
   constructor(hardState: HardState, lastIndex: LogIndex, stallMs: number) {
     this.#hardState = hardState;
     this.#handedState = hardState;
@@ -80,12 +99,14 @@ export class Durability {
   }
 
   /**
-   * Time from which the disk counts as stalled if it completes nothing more; Infinity if no write is pending. A disk that completes
-   * operations is alive, so the time that a batch has waited for earlier ones does not count.
+   * Time from which the disk counts as stalled if it completes nothing more; Infinity if no write
+   * is pending. A disk that completes operations is alive, so the time that a batch has waited for
+   * earlier ones does not count.
    */
   get stalledFrom(): Millis {
     for (const { allowedMs, handedAt } of this.#pendingWrites)
-      if (allowedMs !== null) return asMillis(Math.max(handedAt, this.#completedAt, this.#progressAt) + allowedMs);
+      if (allowedMs !== null)
+        return asMillis(Math.max(handedAt, this.#completedAt, this.#progressAt) + allowedMs);
     return NEVER;
   }
 
@@ -108,7 +129,10 @@ export class Durability {
     return this.#pendingWrites.length > 0;
   }
 
-  /** Registers a batch that was handed out for writing. An empty batch is confirmed with the one before it. */
+  /**
+   * Registers a batch that was handed out for writing. An empty batch is confirmed with the one
+   * before it.
+   */
   handOut(seq: number, now: Millis, batch: RaftPersistBatch | null, lastIndex: LogIndex): void {
     if (batch?.hardState) this.#handedState = batch.hardState;
     this.#handedIndex = lastIndex;
@@ -116,12 +140,25 @@ export class Durability {
     const hardState = batch?.hardState ?? null;
     const bytes = batch?.entries.reduce((sum, { data }) => sum + data.length, 0) ?? 0;
     this.#pendingBytes += bytes;
-    const periods = Math.min(MAX_STALL_PERIODS, 1 + Math.floor(this.#pendingBytes / BYTES_PER_STALL_PERIOD));
+    const periods = Math.min(
+      MAX_STALL_PERIODS,
+      1 + Math.floor(this.#pendingBytes / BYTES_PER_STALL_PERIOD),
+    );
     const allowedMs = batch === null ? null : periods * this.#stallMs;
-    this.#pendingWrites.push({ seq, handedAt: now, allowedMs, bytes, hardState, through: lastIndex });
+    this.#pendingWrites.push({
+      seq,
+      handedAt: now,
+      allowedMs,
+      bytes,
+      hardState,
+      through: lastIndex,
+    });
   }
 
-  /** Notes a completed operation. It may concern another file, so such operations can keep one batch alive only for a while. */
+  /**
+   * Notes a completed operation. It may concern another file, so such operations can keep one batch
+   * alive only for a while.
+   */
   noteProgress(now: Millis): void {
     const startedAt = Math.max(this.oldestHandedAt ?? now, this.#completedAt);
     const isOverdue = now - startedAt > MAX_STALL_PERIODS * this.#stallMs;
@@ -131,9 +168,14 @@ export class Durability {
   /** Notes that Ready number `seq` is durable on disk. */
   confirm(seq: number, now: Millis): void {
     const oldest = this.#pendingWrites.shift();
-    assert(oldest !== undefined && oldest.seq === seq, 'Readys are confirmed one by one, in order', () => [oldest?.seq, seq]);
+    assert(
+      oldest !== undefined && oldest.seq === seq,
+      'Readys are confirmed one by one, in order',
+      () => [oldest?.seq, seq],
+    );
     this.#pendingBytes -= oldest.bytes;
-    if (oldest.allowedMs !== null && this.#pendingBytes <= MAX_BACKLOG_BYTES) this.#completedAt = now;
+    if (oldest.allowedMs !== null && this.#pendingBytes <= MAX_BACKLOG_BYTES)
+      this.#completedAt = now;
     if (oldest.hardState !== null) this.#hardState = oldest.hardState;
     if (oldest.through <= this.#durableIndex) return;
     this.#durableIndex = oldest.through;
@@ -141,8 +183,8 @@ export class Durability {
   }
 
   /**
-   * Notes that the disk is full: the term and the vote of Ready number `seq` are on disk, but not its entries. Entries that were
-   * handed out later will not fit either.
+   * Notes that the disk is full: the term and the vote of Ready number `seq` are on disk, but not
+   * its entries. Entries that were handed out later will not fit either.
    */
   refuse(seq: number, now: Millis): void {
     const oldest = this.#pendingWrites[0];
@@ -151,16 +193,23 @@ export class Durability {
     this.#lacksRoom = true;
     this.#holdsBack = true;
     this.#handedIndex = this.#durableIndex;
-    for (const each of this.#pendingWrites) if (each.through > this.#durableIndex) each.through = this.#durableIndex;
+    for (const each of this.#pendingWrites)
+      if (each.through > this.#durableIndex) each.through = this.#durableIndex;
     this.onRefused(this.#durableIndex);
   }
 
-  /** Allows another attempt to write the log entries that were held back, since the disk may have room now. */
+  /**
+   * Allows another attempt to write the log entries that were held back, since the disk may have
+   * room now.
+   */
   tryAgain(): void {
     this.#holdsBack = false;
   }
 
-  /** Restarts the log after a snapshot that is already on disk. Log entries that are still being written no longer count. */
+  /**
+   * Restarts the log after a snapshot that is already on disk. Log entries that are still being
+   * written no longer count.
+   */
   restore(last: LogIndex): void {
     this.#durableIndex = last;
     this.#handedIndex = last;
@@ -170,8 +219,9 @@ export class Durability {
   }
 
   /**
-   * Removes the log entries from index `from` on. Unfinished writes of them must not count for the entries that replace them.
-   * This holds even if an entry with the same index and term comes back later: on disk, another one may precede it.
+   * Removes the log entries from index `from` on. Unfinished writes of them must not count for the
+   * entries that replace them. This holds even if an entry with the same index and term comes back
+   * later: on disk, another one may precede it.
    */
   truncate(from: LogIndex): void {
     const lastValid = logIndexBefore(from);
@@ -185,5 +235,10 @@ export class Durability {
 }
 
 export function isSameHardState(a: HardState, b: HardState): boolean {
-  return a.term === b.term && a.votedFor === b.votedFor && a.repairFrom === b.repairFrom && a.boundMs === b.boundMs;
+  return (
+    a.term === b.term &&
+    a.votedFor === b.votedFor &&
+    a.repairFrom === b.repairFrom &&
+    a.boundMs === b.boundMs
+  );
 }

@@ -1,9 +1,11 @@
 /**
- * Decides when a node campaigns to become leader. The timeout is random, so that candidates seldom collide (Raft §5.2).
+ * Decides when a node campaigns to become leader. The timeout is random, so that candidates seldom
+ * collide (Raft §5.2).
  *
- * The timer only computes `deadline`; the roles compare it with the time. A follower calls `restart` whenever it hears the
- * leader, and `hurry` when the leader's connection closes. A candidate calls `nextAttempt` for each campaign, and
- * `restartForVote` when it has won the pre-vote. The core calls `allowForDisks` when the term or the vote has reached the disk.
+ * The timer only computes `deadline`; the roles compare it with the time. A follower calls
+ * `restart` whenever it hears the leader, and `hurry` when the leader's connection closes. A
+ * candidate calls `nextAttempt` for each campaign, and `restartForVote` when it has won the
+ * pre-vote. The core calls `allowForDisks` when the term or the vote has reached the disk.
  */
 import { asMillis, type Millis, type NodeId } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
@@ -11,11 +13,14 @@ import type { RandomSource } from '../../base/random.ts';
 
 /** An ordinary failover may take this many terms, because candidates can split the votes. */
 const USUAL_TERMS = 3;
-/** Terms also fail through crashes and lost messages, after which a longer wait would only delay the next leader. */
+/**
+ * Terms also fail through crashes and lost messages, after which a longer wait would only delay the
+ * next leader.
+ */
 const USUAL_BACKOFF_TIMEOUTS = 2;
 /**
- * A voter may have to write a term and then its vote. Each takes four operations, and a disk that needs two election timeouts for
- * one operation counts as stalled. So waiting longer gains no vote.
+ * A voter may have to write a term and then its vote. Each takes four operations, and a disk that
+ * needs two election timeouts for one operation counts as stalled. So waiting longer gains no vote.
  */
 const MAX_ALLOWANCE_TIMEOUTS = 16;
 /** A wider random range would cost more time than the split votes that it prevents. */
@@ -28,7 +33,10 @@ export class ElectionTimer {
   #startedAt: Millis;
   #timeoutMs: Millis = asMillis(0);
   #bounds: readonly [fromMs: number, toMs: number];
-  /** Number of campaigns since the leader's connection closed, while the election timeout is shortened; null if it is not. */
+  /**
+   * Number of campaigns since the leader's connection closed, while the election timeout is
+   * shortened; null if it is not.
+   */
   #hurriedAttempts: number | null = null;
   /** The time that slow disks add to the timeout. */
   #allowanceMs = 0;
@@ -39,7 +47,10 @@ export class ElectionTimer {
   /** The candidates that were refused for their older logs since the timeout began. */
   readonly #refused = new Set<NodeId>();
 
-  /** Creates an election timer that expires immediately. A member with peers restarts it, to wait for a leader. */
+  /**
+   * Creates an election timer that expires immediately. A member with peers restarts it, to wait
+   * for a leader.
+   */
   constructor(random: RandomSource, now: Millis, electionMs: number, hurryMs: number) {
     this.#random = random;
     this.#startedAt = now;
@@ -60,15 +71,19 @@ export class ElectionTimer {
     return asMillis(Math.max(0, now - this.#startedAt));
   }
 
-  /** Waits a whole new random election timeout, since a leader was heard or this node gave its vote to a candidate. */
+  /**
+   * Waits a whole new random election timeout, since a leader was heard or this node gave its vote
+   * to a candidate.
+   */
   restart(now: Millis): void {
     this.#hurriedAttempts = null;
     this.#arm(now, this.#electionMs, 2 * this.#electionMs);
   }
 
   /**
-   * Shortens the election timeout, since the leader's connection closed. The delay is random, because all followers see it close
-   * at the same moment. It begins after `boundMs`, when no lease relies on this node's vote any more.
+   * Shortens the election timeout, since the leader's connection closed. The delay is random,
+   * because all followers see it close at the same moment. It begins after `boundMs`, when no lease
+   * relies on this node's vote any more.
    */
   hurry(now: Millis, boundMs = 0): void {
     this.#hurriedAttempts = 0;
@@ -76,10 +91,11 @@ export class ElectionTimer {
   }
 
   /**
-   * Sets the time that a new campaign gets. After the leader's connection closed, the first attempts are short. They may fail:
-   * other members may see the connection close a moment later and refuse now, or two candidates may split the votes. Each attempt
-   * gets twice as long as the one before until the ordinary election timeout is reached. So some attempt has enough time, however
-   * slow the links are.
+   * Sets the time that a new campaign gets. After the leader's connection closed, the first
+   * attempts are short. They may fail: other members may see the connection close a moment later
+   * and refuse now, or two candidates may split the votes. Each attempt gets twice as long as the
+   * one before until the ordinary election timeout is reached. So some attempt has enough time,
+   * however slow the links are.
    */
   nextAttempt(now: Millis): void {
     const shortest = this.#hurryMs * 2 ** (this.#hurriedAttempts ?? 0);
@@ -97,13 +113,17 @@ export class ElectionTimer {
   }
 
   /**
-   * Notes that this node has refused a candidate whose log is older. One that asks twice within this node's timeout has a shorter
-   * one, and the cluster may be waiting for this node. The timeout then loses most of its random part.
+   * Notes that this node has refused a candidate whose log is older. One that asks twice within
+   * this node's timeout has a shorter one, and the cluster may be waiting for this node. The
+   * timeout then loses most of its random part.
    */
   onOlderCandidate(now: Millis, candidate: NodeId): void {
     const hasAskedBefore = this.#refused.has(candidate);
     this.#refused.add(candidate);
-    const earliestMs = Math.max(this.#electionMs, Math.ceil(this.elapsedMs(now) - this.#allowanceMs));
+    const earliestMs = Math.max(
+      this.#electionMs,
+      Math.ceil(this.elapsedMs(now) - this.#allowanceMs),
+    );
     if (!hasAskedBefore || this.#timeoutMs + this.#spreadMs <= earliestMs + this.#hurryMs) return;
     this.#spreadMs = 0;
     this.#timeoutMs = asMillis(this.#random.integer(earliestMs, earliestMs + this.#hurryMs));
@@ -120,28 +140,37 @@ export class ElectionTimer {
     this.#hasSlowVoter = false;
   }
 
-  /** Notes that a vote has arrived after its term. Until a leader is known, the backoff may then grow beyond the usual one. */
+  /**
+   * Notes that a vote has arrived after its term. Until a leader is known, the backoff may then
+   * grow beyond the usual one.
+   */
   onLateVote(): void {
     this.#hasSlowVoter = true;
   }
 
   /**
-   * Starts the timeout again, since this node's term or vote has reached its disk after `writeMs`. The other voters have yet to
-   * write theirs, and may be busy with an earlier term, so they get twice that time. Their disks may also be slower than this one:
-   * each further term without a leader gives them more.
+   * Starts the timeout again, since this node's term or vote has reached its disk after `writeMs`.
+   * The other voters have yet to write theirs, and may be busy with an earlier term, so they get
+   * twice that time. Their disks may also be slower than this one: each further term without a
+   * leader gives them more.
    */
   allowForDisks(now: Millis, writeMs: number): void {
     const failedTerms = this.#termsWithoutLeader - USUAL_TERMS;
     const maxTimeouts = this.#hasSlowVoter ? MAX_ALLOWANCE_TIMEOUTS : USUAL_BACKOFF_TIMEOUTS;
-    const backoffMs = failedTerms > 0 ? Math.min(2 ** (failedTerms - 1), maxTimeouts) * this.#electionMs : 0;
+    const backoffMs =
+      failedTerms > 0 ? Math.min(2 ** (failedTerms - 1), maxTimeouts) * this.#electionMs : 0;
     this.#startedAt = now;
-    this.#allowanceMs = Math.min(Math.max(2 * writeMs, backoffMs), MAX_ALLOWANCE_TIMEOUTS * this.#electionMs);
+    this.#allowanceMs = Math.min(
+      Math.max(2 * writeMs, backoffMs),
+      MAX_ALLOWANCE_TIMEOUTS * this.#electionMs,
+    );
     this.#widenSpread();
   }
 
   /**
-   * Two candidates split the votes if they start within a round trip of each other, and then their next timeouts begin together.
-   * Between distant nodes that repeats often, so the random part doubles with each further term without a leader.
+   * Two candidates split the votes if they start within a round trip of each other, and then their
+   * next timeouts begin together. Between distant nodes that repeats often, so the random part
+   * doubles with each further term without a leader.
    */
   #widenSpread(): void {
     const factor = clamp(2 ** (this.#termsWithoutLeader - 1), 1, MAX_SPREAD_FACTOR);

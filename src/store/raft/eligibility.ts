@@ -1,7 +1,10 @@
 /** Whether a node may take part in elections as a candidate. */
 import type { RaftState } from './state.ts';
 
-/** Whether this node could lead: it may be needed as leader, and neither lost entries nor a stalled disk, for example, prevent it. */
+/**
+ * Whether this node could lead: it may be needed as leader, and neither lost entries nor a stalled
+ * disk, for example, prevent it.
+ */
 export function isFitToLead(state: RaftState): boolean {
   return (
     state.mayBeNeededAsLeader &&
@@ -13,7 +16,10 @@ export function isFitToLead(state: RaftState): boolean {
   );
 }
 
-/** Whether this node may start an election unprompted: it could lead, and no leader's lease relies on its vote. */
+/**
+ * Whether this node may start an election unprompted: it could lead, and no leader's lease relies
+ * on its vote.
+ */
 export function mayStandForElection(state: RaftState): boolean {
   return isFitToLead(state) && state.boundMs === 0;
 }

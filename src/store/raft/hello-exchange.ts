@@ -1,11 +1,13 @@
 /**
- * Members describe themselves to each other in hellos: their release, their features, the state of their disk and the end of
- * their log. Leaders need this before they use a new feature, and a node with an empty disk needs it before it may vote.
+ * Members describe themselves to each other in hellos: their release, their features, the state of
+ * their disk and the end of their log. Leaders need this before they use a new feature, and a node
+ * with an empty disk needs it before it may vote.
  *
- * `RaftCore` calls `tick` at `deadline`, which sends a hello to each member that has not answered, with a growing interval. It
- * calls `onHello` for each hello that arrives, which answers with a hello if the sender asked for one. An answer names the
- * incarnation and the round of the hello that it answers, so it proves that it was sent after that round began. Lost messages,
- * restarts and late connections therefore all have the same result: the question is repeated.
+ * `RaftCore` calls `tick` at `deadline`, which sends a hello to each member that has not answered,
+ * with a growing interval. It calls `onHello` for each hello that arrives, which answers with a
+ * hello if the sender asked for one. An answer names the incarnation and the round of the hello
+ * that it answers, so it proves that it was sent after that round began. Lost messages, restarts
+ * and late connections therefore all have the same result: the question is repeated.
  */
 
 import { asMillis, asTerm, type Millis, type NodeId, type Term } from '../../base/brand.ts';
@@ -33,7 +35,10 @@ export interface RaftHelloSenderState {
   readonly leaderHint: NodeId | null;
   readonly log: RaftLog;
   readonly membership: MembershipHistory;
-  readonly emptyDisk: { readonly needsAnswers: boolean; readonly contacts: { readonly ids: readonly NodeId[] } };
+  readonly emptyDisk: {
+    readonly needsAnswers: boolean;
+    readonly contacts: { readonly ids: readonly NodeId[] };
+  };
   readonly durability: Durability;
   readonly outbox: Outbox;
 }
@@ -55,9 +60,15 @@ export class HelloExchange {
   readonly #answered = new Map<NodeId, MemberHello>();
   /** Round and disk state from the latest hello of each node, members and others. */
   readonly #lastHellos = new Map<NodeId, RaftHelloRoundId & Pick<MemberHello, 'disk'>>();
-  /** Members that run release 0.1.0: they have opened a connection without the facts that newer releases send. */
+  /**
+   * Members that run release 0.1.0: they have opened a connection without the facts that newer
+   * releases send.
+   */
   readonly #firstReleaseMembers = new Set<NodeId>();
-  /** Time at which the hello is repeated to the members that have not answered; Infinity once all have. */
+  /**
+   * Time at which the hello is repeated to the members that have not answered; Infinity once all
+   * have.
+   */
   #nextAt: Millis;
   #waitMs: number;
   #members: readonly NodeId[];
@@ -81,7 +92,10 @@ export class HelloExchange {
     return this.#nextAt;
   }
 
-  /** The latest hello with which `member` answered this process; null if it has not answered or runs release 0.1.0. */
+  /**
+   * The latest hello with which `member` answered this process; null if it has not answered or runs
+   * release 0.1.0.
+   */
   lastAnswerFrom(member: NodeId): MemberHello | null {
     return this.#answered.get(member) ?? null;
   }
@@ -103,12 +117,18 @@ export class HelloExchange {
     return member === this.#state.id ? this.#features : (this.#known.get(member) ?? null);
   }
 
-  /** The features that each peer has reported. A change replaces the object, so callers can compare by identity. */
+  /**
+   * The features that each peer has reported. A change replaces the object, so callers can compare
+   * by identity.
+   */
   get knownFeatures(): KnownFeatures {
     return this.#known;
   }
 
-  /** Whether `member` last reported that its disk is empty or has lost entries. It may have recovered them since. */
+  /**
+   * Whether `member` last reported that its disk is empty or has lost entries. It may have
+   * recovered them since.
+   */
   lacksEntries(member: NodeId): boolean {
     return (this.#lastHellos.get(member)?.disk ?? 'whole') !== 'whole';
   }
@@ -122,7 +142,8 @@ export class HelloExchange {
   onFirstReleaseMember(member: NodeId): void {
     this.#firstReleaseMembers.add(member);
     this.#lastHellos.delete(member);
-    if (this.#known.has(member)) this.#known = new Map([...this.#known].filter(([id]) => id !== member));
+    if (this.#known.has(member))
+      this.#known = new Map([...this.#known].filter(([id]) => id !== member));
     this.#dropAnswer(member);
   }
 
@@ -173,8 +194,9 @@ export class HelloExchange {
   }
 
   /**
-   * Tells a learner with an empty disk that it never had a vote. The leader calls this once a majority has confirmed its
-   * leadership after the learner asked. Only the incarnation that asked is told, because a later one may have had a vote since.
+   * Tells a learner with an empty disk that it never had a vote. The leader calls this once a
+   * majority has confirmed its leadership after the learner asked. Only the incarnation that asked
+   * is told, because a later one may have had a vote since.
    */
   confirmFirstStart(learner: NodeId, incarnation: number): void {
     if (this.#lastHellos.get(learner)?.incarnation === incarnation)
@@ -196,12 +218,16 @@ export class HelloExchange {
     this.#noteFeatures(from, features);
     this.#firstReleaseMembers.delete(from);
     if (answers?.incarnation === this.#incarnation) this.#answered.set(from, hello);
-    // The hello comes from a new process of the member, so the answers of its former process are invalid.
+    // The hello comes from a new process of the member, so the answers of its former process are
+    // invalid.
     else if (this.#answered.get(from)?.incarnation !== incarnation) this.#dropAnswer(from);
     if (asks) this.#send(from);
   }
 
-  /** A hello with other features may be a delayed one from before the peer restarted. A new round finds out which is current. */
+  /**
+   * A hello with other features may be a delayed one from before the peer restarted. A new round
+   * finds out which is current.
+   */
   #noteFeatures(member: NodeId, features: readonly string[]): void {
     const known = this.#known.get(member);
     if (known?.join() === features.join()) return;
@@ -230,13 +256,29 @@ export class HelloExchange {
     this.#nextAt = asMillis(this.#state.now + this.#waitMs);
   }
 
-  #send(to: NodeId, { wantsAnswer = this.#awaitsAnswer(to), isFirstStart = false }: HelloFlags = {}): void {
-    const { disk, durability, electionMs, id: from, leaderHint, log, membership, outbox, term } = this.#state;
+  #send(
+    to: NodeId,
+    { wantsAnswer = this.#awaitsAnswer(to), isFirstStart = false }: HelloFlags = {},
+  ): void {
+    const {
+      disk,
+      durability,
+      electionMs,
+      id: from,
+      leaderHint,
+      log,
+      membership,
+      outbox,
+      term,
+    } = this.#state;
     const question = this.#lastHellos.get(to) ?? null;
-    // The only voter reports no change that a crash could undo: it would later take that change for proof of a lost disk.
+    // The only voter reports no change that a crash could undo: it would later take that change for
+    // proof of a lost disk.
     const isTentative = this.#state.isAlone && membership.since > this.#state.commitIndex;
-    // The receiver's log misses entries, perhaps also the one that names the members. The hello therefore includes them.
-    const sendsMembers = question !== null && question.disk !== 'whole' && membership.since > 0 && !isTentative;
+    // The receiver's log misses entries, perhaps also the one that names the members. The hello
+    // therefore includes them.
+    const sendsMembers =
+      question !== null && question.disk !== 'whole' && membership.since > 0 && !isTentative;
     const hello: MemberHello = {
       type: 'hello',
       from,
@@ -244,7 +286,8 @@ export class HelloExchange {
       term: disk === 'empty' ? asTerm(0) : term,
       incarnation: this.#incarnation,
       round: this.#round,
-      answers: question === null ? null : { incarnation: question.incarnation, round: question.round },
+      answers:
+        question === null ? null : { incarnation: question.incarnation, round: question.round },
       asks: wantsAnswer,
       electionMs: asMillis(electionMs),
       disk,
@@ -256,9 +299,10 @@ export class HelloExchange {
       members: sendsMembers ? { since: membership.since, configuration: membership.current } : null,
       isFirstStart,
     };
-    // A node that repairs its log relies on this member to acknowledge no more entries of earlier terms. The term must therefore
-    // be on disk before the hello names it.
-    if (question?.disk === 'repairing' && durability.hardState.term < term) outbox.sendAfterPersist(hello);
+    // A node that repairs its log relies on this member to acknowledge no more entries of earlier
+    // terms. The term must therefore be on disk before the hello names it.
+    if (question?.disk === 'repairing' && durability.hardState.term < term)
+      outbox.sendAfterPersist(hello);
     else outbox.send(hello);
   }
 }

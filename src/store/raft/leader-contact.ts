@@ -5,19 +5,28 @@ import type { Millis, NodeId } from '../../base/brand.ts';
 export class LeaderContact {
   #leader: NodeId | null = null;
   #heardAt: Millis;
-  /** The leader's connection closed or the election timeout passed. It then no longer prevents votes for others. */
+  /**
+   * The leader's connection closed or the election timeout passed. It then no longer prevents votes
+   * for others.
+   */
   #isSuspected = false;
 
   constructor(now: Millis) {
     this.#heardAt = now;
   }
 
-  /** The accepted leader of the current term, alive or not; null if unknown. No other node can lead in this term. */
+  /**
+   * The accepted leader of the current term, alive or not; null if unknown. No other node can lead
+   * in this term.
+   */
   get leader(): NodeId | null {
     return this.#leader;
   }
 
-  /** The node to which clients are redirected as leader; null if the leader is unknown or may be gone. */
+  /**
+   * The node to which clients are redirected as leader; null if the leader is unknown or may be
+   * gone.
+   */
   get hint(): NodeId | null {
     return this.#isSuspected ? null : this.#leader;
   }
@@ -28,7 +37,10 @@ export class LeaderContact {
   }
 
   acknowledge(leader: NodeId, now: Millis): void {
-    assert(this.#leader === null || this.#leader === leader, 'one leader a term', () => [this.#leader, leader]);
+    assert(this.#leader === null || this.#leader === leader, 'one leader a term', () => [
+      this.#leader,
+      leader,
+    ]);
     this.#leader = leader;
     this.#isSuspected = false;
     this.#heardAt = now;

@@ -1,4 +1,6 @@
-/** Decides when a member that lost log entries has recovered them (docs/decisions/0005-repair.md). */
+/**
+ * Decides when a member that lost log entries has recovered them (docs/decisions/0005-repair.md).
+ */
 import { asLogIndex, type LogIndex, type Term } from '../../base/brand.ts';
 import type { Durability } from './durability.ts';
 import type { RaftLog } from './log/log.ts';
@@ -11,9 +13,10 @@ export interface DamagedLogRepairState {
 }
 
 /**
- * Whether a member that lost log entries has all committed ones again. This holds once a committed entry of term `since` or later
- * is on disk: the leader of that term had all entries committed before, and this log equals the leader's up to there. It also
- * holds once the log on disk reaches the index `wholeFrom`, the end of a leader's log when that leader was asked.
+ * Whether a member that lost log entries has all committed ones again. This holds once a committed
+ * entry of term `since` or later is on disk: the leader of that term had all entries committed
+ * before, and this log equals the leader's up to there. It also holds once the log on disk reaches
+ * the index `wholeFrom`, the end of a leader's log when that leader was asked.
  */
 export function hasRecoveredCommittedEntries(
   { commitIndex, durability, emptyDisk, log }: DamagedLogRepairState,

@@ -4,7 +4,12 @@ import type { LogIndex, Millis, NodeId } from '../../base/brand.ts';
 import type { RandomSource } from '../../base/random.ts';
 import type { LogEntrySequence } from './log/packed-row.ts';
 import type { KnownFeatures } from './members/features.ts';
-import type { HardState, LogEntryId, MembershipConfiguration, StoredSnapshot } from './stored-state.ts';
+import type {
+  HardState,
+  LogEntryId,
+  MembershipConfiguration,
+  StoredSnapshot,
+} from './stored-state.ts';
 
 type LimitName =
   | 'sendDelayMs'
@@ -32,27 +37,41 @@ export type RaftCoreLimits = { readonly [Name in LimitName]: number };
 
 export interface RaftCoreOptions {
   readonly id: NodeId;
-  /** The member configuration with which the cluster was created. 'config' entries in the log replace it. */
+  /**
+   * The member configuration with which the cluster was created. 'config' entries in the log
+   * replace it.
+   */
   readonly configuration: MembershipConfiguration;
   readonly hardState: HardState;
   /** Log entries recovered from disk, contiguous after `offset`. */
   readonly entries: LogEntrySequence;
-  /** The last entry that was compacted from the log. Absent: the log is complete from its beginning. */
+  /**
+   * The last entry that was compacted from the log. Absent: the log is complete from its beginning.
+   */
   readonly offset?: LogEntryId;
   /** The snapshot from which the state machine was restored; it does not end before `offset`. */
   readonly snapshot?: StoredSnapshot | null;
-  /** The entry after which the log of a restored cluster begins. A disk that holds nothing newer counts as empty. */
+  /**
+   * The entry after which the log of a restored cluster begins. A disk that holds nothing newer
+   * counts as empty.
+   */
   readonly origin?: LogEntryId;
-  /** Index up to which the log is known to be committed from before the restart; 0 is always valid. */
+  /**
+   * Index up to which the log is known to be committed from before the restart; 0 is always valid.
+   */
   readonly commitHint: LogIndex;
   readonly now: Millis;
   readonly random: RandomSource;
   readonly heartbeatMs: number;
-  /** Minimum election timeout in milliseconds. Each timeout is drawn from [electionMs, 2 x electionMs). */
+  /**
+   * Minimum election timeout in milliseconds. Each timeout is drawn from [electionMs, 2 x
+   * electionMs).
+   */
   readonly electionMs: number;
   /**
-   * Milliseconds for which a leader may serve reads after a majority answered (store/raft/roles/lease.ts). Voters then refuse votes for
-   * `electionMs` after a leader's message. Must be the same on all members. Absent: no leases.
+   * Milliseconds for which a leader may serve reads after a majority answered
+   * (store/raft/roles/lease.ts). Voters then refuse votes for `electionMs` after a leader's
+   * message. Must be the same on all members. Absent: no leases.
    */
   readonly leaseMs?: number;
   readonly limits?: Partial<RaftCoreLimits>;
@@ -64,6 +83,9 @@ export interface RaftCoreOptions {
   readonly features?: readonly string[];
   /** What the other members reported to earlier processes of this one. */
   readonly knownFeatures?: KnownFeatures;
-  /** Whether an operator has confirmed that the cluster is new, so that this node's empty disk has lost nothing. */
+  /**
+   * Whether an operator has confirmed that the cluster is new, so that this node's empty disk has
+   * lost nothing.
+   */
   readonly isNewCluster?: boolean;
 }

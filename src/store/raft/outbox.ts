@@ -1,10 +1,17 @@
 /**
- * Collects the effects of the Raft core since the last Ready. The roles add to it while they handle inputs, and `ReadyAssembler`
- * empties it with `take`. The choice between `send` and `sendAfterPersist` is a matter of safety: a message that the receiver
- * relies on, such as a vote, must not leave before the disk has what it reports.
+ * Collects the effects of the Raft core since the last Ready. The roles add to it while they handle
+ * inputs, and `ReadyAssembler` empties it with `take`. The choice between `send` and
+ * `sendAfterPersist` is a matter of safety: a message that the receiver relies on, such as a vote,
+ * must not leave before the disk has what it reports.
  */
 import type { LogIndex } from '../../base/brand.ts';
-import type { InstallSnapshot, RaftEvent, RaftMessage, ReadIndexTicket, SnapshotPieceToSend } from './messages.ts';
+import type {
+  InstallSnapshot,
+  RaftEvent,
+  RaftMessage,
+  ReadIndexTicket,
+  SnapshotPieceToSend,
+} from './messages.ts';
 import type { LogEntryId } from './stored-state.ts';
 
 interface Contents {
@@ -32,17 +39,26 @@ const emptyContents = (): Contents => ({
 export class Outbox {
   #contents = emptyContents();
 
-  /** Sends a message that does not depend on the disk. It may leave before the Raft state is durable. */
+  /**
+   * Sends a message that does not depend on the disk. It may leave before the Raft state is
+   * durable.
+   */
   send(message: RaftMessage): void {
     this.#contents.messages.push(message);
   }
 
-  /** Sends a message, such as a vote, only when everything that the core has decided so far is durable. */
+  /**
+   * Sends a message, such as a vote, only when everything that the core has decided so far is
+   * durable.
+   */
   sendAfterPersist(message: RaftMessage): void {
     this.#contents.messagesAfterPersist.push(message);
   }
 
-  /** The next Ready does not write the entries that a full disk holds back, so their acknowledgements would leave at once. */
+  /**
+   * The next Ready does not write the entries that a full disk holds back, so their
+   * acknowledgements would leave at once.
+   */
   dropAcknowledgementsAfter(index: LogIndex): void {
     this.#contents.messagesAfterPersist = this.#contents.messagesAfterPersist.filter(
       (message) => message.type !== 'append-reply' || (message.matched ?? 0) <= index,
@@ -76,8 +92,16 @@ export class Outbox {
   get isEmpty(): boolean {
     const { messages, messagesAfterPersist, piecesToSend, piecesReceived } = this.#contents;
     const { grantedReads, failedReads, truncated, events } = this.#contents;
-    const transferCount = messages.length + messagesAfterPersist.length + piecesToSend.length + piecesReceived.length;
-    return transferCount + grantedReads.length + failedReads.length + truncated.length + events.length === 0;
+    const transferCount =
+      messages.length + messagesAfterPersist.length + piecesToSend.length + piecesReceived.length;
+    return (
+      transferCount +
+        grantedReads.length +
+        failedReads.length +
+        truncated.length +
+        events.length ===
+      0
+    );
   }
 
   take(): Contents {

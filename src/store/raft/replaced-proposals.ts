@@ -1,6 +1,6 @@
 /**
- * Tracks this node's own proposals that were truncated from its log. Another log may still have them: only a different committed
- * entry at the same index proves that one is lost.
+ * Tracks this node's own proposals that were truncated from its log. Another log may still have
+ * them: only a different committed entry at the same index proves that one is lost.
  */
 import { asTerm, type LogIndex, type Term } from '../../base/brand.ts';
 import type { RaftLog } from './log/log.ts';
@@ -24,14 +24,19 @@ export class ReplacedProposals {
     this.#termsLed.add(term);
   }
 
-  /** Notes that these entries were removed from this node's log. Its own proposals among them are undecided from now on. */
+  /**
+   * Notes that these entries were removed from this node's log. Its own proposals among them are
+   * undecided from now on.
+   */
   truncated(dropped: readonly LogEntryId[]): void {
-    for (const { index, term } of dropped) if (this.#termsLed.has(term)) this.#open.push({ index, term });
+    for (const { index, term } of dropped)
+      if (this.#termsLed.has(term)) this.#open.push({ index, term });
   }
 
   /**
-   * Stops tracking proposals up to `last`, since a snapshot replaced the log up to there. Whether the snapshot contains them is
-   * not known here; their callers learn that when the state is replaced.
+   * Stops tracking proposals up to `last`, since a snapshot replaced the log up to there. Whether
+   * the snapshot contains them is not known here; their callers learn that when the state is
+   * replaced.
    */
   restored(last: LogIndex): void {
     this.#open = this.#open.filter(({ index }) => index > last);

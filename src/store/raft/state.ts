@@ -1,9 +1,10 @@
 /**
- * The Raft state of one member that outlasts its role: the term, the vote, the log and the members. `RaftCore` creates it, and
- * the follower, candidate and leader read and change it.
+ * The Raft state of one member that outlasts its role: the term, the vote, the log and the members.
+ * `RaftCore` creates it, and the follower, candidate and leader read and change it.
  *
- * Roles change the log only through `append`, `truncate`, `compact` and `restore`, which keep the membership and the record of
- * durable entries in step with it. A role never replaces itself. It asks the core to do that through `become`.
+ * Roles change the log only through `append`, `truncate`, `compact` and `restore`, which keep the
+ * membership and the record of durable entries in step with it. A role never replaces itself. It
+ * asks the core to do that through `become`.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -35,14 +36,26 @@ import { Outbox } from './outbox.ts';
 import { isVoter } from './quorum.ts';
 import { ReplacedProposals } from './replaced-proposals.ts';
 import { LeaderLeaseVoteRestriction } from './roles/lease.ts';
-import type { HardState, LogEntry, LogEntryId, MembershipConfiguration, StoredSnapshot } from './stored-state.ts';
+import type {
+  HardState,
+  LogEntry,
+  LogEntryId,
+  MembershipConfiguration,
+  StoredSnapshot,
+} from './stored-state.ts';
 import type { MessageVerdict } from './verdict.ts';
 
-/** Changes of the node's role. A role only requests them, as its last action; the Raft core carries them out. */
+/**
+ * Changes of the node's role. A role only requests them, as its last action; the Raft core carries
+ * them out.
+ */
 export interface RaftRoleTransitionCallbacks {
   /** Makes this node a follower, and adopts `term` if it is newer. */
   follow(term: Term, reason: CoreReason): void;
-  /** Starts an election. It begins with a pre-vote, except when the leader itself asked for this election. */
+  /**
+   * Starts an election. It begins with a pre-vote, except when the leader itself asked for this
+   * election.
+   */
   campaign(stage: 'pre-vote' | 'vote' | 'transfer', reason: CoreReason): void;
   lead(reason: CoreReason): void;
 }
@@ -66,13 +79,22 @@ export class RaftState {
   readonly become: RaftRoleTransitionCallbacks;
 
   now: Millis;
-  /** Whether this node's state machine differs from that of the majority. Its log may differ too, so it must not vote. */
+  /**
+   * Whether this node's state machine differs from that of the majority. Its log may differ too, so
+   * it must not vote.
+   */
   hasDiverged = false;
-  /** What happened to the newest message. Each rule sets it before the check that may end the handling of the message. */
+  /**
+   * What happened to the newest message. Each rule sets it before the check that may end the
+   * handling of the message.
+   */
   verdict: MessageVerdict = 'accepted';
   /** Features that the replicated state needs. No member without them is given a vote. */
   readonly requiredFeatures = new Set<string>();
-  /** Whether this node has accepted a leader since its process started, which confirms the member list that the node has. */
+  /**
+   * Whether this node has accepted a leader since its process started, which confirms the member
+   * list that the node has.
+   */
   hasKnownLeader = false;
   #term: Term;
   #votedFor: NodeId | null;
@@ -80,7 +102,10 @@ export class RaftState {
   readonly #leaderContact: LeaderContact;
   readonly #voteRestriction: LeaderLeaseVoteRestriction;
   readonly #replacedProposals: ReplacedProposals;
-  /** The members' URLs in this node's own configuration file. They are used as long as the log has none. */
+  /**
+   * The members' URLs in this node's own configuration file. They are used as long as the log has
+   * none.
+   */
   readonly configuredAddresses: MembershipConfiguration['addresses'];
   /** Number of this node's latest read-index request to a leader. */
   #lastReadNumber: number;
@@ -95,22 +120,34 @@ export class RaftState {
     this.heartbeatMs = options.heartbeatMs;
     this.electionMs = electionMs;
     this.leaseMs = options.leaseMs ?? 0;
-    assert(this.leaseMs <= electionMs, 'a lease ends before votes are given away', () => [this.leaseMs, electionMs]);
+    assert(this.leaseMs <= electionMs, 'a lease ends before votes are given away', () => [
+      this.leaseMs,
+      electionMs,
+    ]);
     this.limits = { ...LIMITS, ...options.limits };
     this.#snapshot = options.snapshot ?? null;
     this.log = new RaftLog(entries, options.offset, this.#snapshot?.time);
-    this.#replacedProposals = new ReplacedProposals(this.log, (id) => this.outbox.proposalDropped(id));
+    this.#replacedProposals = new ReplacedProposals(this.log, (id) =>
+      this.outbox.proposalDropped(id),
+    );
     this.origin = options.origin ?? BEFORE_FIRST_LOG_ENTRY;
     const last = this.#snapshot?.last ?? BEFORE_FIRST_LOG_ENTRY;
     // The members in a snapshot of `restore` may be older than those of node.json.
     this.membership =
       this.#snapshot === null || !this.hasEntries
         ? new MembershipHistory(options.configuration, entries)
-        : new MembershipHistory(this.#snapshot.configuration, entries, last.index, this.#snapshot.configuredAt);
+        : new MembershipHistory(
+            this.#snapshot.configuration,
+            entries,
+            last.index,
+            this.#snapshot.configuredAt,
+          );
     this.configuredAddresses = options.configuration.addresses;
-    // The disk counts as stalled if a write takes two election timeouts: other members have elected a new leader by then.
+    // The disk counts as stalled if a write takes two election timeouts: other members have elected
+    // a new leader by then.
     this.durability = new Durability(hardState, this.log.lastIndex, 2 * electionMs);
-    this.durability.onRefused = (durableIndex) => this.outbox.dropAcknowledgementsAfter(durableIndex);
+    this.durability.onRefused = (durableIndex) =>
+      this.outbox.dropAcknowledgementsAfter(durableIndex);
     this.timer = new ElectionTimer(options.random, now, electionMs, this.limits.leaderGoneMaxMs);
     this.become = become;
     this.now = now;
@@ -122,19 +159,32 @@ export class RaftState {
     this.#leaderContact = new LeaderContact(now);
     const { isNewCluster = false } = options;
     const isConfirmed = isNewCluster || !this.isEmpty || this.isAlone;
-    this.#voteRestriction = new LeaderLeaseVoteRestriction(this.leaseMs > 0 ? electionMs : 0, hardState, now);
-    // The numbers of read-index requests start at a random value, so that answers to an earlier process of this node are not
-    // taken for answers to this one.
+    this.#voteRestriction = new LeaderLeaseVoteRestriction(
+      this.leaseMs > 0 ? electionMs : 0,
+      hardState,
+      now,
+    );
+    // The numbers of read-index requests start at a random value, so that answers to an earlier
+    // process of this node are not taken for answers to this one.
     this.#lastReadNumber = options.random.fork('reads').integer(0, 2 ** 32) * 2 ** 16;
     this.#repairFrom = hardState.repairFrom;
-    if (this.#repairFrom !== null) this.outbox.emit({ type: 'repair', since: this.#repairFrom, state: 'begun' });
+    if (this.#repairFrom !== null)
+      this.outbox.emit({ type: 'repair', since: this.#repairFrom, state: 'begun' });
     this.emptyDisk = new EmptyDisk(this, isConfirmed);
-    assert(this.log.last.term <= hardState.term, 'the recovered term covers the log', () => [hardState, this.log.last]);
-    assert(this.log.offset.index <= last.index, 'the log goes on where the snapshot ends, or before', () => [
-      this.log.offset,
-      last,
+    assert(this.log.last.term <= hardState.term, 'the recovered term covers the log', () => [
+      hardState,
+      this.log.last,
     ]);
-    assert(last.index === this.log.offset.index || this.log.holds(last), 'the log holds the end of the snapshot', () => last);
+    assert(
+      this.log.offset.index <= last.index,
+      'the log goes on where the snapshot ends, or before',
+      () => [this.log.offset, last],
+    );
+    assert(
+      last.index === this.log.offset.index || this.log.holds(last),
+      'the log holds the end of the snapshot',
+      () => last,
+    );
     assert(options.commitHint <= this.log.lastIndex, 'what was committed was recovered', () => [
       options.commitHint,
       this.log.last,
@@ -158,27 +208,35 @@ export class RaftState {
     return this.#leaderContact.leader;
   }
 
-  /** The newest snapshot on this node's disk, to send to followers that need compacted entries; null if there is none. */
+  /**
+   * The newest snapshot on this node's disk, to send to followers that need compacted entries; null
+   * if there is none.
+   */
   get snapshot(): StoredSnapshot | null {
     return this.#snapshot;
   }
 
-  /** The node to which clients are redirected as leader; null if the leader is unknown or may be gone. */
+  /**
+   * The node to which clients are redirected as leader; null if the leader is unknown or may be
+   * gone.
+   */
   get leaderHint(): NodeId | null {
     return this.#leaderContact.hint;
   }
 
   /**
-   * Milliseconds for which this node must withhold its vote, because a leader's lease may rely on it, even if that leader is
-   * gone; 0 if none does.
+   * Milliseconds for which this node must withhold its vote, because a leader's lease may rely on
+   * it, even if that leader is gone; 0 if none does.
    */
   get boundMs(): number {
-    return this.isAlone && this.membership.since <= this.#commitIndex ? 0 : this.#voteRestriction.leftMs(this.now);
+    return this.isAlone && this.membership.since <= this.#commitIndex
+      ? 0
+      : this.#voteRestriction.leftMs(this.now);
   }
 
   /**
-   * Whether the leader was heard within the minimum election timeout. This node then refuses its vote to others (Raft §6,
-   * dissertation §4.2.3).
+   * Whether the leader was heard within the minimum election timeout. This node then refuses its
+   * vote to others (Raft §6, dissertation §4.2.3).
    */
   get leaderIsAlive(): boolean {
     return this.leaderHint !== null && (this.leader === this.id || this.quietMs < this.electionMs);
@@ -189,32 +247,43 @@ export class RaftState {
     return this.now - this.#leaderContact.heardAt;
   }
 
-  /** Whether the disk is stalled: a write has taken so long that this node cannot keep promises such as votes in time. */
+  /**
+   * Whether the disk is stalled: a write has taken so long that this node cannot keep promises such
+   * as votes in time.
+   */
   get storageStalled(): boolean {
     return this.now >= this.stalledFrom;
   }
 
-  /** The time from which the disk counts as stalled. An only voter waits for its disk, since no other node could take over. */
+  /**
+   * The time from which the disk counts as stalled. An only voter waits for its disk, since no
+   * other node could take over.
+   */
   get stalledFrom(): Millis {
     return this.isAlone ? asMillis(Number.POSITIVE_INFINITY) : this.durability.stalledFrom;
   }
 
   /**
-   * When this node starts its next election. The timer does not expire while a term or vote is being written, unless the disk
-   * is stalled: another term would only need another write.
+   * When this node starts its next election. The timer does not expire while a term or vote is
+   * being written, unless the disk is stalled: another term would only need another write.
    */
   get electionDeadline(): Millis {
     const { term, votedFor } = this.durability.hardState;
     const isWriting = term !== this.#term || votedFor !== this.#votedFor;
-    return isWriting ? asMillis(Math.max(this.timer.deadline, this.stalledFrom)) : this.timer.deadline;
+    return isWriting
+      ? asMillis(Math.max(this.timer.deadline, this.stalledFrom))
+      : this.timer.deadline;
   }
 
   /**
-   * Removes the log entries that did not fit on a full disk, as a crash would. This node has acknowledged none of them. If it
-   * kept them, a log for which no disk has room could prevent the election of a leader, or that leader's commits.
+   * Removes the log entries that did not fit on a full disk, as a crash would. This node has
+   * acknowledged none of them. If it kept them, a log for which no disk has room could prevent the
+   * election of a leader, or that leader's commits.
    */
   dropUnstoredEntries(): void {
-    const from = logIndexAfter(asLogIndex(Math.max(this.#commitIndex, this.durability.durableIndex)));
+    const from = logIndexAfter(
+      asLogIndex(Math.max(this.#commitIndex, this.durability.durableIndex)),
+    );
     if (this.durability.lacksRoom && from <= this.log.lastIndex) this.truncate(from);
   }
 
@@ -223,17 +292,21 @@ export class RaftState {
   }
 
   /**
-   * Whether this learner may have to lead: a candidate that counts it as a voter has an older log, and cannot win without its
-   * vote.
+   * Whether this learner may have to lead: a candidate that counts it as a voter has an older log,
+   * and cannot win without its vote.
    */
   isNeededLearner = false;
 
   /**
-   * Whether the cluster may need this node as leader. A voter that was removed may still have to commit its own removal, if no
-   * other node has that entry (dissertation §4.2.2).
+   * Whether the cluster may need this node as leader. A voter that was removed may still have to
+   * commit its own removal, if no other node has that entry (dissertation §4.2.2).
    */
   get mayBeNeededAsLeader(): boolean {
-    return this.isNeededLearner || this.isVoter || this.membership.wasVoterSince(this.#commitIndex, this.id);
+    return (
+      this.isNeededLearner ||
+      this.isVoter ||
+      this.membership.wasVoterSince(this.#commitIndex, this.id)
+    );
   }
 
   /** Whether this node repairs its log: entries that it acknowledged are missing on its disk. */
@@ -246,7 +319,10 @@ export class RaftState {
     return this.lacksVoteFor(this.log.last);
   }
 
-  /** Whether the node must refuse a candidate whose log ends in `last`: that log may miss the lost entries. */
+  /**
+   * Whether the node must refuse a candidate whose log ends in `last`: that log may miss the lost
+   * entries.
+   */
   lacksVoteFor(last: LogEntryId): boolean {
     return this.repairing && !this.emptyDisk.isCovered(last);
   }
@@ -262,8 +338,9 @@ export class RaftState {
   }
 
   /**
-   * The newest committed list of voters that this node knows. While its log is incomplete, it takes the list from the members that
-   * answer: two such nodes may have been started with lists of different ages, and would refuse each other.
+   * The newest committed list of voters that this node knows. While its log is incomplete, it takes
+   * the list from the members that answer: two such nodes may have been started with lists of
+   * different ages, and would refuse each other.
    */
   get memberList(): VoterList {
     const own = this.membership.committedList(this.#commitIndex);
@@ -275,14 +352,16 @@ export class RaftState {
   }
 
   /**
-   * Whether other members may elect their own leader, because they have another list of voters. This node then takes no part
-   * in elections.
+   * Whether other members may elect their own leader, because they have another list of voters.
+   * This node then takes no part in elections.
    */
   get hasRival(): boolean {
     return this.peerLists.hasRival(this.memberList);
   }
 
-  /** Whether the log goes beyond `origin`, the position at which every member of this cluster began. */
+  /**
+   * Whether the log goes beyond `origin`, the position at which every member of this cluster began.
+   */
   get hasEntries(): boolean {
     return this.log.lastIndex > this.origin.index;
   }
@@ -303,8 +382,8 @@ export class RaftState {
   }
 
   /**
-   * Tells a node in an older term about this one. That node may lead the newer term when it gets the message, so the message
-   * confirms no read round: both terms use the same round numbers.
+   * Tells a node in an older term about this one. That node may lead the newer term when it gets
+   * the message, so the message confirms no read round: both terms use the same round numbers.
    */
   sendTerm(to: NodeId): void {
     const { index, term } = this.log.last;
@@ -361,10 +440,15 @@ export class RaftState {
     return role === 'follower' && !isVoter(this.shownConfiguration, this.id) ? 'learner' : role;
   }
 
-  /** The members to display. Until an incomplete log has a configuration, the answers are newer than the node's own files. */
+  /**
+   * The members to display. Until an incomplete log has a configuration, the answers are newer than
+   * the node's own files.
+   */
   get shownConfiguration(): MembershipConfiguration {
     const { current, since } = this.membership;
-    return since === 0 && this.disk !== 'whole' ? (newestConfiguration(this.hellos.answers) ?? current) : current;
+    return since === 0 && this.disk !== 'whole'
+      ? (newestConfiguration(this.hellos.answers) ?? current)
+      : current;
   }
 
   emitRole(role: Exclude<RaftRole, 'learner'>, reason: CoreReason): void {
@@ -383,9 +467,15 @@ export class RaftState {
     this.hellos.followMembers();
   }
 
-  /** Removes the entries from index `from` on from this node's log, for example because the leader has other entries there. */
+  /**
+   * Removes the entries from index `from` on from this node's log, for example because the leader
+   * has other entries there.
+   */
   truncate(from: LogIndex): void {
-    assert(from > this.#commitIndex, 'what is committed is never truncated', () => [this.#commitIndex, from]);
+    assert(from > this.#commitIndex, 'what is committed is never truncated', () => [
+      this.#commitIndex,
+      from,
+    ]);
     this.#replacedProposals.truncated(this.log.truncate(from));
     this.membership.truncate(from);
     this.hellos.followMembers();
@@ -407,7 +497,10 @@ export class RaftState {
   /** Replaces the whole log by a snapshot that a leader has sent (Raft §7). */
   restore(snapshot: StoredSnapshot): void {
     const { last, time } = snapshot;
-    assert(last.index > this.#commitIndex, 'a snapshot never takes the state back in time', () => [last, this.#commitIndex]);
+    assert(last.index > this.#commitIndex, 'a snapshot never takes the state back in time', () => [
+      last,
+      this.#commitIndex,
+    ]);
     this.log.restore(last, time);
     this.membership.restore(snapshot);
     this.hellos.followMembers();
@@ -431,15 +524,18 @@ export class RaftState {
   }
 
   commitTo(index: LogIndex): void {
-    assert(index <= this.log.lastIndex, 'only what is in the log is committed', () => [index, this.log.last]);
+    assert(index <= this.log.lastIndex, 'only what is in the log is committed', () => [
+      index,
+      this.log.last,
+    ]);
     if (index <= this.#commitIndex) return;
     this.#commitIndex = index;
     this.#replacedProposals.settle(index);
   }
 
   /**
-   * Starts the repair of a log that lost entries. The former disk may have voted in any term up to `highest`, so this node votes
-   * only in later ones.
+   * Starts the repair of a log that lost entries. The former disk may have voted in any term up to
+   * `highest`, so this node votes only in later ones.
    */
   beginRepair(highest: Term): void {
     this.adoptTerm(highest);

@@ -1,15 +1,21 @@
-/** The data on a member's disk: log entries, the vote, and snapshots with their configurations of members. */
+/**
+ * The data on a member's disk: log entries, the vote, and snapshots with their configurations of
+ * members.
+ */
 import type { LogIndex, NodeId, Term, WallClockTime } from '../../base/brand.ts';
 
-/** Identifies a log entry for ever: two logs that both contain the entry are equal up to it (Log Matching, Raft §5.3). */
+/**
+ * Identifies a log entry for ever: two logs that both contain the entry are equal up to it (Log
+ * Matching, Raft §5.3).
+ */
 export interface LogEntryId {
   readonly index: LogIndex;
   readonly term: Term;
 }
 
 /**
- * An entry of the replicated log. Raft does not interpret `data`: a state machine command for 'command', a configuration for
- * 'config', empty for 'noop'.
+ * An entry of the replicated log. Raft does not interpret `data`: a state machine command for
+ * 'command', a configuration for 'config', empty for 'noop'.
  */
 export interface LogEntry extends LogEntryId {
   readonly time: WallClockTime;
@@ -18,8 +24,8 @@ export interface LogEntry extends LogEntryId {
 }
 
 /**
- * The members of the cluster. `outgoing` is non-empty only in a joint configuration, in which decisions need both majorities
- * (Raft §6).
+ * The members of the cluster. `outgoing` is non-empty only in a joint configuration, in which
+ * decisions need both majorities (Raft §6).
  */
 export interface MembershipConfiguration {
   readonly voters: readonly NodeId[];
@@ -27,21 +33,30 @@ export interface MembershipConfiguration {
   readonly learners: readonly NodeId[];
   /** Learners that get a vote as soon as they have caught up. */
   readonly joining?: readonly NodeId[];
-  /** The URL of each member. Absent before the first change of the members: until then, each node uses those in its node.json. */
+  /**
+   * The URL of each member. Absent before the first change of the members: until then, each node
+   * uses those in its node.json.
+   */
   readonly addresses?: Readonly<Record<string, string>>;
-  /** Names of former members, which no new member may have: their nodes may still have votes and entries. */
+  /**
+   * Names of former members, which no new member may have: their nodes may still have votes and
+   * entries.
+   */
   readonly removed?: readonly NodeId[];
 }
 
 /**
- * Describes a snapshot of the state after log entry `last` was applied, with all that a log beginning there needs (Raft §7): the
- * time of its last entry and the configuration at that point.
+ * Describes a snapshot of the state after log entry `last` was applied, with all that a log
+ * beginning there needs (Raft §7): the time of its last entry and the configuration at that point.
  */
 export interface SnapshotMetadata {
   readonly last: LogEntryId;
   readonly time: WallClockTime;
   readonly configuration: MembershipConfiguration;
-  /** Index of the 'config' log entry from which the configuration comes. Absent if the members have never changed. */
+  /**
+   * Index of the 'config' log entry from which the configuration comes. Absent if the members have
+   * never changed.
+   */
   readonly configuredAt?: LogIndex;
 }
 
@@ -55,18 +70,21 @@ export interface SnapshotContentId {
 
 export interface StoredSnapshot extends SnapshotMetadata, SnapshotContentId {}
 
-/** Term and vote, which must be on disk before a message based on them is sent (Raft figure 2, "persistent state"). */
+/**
+ * Term and vote, which must be on disk before a message based on them is sent (Raft figure 2,
+ * "persistent state").
+ */
 export interface HardState {
   readonly term: Term;
   readonly votedFor: NodeId | null;
   /**
-   * Set while the node repairs a log that lost entries. Only an entry committed in this term or a later one proves that the log
-   * is complete again.
+   * Set while the node repairs a log that lost entries. Only an entry committed in this term or a
+   * later one proves that the log is complete again.
    */
   readonly repairFrom: Term | null;
   /**
-   * The longest time in milliseconds for which this member may have promised a leader to withhold its vote (store/raft/roles/lease.ts).
-   * Absent: 0.
+   * The longest time in milliseconds for which this member may have promised a leader to withhold
+   * its vote (store/raft/roles/lease.ts). Absent: 0.
    */
   readonly boundMs?: number;
 }

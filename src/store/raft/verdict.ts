@@ -1,4 +1,7 @@
-/** What the core did with a message, named by the rule that decided. Only for display: no rule reads it. */
+/**
+ * What the core did with a message, named by the rule that decided. Only for display: no rule reads
+ * it.
+ */
 import type { VoteRefusalReason } from './messages.ts';
 
 export type MessageVerdict =

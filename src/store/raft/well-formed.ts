@@ -1,12 +1,21 @@
-/** Validates Raft messages from peers before any Raft rule is applied. The wire layer has already checked types and integers. */
+/**
+ * Validates Raft messages from peers before any Raft rule is applied. The wire layer has already
+ * checked types and integers.
+ */
 import type { NodeId } from '../../base/brand.ts';
 import type { AppendRequest, RaftMessage } from './messages.ts';
 import type { LogEntryId } from './stored-state.ts';
 
-/** Messages with higher terms or indexes are dropped. Counting on from them could exceed the safe integers. */
+/**
+ * Messages with higher terms or indexes are dropped. Counting on from them could exceed the safe
+ * integers.
+ */
 const HIGHEST = 2 ** 52;
 
-/** Whether a correct peer could have sent this message to `self`. A message that fails the check is dropped without an answer. */
+/**
+ * Whether a correct peer could have sent this message to `self`. A message that fails the check is
+ * dropped without an answer.
+ */
 export function isWellFormedRaftMessage(message: RaftMessage, self: NodeId): boolean {
   if (message.to !== self || message.from === self || !isPlausible(message.term)) return false;
   switch (message.type) {
@@ -29,16 +38,22 @@ export function isWellFormedRaftMessage(message: RaftMessage, self: NodeId): boo
     case 'lease-promise':
       return isPlausible(message.boundMs);
     case 'hello':
-      // A hello has term 0 exactly if the sender's disk is empty, since everything that a member writes includes a term.
+      // A hello has term 0 exactly if the sender's disk is empty, since everything that a member
+      // writes includes a term.
       return (
-        isPlausible(message.electionMs) && isPlausible(message.lastIndex) && (message.disk === 'empty') === (message.term === 0)
+        isPlausible(message.electionMs) &&
+        isPlausible(message.lastIndex) &&
+        (message.disk === 'empty') === (message.term === 0)
       );
     default:
       return true;
   }
 }
 
-/** Whether the entries follow `previous` without a gap, with terms that never fall or exceed the leader's (Raft §5.3). */
+/**
+ * Whether the entries follow `previous` without a gap, with terms that never fall or exceed the
+ * leader's (Raft §5.3).
+ */
 function isContiguous({ previous, entries, term }: AppendRequest): boolean {
   if (!isPosition(previous) || !isPlausible(previous.index + entries.length)) return false;
   let last = previous;
@@ -49,6 +64,7 @@ function isContiguous({ previous, entries, term }: AppendRequest): boolean {
   return term > 0 && last.term <= term && (entries.length === 0 || last.term > 0);
 }
 
-const isPosition = ({ index, term }: LogEntryId): boolean => isPlausible(index) && isPlausible(term) && (index > 0 || term === 0);
+const isPosition = ({ index, term }: LogEntryId): boolean =>
+  isPlausible(index) && isPlausible(term) && (index > 0 || term === 0);
 
 const isPlausible = (value: number): boolean => value >= 0 && value < HIGHEST;

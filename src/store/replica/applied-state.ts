@@ -1,4 +1,6 @@
-/** The state machine with all applied entries, and the committed entries that are not applied yet. */
+/**
+ * The state machine with all applied entries, and the committed entries that are not applied yet.
+ */
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type LogIndex, type Revision } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
@@ -11,7 +13,10 @@ import { CatchUp } from './catch-up.ts';
 import { Checkpoints, type StateHashCheckpoint } from './checkpoints.ts';
 import type { ReplicaOptions } from './options.ts';
 
-/** In one turn of its loop, the replica applies at most this many entries, or changes this many keys of a large revision. */
+/**
+ * In one turn of its loop, the replica applies at most this many entries, or changes this many keys
+ * of a large revision.
+ */
 const APPLY_SLICE = 512;
 
 type OnApplied = (entry: LogEntry, replies: readonly KvCommandReply[]) => void;
@@ -41,18 +46,29 @@ export class ReplicaAppliedState {
   #maxHistoryBytes = Number.POSITIVE_INFINITY;
   #unfinished: UnfinishedEntry | null = null;
 
-  constructor(options: Pick<ReplicaOptions, 'applySlice' | 'clock' | 'historyLimits' | 'recovered' | 'sessionLimits'>) {
+  constructor(
+    options: Pick<
+      ReplicaOptions,
+      'applySlice' | 'clock' | 'historyLimits' | 'recovered' | 'sessionLimits'
+    >,
+  ) {
     const { applySlice = APPLY_SLICE, clock, historyLimits, recovered, sessionLimits } = options;
     const { commitHint, snapshot } = recovered;
-    // The recovered log and state (`recovered`) are not kept in the options: they would stay in memory.
+    // The recovered log and state (`recovered`) are not kept in the options: they would stay in
+    // memory.
     this.#options = { clock, ...(historyLimits === undefined ? {} : { historyLimits }) };
     this.#slice = applySlice;
-    this.#machine = this.#withHistory(snapshot?.machine ?? new KvMachine(createEmptyParts(sessionLimits)));
+    this.#machine = this.#withHistory(
+      snapshot?.machine ?? new KvMachine(createEmptyParts(sessionLimits)),
+    );
     this.#index = snapshot?.snapshot.last.index ?? asLogIndex(0);
     this.progress = new CatchUp(commitHint, this.#index);
   }
 
-  /** The state machine of this replica, with all applied entries. Installing a snapshot replaces the object. */
+  /**
+   * The state machine of this replica, with all applied entries. Installing a snapshot replaces the
+   * object.
+   */
   get machine(): KvMachine {
     return this.#machine;
   }
@@ -75,7 +91,10 @@ export class ReplicaAppliedState {
     return this.#unfinished !== null;
   }
 
-  /** Hashes at the newest multiples of STATE_HASH_INTERVAL_ENTRIES and at the last applied index, ascending. */
+  /**
+   * Hashes at the newest multiples of STATE_HASH_INTERVAL_ENTRIES and at the last applied index,
+   * ascending.
+   */
   checkpoints(): readonly StateHashCheckpoint[] {
     return this.#checkpoints.upTo(this.#index, this.hash());
   }
@@ -93,11 +112,18 @@ export class ReplicaAppliedState {
     this.#backlog.push(entries);
   }
 
-  /** Applies entries up to the limit per turn. `onApplied` gets no replies for those that Raft itself appended. */
+  /**
+   * Applies entries up to the limit per turn. `onApplied` gets no replies for those that Raft
+   * itself appended.
+   */
   applySome(onApplied: OnApplied): void {
-    // The turn that finishes a large revision begins no other, so that reads and snapshots get their turn in between.
+    // The turn that finishes a large revision begins no other, so that reads and snapshots get
+    // their turn in between.
     if (this.#unfinished !== null) this.#continue(this.#unfinished, onApplied);
-    else this.#backlog.slice(this.#slice, this.#options.clock, (entry) => this.#begin(entry, onApplied));
+    else
+      this.#backlog.slice(this.#slice, this.#options.clock, (entry) =>
+        this.#begin(entry, onApplied),
+      );
     this.progress.applied(this.#index);
   }
 
@@ -109,8 +135,12 @@ export class ReplicaAppliedState {
     }));
     const hashBefore = this.#machine.hash();
     const countsBefore = this.counts;
-    const replies = entry.kind === 'command' ? this.#machine.beginEntry(entry.index, entry.data, entry.time, this.#slice) : [];
-    if (this.#machine.hasUnfinishedRevision) this.#unfinished = { entry, replies, hashBefore, countsBefore };
+    const replies =
+      entry.kind === 'command'
+        ? this.#machine.beginEntry(entry.index, entry.data, entry.time, this.#slice)
+        : [];
+    if (this.#machine.hasUnfinishedRevision)
+      this.#unfinished = { entry, replies, hashBefore, countsBefore };
     else this.#finish(entry, replies, onApplied);
     return this.#unfinished === null;
   }
@@ -127,7 +157,10 @@ export class ReplicaAppliedState {
     onApplied(entry, replies);
   }
 
-  /** Replaces this replica's whole state at once with a snapshot, so that no reader sees parts of both. */
+  /**
+   * Replaces this replica's whole state at once with a snapshot, so that no reader sees parts of
+   * both.
+   */
   install({ last }: StoredSnapshot, machine: KvMachine): void {
     assert(last.index > this.#index, 'a state never goes back in time', () => [this.#index, last]);
     this.#machine = this.#withHistory(machine);

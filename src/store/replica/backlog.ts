@@ -1,10 +1,13 @@
-/** Committed entries that are not applied yet. They are taken from the log a few at a time, since there are many after a start. */
+/**
+ * Committed entries that are not applied yet. They are taken from the log a few at a time, since
+ * there are many after a start.
+ */
 import type { LogEntry } from '../raft/stored-state.ts';
 import type { ReplicaClock } from './ports.ts';
 
 /**
- * Milliseconds after which a turn stops applying entries, so that heartbeats are not delayed. The clock is read after each
- * entry: even a short one may delete hundreds of keys.
+ * Milliseconds after which a turn stops applying entries, so that heartbeats are not delayed. The
+ * clock is read after each entry: even a short one may delete hundreds of keys.
  */
 const SLICE_MS = 10;
 
@@ -33,7 +36,9 @@ export class Backlog {
     }
   }
 
-  /** Removes and returns the oldest committed entry that is not applied yet; null if there is none. */
+  /**
+   * Removes and returns the oldest committed entry that is not applied yet; null if there is none.
+   */
   shift(): LogEntry | null {
     const entry = this.#entries[this.#next] ?? null;
     if (entry === null) return null;
@@ -43,7 +48,10 @@ export class Backlog {
     return entry;
   }
 
-  /** Applies at most `max` of the oldest committed entries, and stops earlier if that takes too long or `apply` returns false. */
+  /**
+   * Applies at most `max` of the oldest committed entries, and stops earlier if that takes too long
+   * or `apply` returns false.
+   */
   slice(max: number, clock: Pick<ReplicaClock, 'now'>, apply: (entry: LogEntry) => boolean): void {
     const startedAt = clock.now();
     for (let left = max; left > 0; left -= 1) {

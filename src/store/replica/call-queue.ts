@@ -1,11 +1,12 @@
 /**
- * Queues client writes and reads between two turns of the replica, so that the Raft core gets them as one batch. `ClientCalls`
- * checks `refusesWrite` or `refusesRead`, and adds to `proposals` or `reads`. The next turn calls `submitToCore`. Calls that
- * the core accepts move to `PendingReplies`. The others fail here, and have definitely not happened.
+ * Queues client writes and reads between two turns of the replica, so that the Raft core gets them
+ * as one batch. `ClientCalls` checks `refusesWrite` or `refusesRead`, and adds to `proposals` or
+ * `reads`. The next turn calls `submitToCore`. Calls that the core accepts move to
+ * `PendingReplies`. The others fail here, and have definitely not happened.
  *
- * Each write is checked by itself. Those of one `kv.batch` that pass then share a log entry, once every member supports that.
- * Writes stay in the queue while `WriteAdmission` has no room, and `FairOrder` lets their clients take turns. A retry of a write
- * that is in the log needs no room.
+ * Each write is checked by itself. Those of one `kv.batch` that pass then share a log entry, once
+ * every member supports that. Writes stay in the queue while `WriteAdmission` has no room, and
+ * `FairOrder` lets their clients take turns. A retry of a write that is in the log needs no room.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -33,16 +34,21 @@ import type { ReplicaClock } from './ports.ts';
 import { type AppliedReplies, ReplyRoom } from './reply-room.ts';
 import { WriteAdmission } from './write-admission.ts';
 
-/** An entry of this size fits into a log record, and into a peer's frame however much JSON escapes. */
+/**
+ * An entry of this size fits into a log record, and into a peer's frame however much JSON escapes.
+ */
 const MAX_BATCH_UNITS = 2 * LIMITS.batchUnits;
 
 const CORE_OVERLOADS = { 'backlog-full': 'uncommitted', transferring: 'transfer' } as const;
 
-/** After a restart, much of the log may be unapplied. Only writes near its end still have callers. */
+/**
+ * After a restart, much of the log may be unapplied. Only writes near its end still have callers.
+ */
 const MAX_INHERITED_WRITES = 10_000;
 
 interface AppliedState {
-  readonly machine: AppliedReplies['machine'] & Pick<KvMachine, 'hasUsedSequence' | 'keptReply' | 'usesBinaryKeys'>;
+  readonly machine: AppliedReplies['machine'] &
+    Pick<KvMachine, 'hasUsedSequence' | 'keptReply' | 'usesBinaryKeys'>;
   readonly index: LogIndex;
 }
 
@@ -53,7 +59,10 @@ export class CallQueue {
   readonly #clock: ReplicaClock;
   readonly #limits: ReplicaQueueLimits;
   readonly #overloads: OverloadCounter;
-  /** The writes that have passed their checks and will form the next entry. It is empty between two turns. */
+  /**
+   * The writes that have passed their checks and will form the next entry. It is empty between two
+   * turns.
+   */
   #entry: QueuedProposal[] = [];
   #entryUnits = 0;
   /** Null unless this node leads. */
@@ -65,7 +74,9 @@ export class CallQueue {
   #heldUnits = 0;
   /** No unapplied entry up to this one has binary keys, as long as this node leads in that term. */
   #textOnlyTo = { term: 0, index: 0 };
-  /** The last term in which this node has recorded the writes that it has inherited as the leader. */
+  /**
+   * The last term in which this node has recorded the writes that it has inherited as the leader.
+   */
   #inheritedIn = 0;
   proposals: QueuedProposal[] = [];
   reads: QueuedLinearizableRead[] = [];
@@ -88,7 +99,9 @@ export class CallQueue {
     this.#overloads = overloads;
   }
 
-  /** A batch whose first write has found room is admitted whole, since it needs only one log entry. */
+  /**
+   * A batch whose first write has found room is admitted whole, since it needs only one log entry.
+   */
   refusesWrite(batch: symbol | undefined): boolean {
     const continuesBatch = batch !== undefined && this.proposals.at(-1)?.batch === batch;
     return this.proposals.length >= this.#limits.proposalQueue && !continuesBatch;
@@ -103,17 +116,24 @@ export class CallQueue {
     return { ok: false, error: 'OVERLOADED', ...this.#overloads.refuse(cause) };
   }
 
-  /** Passes the queued client calls to the Raft core: proposes the writes, then requests the read indexes for the reads. */
+  /**
+   * Passes the queued client calls to the Raft core: proposes the writes, then requests the read
+   * indexes for the reads.
+   */
   submitToCore(now: Millis): void {
     if (!this.#core.isLeader) this.#admission = null;
-    if (this.#heldUnits > 0 || this.#admission?.hasRoom === false) this.#fairOrder ??= new FairOrder();
+    if (this.#heldUnits > 0 || this.#admission?.hasRoom === false)
+      this.#fairOrder ??= new FairOrder();
     else this.#fairOrder = null;
     this.#heldUnits = 0;
     if (this.proposals.length > 0) this.#propose(now);
     if (this.reads.length > 0) this.#read(now);
   }
 
-  /** Called after the committed entries were applied. Returns whether waiting writes need another turn. */
+  /**
+   * Called after the committed entries were applied. Returns whether waiting writes need another
+   * turn.
+   */
   afterTurn(now: Millis): boolean {
     const { backlog } = this.#core;
     if (backlog === null) return this.#heldUnits > 0;
@@ -122,23 +142,34 @@ export class CallQueue {
     return this.#heldUnits > 0 && this.#admission.hasRoom;
   }
 
-  /** If this leader's log or state has an earlier attempt of the write, gives the call that outcome and returns true. */
-  answerRetry({ deadline, done, request }: Pick<QueuedProposal, 'deadline' | 'done' | 'request'>): boolean {
+  /**
+   * If this leader's log or state has an earlier attempt of the write, gives the call that outcome
+   * and returns true.
+   */
+  answerRetry({
+    deadline,
+    done,
+    request,
+  }: Pick<QueuedProposal, 'deadline' | 'done' | 'request'>): boolean {
     const core = this.#core;
     if (request === null || !core.isLeader) return false;
     if (this.#inheritedIn !== core.term) this.#inheritWrites();
     if (this.#pendingReplies.join(request, core.term, deadline, done)) return true;
     const kept = this.#applied.machine.keptReply(request.session, request.sequence);
     if (kept === null) return false;
-    // The session does not keep the index of each write, so the response names the nearest known entry that is not before it.
-    const index = core.termAt(asLogIndex(kept.usedAt)) === null ? this.#applied.index : asLogIndex(kept.usedAt);
+    // The session does not keep the index of each write, so the response names the nearest known
+    // entry that is not before it.
+    const index =
+      core.termAt(asLogIndex(kept.usedAt)) === null ? this.#applied.index : asLogIndex(kept.usedAt);
     const term = core.termAt(index);
     assert(term !== null, 'the log knows the term of the last applied entry', () => index);
     done({ ok: true, reply: kept.reply, at: { index, term }, isRetry: true });
     return true;
   }
 
-  /** Fails all queued client calls with `error`. The outcome is definite: none of them was proposed. */
+  /**
+   * Fails all queued client calls with `error`. The outcome is definite: none of them was proposed.
+   */
   failPendingCalls(error: ErrorKind): void {
     for (const { done } of this.proposals.splice(0)) done({ ok: false, error });
     for (const { done } of this.reads.splice(0)) done({ ok: false, error });
@@ -147,11 +178,17 @@ export class CallQueue {
   #inheritWrites(): void {
     const core = this.#core;
     this.#inheritedIn = core.term;
-    for (let index = core.lastIndex, count = 0; index > this.#applied.index && count < MAX_INHERITED_WRITES; index--) {
+    for (
+      let index = core.lastIndex, count = 0;
+      index > this.#applied.index && count < MAX_INHERITED_WRITES;
+      index--
+    ) {
       const [entry] = core.entries(index, 1);
       if (entry?.kind !== 'command' || entry.term === core.term) continue;
       const commands = splitBatch(entry.data).map(decodeKvCommand);
-      const requests = commands.map((command) => (command !== null && 'request' in command ? command.request : null));
+      const requests = commands.map((command) =>
+        command !== null && 'request' in command ? command.request : null,
+      );
       this.#pendingReplies.inherit({ index, term: entry.term }, core.term, requests);
       count += requests.length;
     }
@@ -165,7 +202,8 @@ export class CallQueue {
       const { deadline, done } = call;
       if (!this.#joinsEntry(call)) this.#appendEntry(now, time);
       if (this.answerRetry(call)) continue;
-      // A write whose deadline has passed fails without being proposed, so it definitely did not happen.
+      // A write whose deadline has passed fails without being proposed, so it definitely did not
+      // happen.
       if (deadline <= now) {
         done({ ok: false, error: 'NO_QUORUM' });
         continue;
@@ -180,10 +218,14 @@ export class CallQueue {
     this.#appendEntry(now, time);
   }
 
-  /** The text form holds only for the present end of the log, so a write that has to wait is queued as it came. */
+  /**
+   * The text form holds only for the present end of the log, so a write that has to wait is queued
+   * as it came.
+   */
   #inOldestForm(call: QueuedProposal): QueuedProposal {
     const { needs, textForm } = call;
-    if (!textForm || needs === null || !this.#core.isLeader || this.#mayHaveBinaryKeys()) return call;
+    if (!textForm || needs === null || !this.#core.isLeader || this.#mayHaveBinaryKeys())
+      return call;
     return { ...call, data: textForm.data, needs: { ...needs, feature: textForm.feature } };
   }
 
@@ -191,8 +233,16 @@ export class CallQueue {
   #mayHaveBinaryKeys(): boolean {
     if (this.#applied.machine.usesBinaryKeys) return true;
     const { lastIndex, term } = this.#core;
-    const checked = Math.max(this.#applied.index, this.#textOnlyTo.term === term ? this.#textOnlyTo.index : 0);
-    if (this.#core.entries(asLogIndex(checked + 1), lastIndex - checked).some(({ data }) => hasBinaryKeys(data))) return true;
+    const checked = Math.max(
+      this.#applied.index,
+      this.#textOnlyTo.term === term ? this.#textOnlyTo.index : 0,
+    );
+    if (
+      this.#core
+        .entries(asLogIndex(checked + 1), lastIndex - checked)
+        .some(({ data }) => hasBinaryKeys(data))
+    )
+      return true;
     this.#textOnlyTo = { term, index: lastIndex };
     return false;
   }
@@ -201,7 +251,12 @@ export class CallQueue {
     const [first] = this.#entry;
     if (first === undefined || batch === null || batch !== first.batch) return false;
     if (request === null || request.session !== first.request?.session) return false;
-    if (this.#entryUnits + data.length > MAX_BATCH_UNITS || !fitsInBatch(data) || !fitsInBatch(first.data)) return false;
+    if (
+      this.#entryUnits + data.length > MAX_BATCH_UNITS ||
+      !fitsInBatch(data) ||
+      !fitsInBatch(first.data)
+    )
+      return false;
     return this.#entry.length > 1 || this.#core.memberWithout(BATCH_FEATURE) === null;
   }
 
@@ -212,7 +267,8 @@ export class CallQueue {
     this.#entry = [];
     this.#entryUnits = 0;
     const data = writes.length === 1 ? first.data : encodeBatch(writes.map((write) => write.data));
-    if (this.#replyRoom?.term !== this.#core.term) this.#replyRoom = new ReplyRoom(this.#core.term, this.#applied);
+    if (this.#replyRoom?.term !== this.#core.term)
+      this.#replyRoom = new ReplyRoom(this.#core.term, this.#applied);
     const result = this.#replyRoom.append(data, this.#core.isLeader ? writes : [], (entry) => {
       const proposed = this.#core.propose(now, time, entry);
       if (proposed.ok) this.#admission?.appended(now, entry.length);
@@ -226,32 +282,54 @@ export class CallQueue {
     }
     const { reason } = result;
     for (const { done } of writes)
-      done(reason === 'not-leader' ? { ok: false, error: 'NOT_LEADER' } : this.refuse(CORE_OVERLOADS[reason]));
+      done(
+        reason === 'not-leader'
+          ? { ok: false, error: 'NOT_LEADER' }
+          : this.refuse(CORE_OVERLOADS[reason]),
+      );
   }
 
-  /** Whether all members support the command. If not, it refuses the call, or queues it again while a member may be starting. */
+  /**
+   * Whether all members support the command. If not, it refuses the call, or queues it again while
+   * a member may be starting.
+   */
   #checkFeature(call: QueuedProposal, needs: QueuedProposal['needs'], now: Millis): boolean {
     const { done } = call;
     const member = needs === null ? null : this.#core.memberWithout(needs.feature);
     if (needs === null || member === null) return true;
     if (member.isOlder || now >= needs.waitUntil)
-      done({ ok: false, error: 'UPGRADE_NEEDED', detail: explainMemberBlockingFeatures(member, needs.feature) });
+      done({
+        ok: false,
+        error: 'UPGRADE_NEEDED',
+        detail: explainMemberBlockingFeatures(member, needs.feature),
+      });
     else this.proposals.push(call);
     return false;
   }
 
-  /** Whether the write may be appended now. If not, it is refused, or queued again until the backlog has shrunk. */
+  /**
+   * Whether the write may be appended now. If not, it is refused, or queued again until the backlog
+   * has shrunk.
+   */
   #checkRoom(call: QueuedProposal, now: Millis): boolean {
     const admission = this.#admission;
     if (admission === null) return true;
     const { appendBy, data, deadline, done } = call;
     const units = this.#entryUnits + data.length;
     const isTooLate = admission.isTooLate(now, deadline, units, this.#heldUnits);
-    if (!isTooLate && this.#heldUnits === 0 && admission.hasRoomAfter(this.#entryUnits)) return true;
-    const mayOvertake = call.client === 'housekeeping' || this.#fairOrder?.hasOneWrite(call.client) === true;
-    if (mayOvertake && !admission.isTooLate(now, deadline, units, 0) && admission.takeFromReserve(data.length)) return true;
+    if (!isTooLate && this.#heldUnits === 0 && admission.hasRoomAfter(this.#entryUnits))
+      return true;
+    const mayOvertake =
+      call.client === 'housekeeping' || this.#fairOrder?.hasOneWrite(call.client) === true;
+    if (
+      mayOvertake &&
+      !admission.isTooLate(now, deadline, units, 0) &&
+      admission.takeFromReserve(data.length)
+    )
+      return true;
     if (isTooLate || now >= appendBy) done(this.refuse('links'));
-    else if (this.#heldUnits + data.length > (this.#core.backlog?.roomUnits ?? 0)) done(this.refuse('uncommitted'));
+    else if (this.#heldUnits + data.length > (this.#core.backlog?.roomUnits ?? 0))
+      done(this.refuse('uncommitted'));
     else {
       this.proposals.push(call);
       this.#heldUnits += data.length;
@@ -260,8 +338,9 @@ export class CallQueue {
   }
 
   /**
-   * Refuses a write unless each write that it names in `after` is applied, was appended by this leader, or precedes it in its batch. Such an entry commits
-   * whenever a later one of the same log does, so the order holds under every later leader, of whatever release.
+   * Refuses a write unless each write that it names in `after` is applied, was appended by this
+   * leader, or precedes it in its batch. Such an entry commits whenever a later one of the same log
+   * does, so the order holds under every later leader, of whatever release.
    */
   #checkOrder({ done, request }: QueuedProposal): boolean {
     if (request?.after === undefined) return true;

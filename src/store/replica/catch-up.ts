@@ -1,12 +1,15 @@
 /**
- * Measures how far a member's applied index lags behind the highest commit index that it knows. The replica reports the leader's
- * commit index and each applied entry. A member that is far behind pauses between turns, delays its snapshots and reports no
- * state hashes.
+ * Measures how far a member's applied index lags behind the highest commit index that it knows. The
+ * replica reports the leader's commit index and each applied entry. A member that is far behind
+ * pauses between turns, delays its snapshots and reports no state hashes.
  */
 import type { LogIndex } from '../../base/brand.ts';
 import { LIMITS } from '../../base/limits.ts';
 
-/** A member with fewer entries left to apply counts as caught up. Its leader uses the same bound (raft/roles/send-window.ts). */
+/**
+ * A member with fewer entries left to apply counts as caught up. Its leader uses the same bound
+ * (raft/roles/send-window.ts).
+ */
 const CAUGHT_UP_ENTRIES = LIMITS.uncommittedEntries;
 
 export class CatchUp {
@@ -15,7 +18,10 @@ export class CatchUp {
   #appliedIndex: LogIndex;
   #hasFinishedStart = false;
 
-  /** `committed` is the recovered lower bound of the commit index, `applied` the end of the recovered snapshot. */
+  /**
+   * `committed` is the recovered lower bound of the commit index, `applied` the end of the
+   * recovered snapshot.
+   */
   constructor(committed: LogIndex, applied: LogIndex) {
     this.#commitIndexAtStart = committed;
     this.#commitIndex = committed;
@@ -26,12 +32,18 @@ export class CatchUp {
     return this.#commitIndex - this.#appliedIndex >= CAUGHT_UP_ENTRIES;
   }
 
-  /** True once this member has applied nearly all entries that were committed before it started. It never becomes false again. */
+  /**
+   * True once this member has applied nearly all entries that were committed before it started. It
+   * never becomes false again.
+   */
   get hasFinishedStart(): boolean {
     return this.#hasFinishedStart;
   }
 
-  /** Called with the leader's commit index, to measure how far this member lags. The index may be beyond this member's log. */
+  /**
+   * Called with the leader's commit index, to measure how far this member lags. The index may be
+   * beyond this member's log.
+   */
   leaderCommitted(index: LogIndex): void {
     if (index > this.#commitIndex) this.#commitIndex = index;
   }

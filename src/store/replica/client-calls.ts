@@ -1,9 +1,11 @@
 /**
- * Follows the writes and reads of clients from their arrival to their outcome. Each call is answered exactly once.
+ * Follows the writes and reads of clients from their arrival to their outcome. Each call is
+ * answered exactly once.
  *
- * `propose` and `read` refuse a call, or add it to `queue` and request a turn. The replica's loop passes the queue to the Raft core,
- * and tells `pending` what became of each entry and read. A write that fails while it is in `queue` has definitely not happened.
- * Once it is in `pending`, it is in the log, so giving up on it means UNKNOWN_OUTCOME.
+ * `propose` and `read` refuse a call, or add it to `queue` and request a turn. The replica's loop
+ * passes the queue to the Raft core, and tells `pending` what became of each entry and read. A
+ * write that fails while it is in `queue` has definitely not happened. Once it is in `pending`, it
+ * is in the log, so giving up on it means UNKNOWN_OUTCOME.
  */
 import { asMillis, type Millis } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
@@ -17,15 +19,20 @@ import { CallQueue } from './call-queue.ts';
 import type { FullDiskHandler } from './full-disk-handler.ts';
 import type { ReplicaMembership } from './membership.ts';
 import type { ProposalAdmissionTraits, ReplicaOptions, WriteOrigin } from './options.ts';
-import { type CallFailure, type LinearizableReadOutcome, PendingReplies, type ProposalOutcome } from './pending-replies.ts';
+import {
+  type CallFailure,
+  type LinearizableReadOutcome,
+  PendingReplies,
+  type ProposalOutcome,
+} from './pending-replies.ts';
 import type { CancelFunction } from './ports.ts';
 
 /** Interval in milliseconds at which client calls whose deadline has passed are failed. */
 const EXPIRY_INTERVAL_MS = asMillis(100);
 
 /**
- * Milliseconds for which a command that older releases do not support waits for members that have not reported their features.
- * They may still be starting. Then the command is refused.
+ * Milliseconds for which a command that older releases do not support waits for members that have
+ * not reported their features. They may still be starting. Then the command is refused.
  */
 const FEATURE_REPORT_TIMEOUT_MS = 3_000;
 
@@ -40,7 +47,10 @@ export interface ClientCallParts {
   readonly schedule: () => void;
 }
 
-type Options = Pick<ReplicaOptions, 'clock' | 'electionMs' | 'overloads' | 'queueLimits' | 'refusesGrowth'>;
+type Options = Pick<
+  ReplicaOptions,
+  'clock' | 'electionMs' | 'overloads' | 'queueLimits' | 'refusesGrowth'
+>;
 
 export class ClientCalls {
   readonly queue: CallQueue;
@@ -59,10 +69,18 @@ export class ClientCalls {
     data: string,
     deadline: Millis,
     done: (outcome: ProposalOutcome) => void,
-    { growsStore = true, feature = null, request = null, textForm = null, opensSession = false }: ProposalAdmissionTraits = {},
+    {
+      growsStore = true,
+      feature = null,
+      request = null,
+      textForm = null,
+      opensSession = false,
+    }: ProposalAdmissionTraits = {},
     { batch, connection }: WriteOrigin = {},
   ): void {
-    const refusal = this.#findRefusal({ isQueueFull: this.queue.refusesWrite(batch) }) ?? this.#findStorageRefusal(growsStore);
+    const refusal =
+      this.#findRefusal({ isQueueFull: this.queue.refusesWrite(batch) }) ??
+      this.#findStorageRefusal(growsStore);
     if (refusal !== null) {
       const lacksRoom = refusal === 'OVERLOADED' || refusal === 'STORAGE_FULL';
       if (lacksRoom && this.queue.answerRetry({ deadline, done, request })) this.armExpiry();
@@ -73,7 +91,8 @@ export class ClientCalls {
     const appendBy = asMillis(now + ((deadline - now) * 3) / 4);
     const waitUntil = asMillis(Math.min(appendBy, now + FEATURE_REPORT_TIMEOUT_MS));
     const needs = feature === null ? null : ({ feature, waitUntil } as const);
-    // The first batch needs room for the format mark, which a full disk could deny to the deletes that would free it.
+    // The first batch needs room for the format mark, which a full disk could deny to the deletes
+    // that would free it.
     const mayShareEntry = batch !== undefined && !this.#parts.fullDisk.refuses(true);
     const client = request?.session ?? (opensSession ? undefined : connection) ?? 'housekeeping';
     this.queue.proposals.push({
@@ -90,7 +109,11 @@ export class ClientCalls {
     this.#parts.schedule();
   }
 
-  read(deadline: Millis, done: (outcome: LinearizableReadOutcome) => void, path: LinearizableReadMode = 'leader'): void {
+  read(
+    deadline: Millis,
+    done: (outcome: LinearizableReadOutcome) => void,
+    path: LinearizableReadMode = 'leader',
+  ): void {
     const refusal = this.#findRefusal({ isQueueFull: this.queue.refusesRead });
     if (refusal !== null) {
       done(this.#refuse(refusal));
@@ -108,7 +131,10 @@ export class ClientCalls {
       done(ok);
       this.#parts.schedule();
     };
-    this.propose(command, deadline, answered, { growsStore: false, feature: TRANSACTIONS_RAFT_FEATURE });
+    this.propose(command, deadline, answered, {
+      growsStore: false,
+      feature: TRANSACTIONS_RAFT_FEATURE,
+    });
   }
 
   /** Makes sure that the pending calls fail after their deadlines. */
@@ -131,7 +157,9 @@ export class ClientCalls {
     });
   }
 
-  /** Writes that were not proposed yet fail with a definite error, the others with UNKNOWN_OUTCOME. */
+  /**
+   * Writes that were not proposed yet fail with a definite error, the others with UNKNOWN_OUTCOME.
+   */
   failAll(error: ErrorKind): void {
     this.queue.failPendingCalls(error);
     this.#parts.members.failPendingCalls(error);
@@ -152,12 +180,14 @@ export class ClientCalls {
   }
 
   /**
-   * Returns STORAGE_FULL if a write must be refused for lack of space, otherwise null. On a full disk, reads continue and entries
-   * that did not fit wait in memory. Refusing further writes limits that memory. Only the leader knows whether the cluster has
-   * room, so any other member returns NOT_LEADER.
+   * Returns STORAGE_FULL if a write must be refused for lack of space, otherwise null. On a full
+   * disk, reads continue and entries that did not fit wait in memory. Refusing further writes
+   * limits that memory. Only the leader knows whether the cluster has room, so any other member
+   * returns NOT_LEADER.
    */
   #findStorageRefusal(growsStore: boolean): ErrorKind | null {
-    const isOverLimit = growsStore && this.#options.refusesGrowth?.(this.#parts.state.machine.dataBytes) === true;
+    const isOverLimit =
+      growsStore && this.#options.refusesGrowth?.(this.#parts.state.machine.dataBytes) === true;
     if (!isOverLimit && !this.#parts.fullDisk.refuses(growsStore)) return null;
     return this.#parts.core.isLeader ? 'STORAGE_FULL' : 'NOT_LEADER';
   }

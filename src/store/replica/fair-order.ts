@@ -1,10 +1,11 @@
 /**
- * Orders the writes that wait for room on a node's links, so that each client gets an equal share of the bytes. This is
- * start-time fair queuing (Goyal, Vin and Cheng, SIGCOMM 1996).
+ * Orders the writes that wait for room on a node's links, so that each client gets an equal share
+ * of the bytes. This is start-time fair queuing (Goyal, Vin and Cheng, SIGCOMM 1996).
  *
- * The virtual time is how much a client could have written with its share. Each write starts at the time when the client's earlier
- * writes end, and the earliest start goes first. So a client that has written little passes the others, and each client's own
- * writes keep their order. Only appended writes count against a client, and refused ones do not.
+ * The virtual time is how much a client could have written with its share. Each write starts at the
+ * time when the client's earlier writes end, and the earliest start goes first. So a client that
+ * has written little passes the others, and each client's own writes keep their order. Only
+ * appended writes count against a client, and refused ones do not.
  */
 import type { QueuedProposal } from './pending-replies.ts';
 
@@ -14,7 +15,9 @@ export class FairOrder {
   #time = 0;
   /** When the appended writes of a client end, for those clients that are ahead of their share. */
   readonly #ends = new Map<Write['client'], number>();
-  /** One share is left for a new client, which therefore goes before a client that has just written. */
+  /**
+   * One share is left for a new client, which therefore goes before a client that has just written.
+   */
   #shareCount = 1;
   readonly #writeCounts = new Map<Write['client'], number>();
 
@@ -27,7 +30,8 @@ export class FairOrder {
       const ownStart = ends.get(write.client) ?? this.#time;
       const previous = timed.at(-1);
       // The writes of a batch stay together, since they share an entry.
-      const start = write.batch !== null && write.batch === previous?.write.batch ? previous.start : ownStart;
+      const start =
+        write.batch !== null && write.batch === previous?.write.batch ? previous.start : ownStart;
       ends.set(write.client, Math.max(start, ownStart) + write.data.length);
       this.#writeCounts.set(write.client, (this.#writeCounts.get(write.client) ?? 0) + 1);
       timed.push({ write, start });
@@ -36,7 +40,10 @@ export class FairOrder {
     return timed.sort((one, other) => one.start - other.start).map(({ write }) => write);
   }
 
-  /** For a caller that keeps a queue for each client: returns the one whose turn it is. Of equal ones, it returns the first. */
+  /**
+   * For a caller that keeps a queue for each client: returns the one whose turn it is. Of equal
+   * ones, it returns the first.
+   */
   next<T extends Write['client']>(clients: Iterable<T>): T | undefined {
     this.#forgetPastEnds();
     this.#shareCount = this.#ends.size + 1;
@@ -54,7 +61,10 @@ export class FairOrder {
     return this.#writeCounts.get(client) === 1;
   }
 
-  /** The time advances with every entry. Otherwise a steady stream of new clients would keep all others waiting. */
+  /**
+   * The time advances with every entry. Otherwise a steady stream of new clients would keep all
+   * others waiting.
+   */
   appended(client: Write['client'], units: number): void {
     const start = Math.max(this.#time, this.#ends.get(client) ?? 0);
     this.#ends.set(client, start + units);

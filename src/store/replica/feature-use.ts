@@ -1,4 +1,7 @@
-/** Connects the features that the members have reported with those that the store and its snapshots use. */
+/**
+ * Connects the features that the members have reported with those that the store and its snapshots
+ * use.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import type { KvReader } from '../kv/reader.ts';
@@ -13,14 +16,20 @@ import {
 import { listMemberIds } from '../raft/quorum.ts';
 import type { ReplicaOptions } from './options.ts';
 
-/** Tells the core what the applied state needs, so that it gives no vote to a member of an older release that lacks it. */
+/**
+ * Tells the core what the applied state needs, so that it gives no vote to a member of an older
+ * release that lacks it.
+ */
 export function requireUsedFeatures(core: RaftCore, store: KvReader): void {
   if (store.usesTransactions) core.requireFeature(TRANSACTIONS_RAFT_FEATURE);
   if (store.usesEtcd) core.requireFeature(ETCD_RAFT_FEATURE);
   if (store.usesBinaryKeys) core.requireFeature(ANY_KEYS_FEATURE);
 }
 
-/** Whether all members and `receiver` take the history with a snapshot. The receiver may be a node that was just removed. */
+/**
+ * Whether all members and `receiver` take the history with a snapshot. The receiver may be a node
+ * that was just removed.
+ */
 export function allTakeHistory(
   { configuration, knownFeatures }: RaftCore,
   { features = SUPPORTED_RAFT_FEATURES, id }: Pick<ReplicaOptions, 'features' | 'id'>,

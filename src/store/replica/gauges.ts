@@ -1,4 +1,7 @@
-/** The figures of a replica that a node's status reports. No decision of the replica depends on them. */
+/**
+ * The figures of a replica that a node's status reports. No decision of the replica depends on
+ * them.
+ */
 
 import type { Millis } from '../../base/brand.ts';
 import type { RaftCore } from '../raft/core.ts';
@@ -34,7 +37,10 @@ export class ReplicaGauges {
     return this.#parts.state.counts;
   }
 
-  /** Hashes at the newest multiples of STATE_HASH_INTERVAL_ENTRIES and at the last applied index, ascending. */
+  /**
+   * Hashes at the newest multiples of STATE_HASH_INTERVAL_ENTRIES and at the last applied index,
+   * ascending.
+   */
   checkpoints(): readonly StateHashCheckpoint[] {
     return this.#parts.state.checkpoints();
   }
@@ -57,6 +63,9 @@ export class ReplicaGauges {
   waits(): { readonly diskMs: number; readonly commitMs: number } {
     const { clock, persister } = this.#parts;
     const now = clock.now();
-    return { diskMs: now - (persister.waitingSince ?? now), commitMs: now - (this.#commitWait.since ?? now) };
+    return {
+      diskMs: now - (persister.waitingSince ?? now),
+      commitMs: now - (this.#commitWait.since ?? now),
+    };
   }
 }

@@ -1,13 +1,24 @@
-/** Why a node has stopped taking part in its cluster although its process runs (docs/decisions/0017-one-disk.md). */
+/**
+ * Why a node has stopped taking part in its cluster although its process runs
+ * (docs/decisions/0017-one-disk.md).
+ */
 import type { LogIndex, NodeId } from '../../base/brand.ts';
 
 /** Released programs reject any other cause. */
-export const HALT_CAUSES = ['files-removed', 'files-replaced', 'older-disk', 'second-copy', 'log-conflict'] as const;
+export const HALT_CAUSES = [
+  'files-removed',
+  'files-replaced',
+  'older-disk',
+  'second-copy',
+  'log-conflict',
+] as const;
 export const RECOVERY_HALTS = ['left-cluster', 'replaced-cluster'] as const;
 
 export interface Halt {
   readonly cause: (typeof HALT_CAUSES)[number];
-  /** Refines `log-conflict`, if a restore or a recovery is the reason why this log cannot continue. */
+  /**
+   * Refines `log-conflict`, if a restore or a recovery is the reason why this log cannot continue.
+   */
   readonly recovery?: (typeof RECOVERY_HALTS)[number] | undefined;
   /** The file that was removed or replaced. */
   readonly file?: string | undefined;
@@ -20,11 +31,16 @@ export interface Halt {
 }
 
 /** Whether a peer is the source of this halt. The node then keeps dialling, and may be refilled. */
-export const isVerdict = (cause: Halt['cause'] | undefined): boolean => cause === 'older-disk' || cause === 'second-copy';
+export const isVerdict = (cause: Halt['cause'] | undefined): boolean =>
+  cause === 'older-disk' || cause === 'second-copy';
 
-export const hasLostFiles = (halt: Halt | null): boolean => halt?.cause === 'files-removed' || halt?.cause === 'files-replaced';
+export const hasLostFiles = (halt: Halt | null): boolean =>
+  halt?.cause === 'files-removed' || halt?.cause === 'files-replaced';
 
-export function describeHalt(id: string, { cause, recovery, file, peer, address, index }: Halt): string {
+export function describeHalt(
+  id: string,
+  { cause, recovery, file, peer, address, index }: Halt,
+): string {
   const backup = `raftkv-tui backup FILE --from ${id}`;
   const elsewhere = address === undefined ? '' : ` at ${address}`;
   switch (recovery ?? cause) {

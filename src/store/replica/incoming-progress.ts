@@ -1,6 +1,7 @@
 /**
- * Tells whether a leader's snapshot is getting closer to being installed. After a failure the leader sends it again from its
- * start, so on a disk that is too small, pieces are stored forever. Only those beyond the point of the failure count.
+ * Tells whether a leader's snapshot is getting closer to being installed. After a failure the
+ * leader sends it again from its start, so on a disk that is too small, pieces are stored forever.
+ * Only those beyond the point of the failure count.
  *
  * `Snapshotter` reports each piece, and the replica calls `takeProgress` in each turn.
  */
@@ -14,7 +15,10 @@ export class IncomingProgress {
     this.#offsets.push(offset);
   }
 
-  /** Called for each step of the work on a piece. For the last piece, that includes reading the whole snapshot back. */
+  /**
+   * Called for each step of the work on a piece. For the last piece, that includes reading the
+   * whole snapshot back.
+   */
   onStep(): void {
     this.#hasAdvanced ||= (this.#offsets[0] ?? -1) > this.#failedOffset;
   }

@@ -1,9 +1,11 @@
 /**
- * Defines when a follower is too far behind to be ready, even if it advances. It is catching up from its start until it has applied
- * the first commit index that it heard of, and whenever it lags: its log lacks what was committed MAX_LAG_MS ago.
+ * Defines when a follower is too far behind to be ready, even if it advances. It is catching up
+ * from its start until it has applied the first commit index that it heard of, and whenever it
+ * lags: its log lacks what was committed MAX_LAG_MS ago.
  *
- * Lag is judged by the log, and not by what is applied or synced. So a follower that the quorum depends on never lags, and a large
- * entry that occupies all nodes does not make them unready together. The replica calls `afterTurn` when it has applied what it can.
+ * Lag is judged by the log, and not by what is applied or synced. So a follower that the quorum
+ * depends on never lags, and a large entry that occupies all nodes does not make them unready
+ * together. The replica calls `afterTurn` when it has applied what it can.
  */
 import type { LogIndex } from '../../base/brand.ts';
 import type { RaftCore } from '../raft/core.ts';
@@ -35,9 +37,14 @@ export class LagTimer {
   }
 
   /** A follower's commit index ends where its log is known to match the leader's. */
-  afterTurn(heard: Heard, { commitIndex, isLeader }: Pick<RaftCore, 'commitIndex' | 'isLeader'>, appliedIndex: LogIndex): void {
+  afterTurn(
+    heard: Heard,
+    { commitIndex, isLeader }: Pick<RaftCore, 'commitIndex' | 'isLeader'>,
+    appliedIndex: LogIndex,
+  ): void {
     const { hasHeardLeader, heardForMs, leaderCommitIndex } = heard;
-    if (hasHeardLeader) this.#firstCommitIndex = Math.min(this.#firstCommitIndex, leaderCommitIndex);
+    if (hasHeardLeader)
+      this.#firstCommitIndex = Math.min(this.#firstCommitIndex, leaderCommitIndex);
     if (isLeader || appliedIndex >= this.#firstCommitIndex) this.#isStarting = false;
     if (isLeader || commitIndex >= leaderCommitIndex) {
       this.#recent.length = 0;

@@ -1,11 +1,12 @@
 /**
- * Counts the remaining time of the clients' leases. Only the leader does so, by its monotonic clock, and that time is not
- * replicated. A new leader gives each lease its full time to live again, so no lease expires early
- * (docs/decisions/0014-transactions-and-leases.md).
+ * Counts the remaining time of the clients' leases. Only the leader does so, by its monotonic
+ * clock, and that time is not replicated. A new leader gives each lease its full time to live
+ * again, so no lease expires early (docs/decisions/0014-transactions-and-leases.md).
  *
- * The replica calls `setLeadership` when its role changes, and `applied` for each entry. Counting begins with the first applied
- * entry of the leader's own term, when it knows all leases. `keepAlive` extends leases. The replica calls `turn` in each of its
- * turns, and schedules one for `deadline`. `turn` proposes to revoke the leases that have expired.
+ * The replica calls `setLeadership` when its role changes, and `applied` for each entry. Counting
+ * begins with the first applied entry of the leader's own term, when it knows all leases.
+ * `keepAlive` extends leases. The replica calls `turn` in each of its turns, and schedules one for
+ * `deadline`. `turn` proposes to revoke the leases that have expired.
  */
 import { asMillis, type Millis, type Term } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
@@ -13,7 +14,10 @@ import { TimeHeap } from '../../base/time-heap.ts';
 import type { KvCommandReply } from '../kv/commands.ts';
 import type { LinearizableReadOutcome } from './pending-replies.ts';
 
-/** `ttlMs` counts from the call. It is null if the lease is gone, or if it has expired and the leader is revoking it. */
+/**
+ * `ttlMs` counts from the call. It is null if the lease is gone, or if it has expired and the
+ * leader is revoking it.
+ */
 export interface LeaseRenewalResult {
   readonly lease: number;
   readonly ttlMs: Millis | null;
@@ -25,37 +29,61 @@ export type LeaseKeepAliveOutcome =
 export interface LeaseKeeperOptions {
   readonly now: () => Millis;
   readonly leases: () => ReadonlyMap<number, { readonly ttlMs: number }>;
-  /** Calls `done` once a majority has confirmed this leader, and all that was committed before is applied. */
-  readonly confirmLeadership: (deadline: Millis, done: (outcome: LinearizableReadOutcome) => void) => void;
-  /** Proposes to revoke an expired lease. Calls `done` with true once it is gone, or with false if it may still exist. */
+  /**
+   * Calls `done` once a majority has confirmed this leader, and all that was committed before is
+   * applied.
+   */
+  readonly confirmLeadership: (
+    deadline: Millis,
+    done: (outcome: LinearizableReadOutcome) => void,
+  ) => void;
+  /**
+   * Proposes to revoke an expired lease. Calls `done` with true once it is gone, or with false if
+   * it may still exist.
+   */
   readonly revoke: (lease: number, done: (isRevoked: boolean) => void) => void;
 }
 
-/** Maximum number of proposed but not yet applied revocations of expired leases. Further expired leases wait. */
+/**
+ * Maximum number of proposed but not yet applied revocations of expired leases. Further expired
+ * leases wait.
+ */
 const MAX_REVOCATIONS = 256;
-/** Pause in milliseconds after the revocation of an expired lease has failed. Then it is proposed again. */
+/**
+ * Pause in milliseconds after the revocation of an expired lease has failed. Then it is proposed
+ * again.
+ */
 const RETRY_MS = 100;
 /**
- * If a lease is found expired for more than this many milliseconds, the leader's process was paused. Keep-alives may have waited
- * too, so all leases get their full time to live again.
+ * If a lease is found expired for more than this many milliseconds, the leader's process was
+ * paused. Keep-alives may have waited too, so all leases get their full time to live again.
  */
 const STALL_MS = 1_000;
-/** Expiry times of ended leases are dropped from memory when they outnumber the existing leases by more than this. */
+/**
+ * Expiry times of ended leases are dropped from memory when they outnumber the existing leases by
+ * more than this.
+ */
 const MAX_OLD_TIMES = 1_000;
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
 
 export class LeaseKeeper {
   readonly #options: LeaseKeeperOptions;
-  /** The term in which this node leads, and so tracks the expiry of leases; null if it does not lead. */
+  /**
+   * The term in which this node leads, and so tracks the expiry of leases; null if it does not
+   * lead.
+   */
   #term: Term | null = null;
   #isCounting = false;
   readonly #expiresAt = new Map<number, Millis>();
   /**
-   * When to check next whether each lease has expired; `order` is the lease id. A keep-alive changes only `#expiresAt`, so a
-   * check may find that the lease lives longer.
+   * When to check next whether each lease has expired; `order` is the lease id. A keep-alive
+   * changes only `#expiresAt`, so a check may find that the lease lives longer.
    */
   readonly #expiryChecks = new TimeHeap();
-  /** Leases that had expired when last checked and must be revoked. A keep-alive may have extended them since. */
+  /**
+   * Leases that had expired when last checked and must be revoked. A keep-alive may have extended
+   * them since.
+   */
   #due: number[] = [];
   /** Expired leases whose revocation was proposed. A keep-alive cannot extend them. */
   readonly #revoking = new Set<number>();
@@ -74,10 +102,15 @@ export class LeaseKeeper {
   /** When the next lease may expire, so that `turn` must be called. */
   get deadline(): Millis {
     const canRevoke = this.#due.length > 0 && this.#revocationsInFlight < MAX_REVOCATIONS;
-    return asMillis(Math.min(this.#expiryChecks.first?.at ?? NEVER, canRevoke ? this.#pausedUntil : NEVER));
+    return asMillis(
+      Math.min(this.#expiryChecks.first?.at ?? NEVER, canRevoke ? this.#pausedUntil : NEVER),
+    );
   }
 
-  /** Sets the term in which this node leads; null: it does not lead. Only a leader tracks the expiry of leases. */
+  /**
+   * Sets the term in which this node leads; null: it does not lead. Only a leader tracks the expiry
+   * of leases.
+   */
   setLeadership(term: Term | null): void {
     if (term === this.#term) return;
     this.#term = term;
@@ -93,7 +126,8 @@ export class LeaseKeeper {
     if (this.#isCounting) {
       if (reply?.type !== 'lease' || this.#expiresAt.has(reply.lease)) return;
       this.#restartTime(reply.lease, this.#options.now());
-      if (this.#expiresAt.size > 2 * this.#options.leases().size + MAX_OLD_TIMES) this.#dropOldTimes();
+      if (this.#expiresAt.size > 2 * this.#options.leases().size + MAX_OLD_TIMES)
+        this.#dropOldTimes();
     } else if (term === this.#term) {
       this.#isCounting = true;
       this.#restartAllTimes();
@@ -101,15 +135,20 @@ export class LeaseKeeper {
   }
 
   /**
-   * Renews leases. Calls `done` once a majority has confirmed that this node was still the leader after the call began.
-   * A later leader then gives these leases at least as much time.
+   * Renews leases. Calls `done` once a majority has confirmed that this node was still the leader
+   * after the call began. A later leader then gives these leases at least as much time.
    */
-  keepAlive(leases: readonly number[], deadline: Millis, done: (outcome: LeaseKeepAliveOutcome) => void): void {
+  keepAlive(
+    leases: readonly number[],
+    deadline: Millis,
+    done: (outcome: LeaseKeepAliveOutcome) => void,
+  ): void {
     if (this.#isCounting) for (const id of leases) this.#extend(id);
     this.#options.confirmLeadership(deadline, (outcome) => {
       if (!outcome.ok) done(outcome);
       else if (!this.#isCounting) done({ ok: false, error: 'NOT_LEADER' });
-      else done({ ok: true, leases: leases.map((lease) => ({ lease, ttlMs: this.#ttlOf(lease) })) });
+      else
+        done({ ok: true, leases: leases.map((lease) => ({ lease, ttlMs: this.#ttlOf(lease) })) });
     });
   }
 
@@ -119,13 +158,16 @@ export class LeaseKeeper {
   }
 
   #ttlOf(id: number): Millis | null {
-    return this.remainingMs(id) === null ? null : asMillis(this.#options.leases().get(id)?.ttlMs ?? 0);
+    return this.remainingMs(id) === null
+      ? null
+      : asMillis(this.#options.leases().get(id)?.ttlMs ?? 0);
   }
 
   /** Milliseconds until a lease expires; null if it has ended or is about to. */
   remainingMs(lease: number): Millis | null {
     const expiresAt = this.#expiresAt.get(lease);
-    if (expiresAt === undefined || this.#revoking.has(lease) || !this.#options.leases().has(lease)) return null;
+    if (expiresAt === undefined || this.#revoking.has(lease) || !this.#options.leases().has(lease))
+      return null;
     return asMillis(Math.max(0, expiresAt - this.#options.now()));
   }
 
@@ -133,11 +175,20 @@ export class LeaseKeeper {
   turn(now: Millis): void {
     if (now < this.deadline) return;
     this.#findDue(now);
-    while (this.#due.length > 0 && this.#revocationsInFlight < MAX_REVOCATIONS && now >= this.#pausedUntil) this.#revokeNext(now);
+    while (
+      this.#due.length > 0 &&
+      this.#revocationsInFlight < MAX_REVOCATIONS &&
+      now >= this.#pausedUntil
+    )
+      this.#revokeNext(now);
   }
 
   #findDue(now: Millis): void {
-    for (let next = this.#expiryChecks.first; next !== undefined && next.at <= now; next = this.#expiryChecks.first) {
+    for (
+      let next = this.#expiryChecks.first;
+      next !== undefined && next.at <= now;
+      next = this.#expiryChecks.first
+    ) {
       const expiresAt = this.#expiresAt.get(next.order) ?? now;
       if (expiresAt < now - STALL_MS) {
         this.#restartAllTimes();

@@ -1,5 +1,10 @@
 import { splitBatch } from '../kv/batch-text.ts';
-import { cut, describeBatch, describeKvCommand, describeOperation } from '../kv/command-description.ts';
+import {
+  cut,
+  describeBatch,
+  describeKvCommand,
+  describeOperation,
+} from '../kv/command-description.ts';
 import { decodeKvCommand } from '../kv/command-text.ts';
 import type { EtcdStep, EtcdTransaction, KvCommand } from '../kv/commands.ts';
 import { smallestKeyAfter } from '../kv/key-order.ts';
@@ -9,7 +14,10 @@ import type { LogEntry } from '../raft/stored-state.ts';
 import type { LoggedCommand, LogRow } from './status.ts';
 
 const ROW_TEXT = 120;
-/** With more, a full page of short writes would exceed the JSON tokens that a client accepts in one frame. */
+/**
+ * With more, a full page of short writes would exceed the JSON tokens that a client accepts in one
+ * frame.
+ */
 const MAX_LISTED = 6;
 
 export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): LogRow {
@@ -19,7 +27,14 @@ export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): L
     const found = kind === 'config' ? decodeConfiguration(data) : null;
     return found === null
       ? row
-      : { ...row, members: { voters: [...found.voters], outgoing: [...found.outgoing], learners: [...found.learners] } };
+      : {
+          ...row,
+          members: {
+            voters: [...found.voters],
+            outgoing: [...found.outgoing],
+            learners: [...found.learners],
+          },
+        };
   }
   const commands = splitBatch(data).map(decodeKvCommand);
   const [first = null] = commands;
@@ -29,7 +44,12 @@ export function formatRaftLogRow({ index, term, kind, time, data }: LogEntry): L
     return { ...row, text: only.text, commands: [only] };
   }
   const sequences = commands.map((command) => requestOf(command)?.sequence ?? 0);
-  return { ...row, text: describeBatch(commands, ROW_TEXT), sequences, commands: summarizeBatch(commands) };
+  return {
+    ...row,
+    text: describeBatch(commands, ROW_TEXT),
+    sequences,
+    commands: summarizeBatch(commands),
+  };
 }
 
 function summarizeBatch(commands: readonly (KvCommand | null)[]): LoggedCommand[] {
@@ -48,7 +68,12 @@ function summarize(command: KvCommand | null, max: number, data = ''): LoggedCom
   const text = describeKvCommand(data, max, command);
   // A cut that would split a character leaves one unit less.
   const isCut = text.length >= max - 1 && text.endsWith('…');
-  return { type: command?.type ?? 'unreadable', text, ...(command && fieldsOf(command, max)), ...(isCut && { isCut }) };
+  return {
+    type: command?.type ?? 'unreadable',
+    text,
+    ...(command && fieldsOf(command, max)),
+    ...(isCut && { isCut }),
+  };
 }
 
 type Fields = Partial<LoggedCommand>;
@@ -58,13 +83,20 @@ function fieldsOf(command: KvCommand, max: number): Fields {
   if (command.type === 'delete') return { key: cut(command.key, max) };
   if (command.type === 'put') return keyAndValue(command, max);
   if (command.type !== 'cas') return {};
-  return { ...keyAndValue(command, max), ...(command.expect !== null && { expect: cut(command.expect, max / 4) }) };
+  return {
+    ...keyAndValue(command, max),
+    ...(command.expect !== null && { expect: cut(command.expect, max / 4) }),
+  };
 }
 
-/** A put with a lease or with bytes is logged as a transaction, and so is each write through etcd's API. */
+/**
+ * A put with a lease or with bytes is logged as a transaction, and so is each write through etcd's
+ * API.
+ */
 function fieldsOfOnlyWrite({ compares, success }: EtcdTransaction, max: number): Fields | null {
   const step = compares.length === 0 && success.length === 1 ? success[0] : undefined;
-  if (step?.type === 'delete' && step.end === smallestKeyAfter(step.start)) return { type: 'delete', key: cut(step.start, max) };
+  if (step?.type === 'delete' && step.end === smallestKeyAfter(step.start))
+    return { type: 'delete', key: cut(step.start, max) };
   if (step?.type !== 'put' || step.keepsValue === true) return null;
   const hasLease = step.keepsLease === true || (step.publicLease ?? step.lease) !== null;
   return { type: 'put', ...keyAndValue(step, max), ...(hasLease && { hasLease }) };
@@ -73,21 +105,30 @@ function fieldsOfOnlyWrite({ compares, success }: EtcdTransaction, max: number):
 /** The conditions of a transaction may fill all of its text. */
 function fieldsOfWrites(transaction: EtcdTransaction, max: number): Fields {
   const writes = listWrites(transaction);
-  return writes[0] === undefined ? {} : { firstWrite: cut(describeOperation(writes[0], max), max), writeCount: writes.length };
+  return writes[0] === undefined
+    ? {}
+    : { firstWrite: cut(describeOperation(writes[0], max), max), writeCount: writes.length };
 }
 
 /** The writes of the first branch that has any. */
 function listWrites({ success, failure }: EtcdTransaction): readonly EtcdStep[] {
   const writesOf = (steps: readonly EtcdStep[]): readonly EtcdStep[] =>
-    steps.flatMap((step) => (step.type === 'nested' ? listWrites(step) : step)).filter(({ type }) => type !== 'range');
+    steps
+      .flatMap((step) => (step.type === 'nested' ? listWrites(step) : step))
+      .filter(({ type }) => type !== 'range');
   const writes = writesOf(success);
   return writes.length > 0 ? writes : writesOf(failure);
 }
 
-function keyAndValue({ key, value }: { readonly key: string; readonly value: StoredValue }, max: number): Fields {
+function keyAndValue(
+  { key, value }: { readonly key: string; readonly value: StoredValue },
+  max: number,
+): Fields {
   return {
     key: cut(key, max),
-    ...(isBinary(value) ? { valueBytes: bytesOf(value).length } : { value: cut(value.toString(), max) }),
+    ...(isBinary(value)
+      ? { valueBytes: bytesOf(value).length }
+      : { value: cut(value.toString(), max) }),
   };
 }
 

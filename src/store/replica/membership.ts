@@ -1,9 +1,10 @@
 /**
  * Passes membership changes to the Raft core, and answers their callers when they are complete.
  *
- * `change` queues a call. The replica calls `turn` in each turn, which proposes the queued calls as soon as the core accepts
- * them. `applied` follows a proposed change through its joint configuration to the final one, and then answers the caller.
- * `truncated`, `leadershipLost` and the deadline end a call earlier.
+ * `change` queues a call. The replica calls `turn` in each turn, which proposes the queued calls as
+ * soon as the core accepts them. `applied` follows a proposed change through its joint
+ * configuration to the final one, and then answers the caller. `truncated`, `leadershipLost` and
+ * the deadline end a call earlier.
  */
 import type { Millis, NodeId } from '../../base/brand.ts';
 import type { ErrorKind } from '../../base/errors.ts';
@@ -26,7 +27,9 @@ export interface QueuedChange {
 
 interface ProposedChange extends QueuedChange {
   readonly at: LogEntryId;
-  /** The joint configuration, or null until it is committed. Any leader then completes the change. */
+  /**
+   * The joint configuration, or null until it is committed. Any leader then completes the change.
+   */
   committed: MembershipConfiguration | null;
 }
 
@@ -43,7 +46,9 @@ export class ReplicaMembership {
   readonly #core: RaftCore;
   readonly #ports: MembershipOptions;
   /** What the last call of `onMembers` was based on. */
-  #reported: (Pick<RaftCore, 'configuration' | 'contacts'> & { readonly isCommitted: boolean }) | null = null;
+  #reported:
+    | (Pick<RaftCore, 'configuration' | 'contacts'> & { readonly isCommitted: boolean })
+    | null = null;
   #addresses: ReadonlyMap<NodeId, string>;
   #queued: QueuedChange[] = [];
   #proposed: ProposedChange[] = [];
@@ -62,7 +67,10 @@ export class ReplicaMembership {
     return this.#core.recordedUrl(id);
   }
 
-  /** Queues a membership change. `done` is called exactly once, when the change is complete or has failed. */
+  /**
+   * Queues a membership change. `done` is called exactly once, when the change is complete or has
+   * failed.
+   */
   change(call: QueuedChange): void {
     const error = this.#ports.refusal();
     if (error !== null) {
@@ -73,17 +81,28 @@ export class ReplicaMembership {
     this.#ports.schedule();
   }
 
-  /** Reports a new configuration to `onMembers` before messages are sent, since some may be for new members. */
+  /**
+   * Reports a new configuration to `onMembers` before messages are sent, since some may be for new
+   * members.
+   */
   reportConfiguration(): void {
     const { areMembersCommitted: isCommitted, configuration, contacts } = this.#core;
     const last = this.#reported;
-    if (configuration === last?.configuration && contacts === last.contacts && isCommitted === last.isCommitted) return;
+    if (
+      configuration === last?.configuration &&
+      contacts === last.contacts &&
+      isCommitted === last.isCommitted
+    )
+      return;
     this.#reported = { configuration, contacts, isCommitted };
     this.#addresses = this.#core.addresses;
     this.#ports.onMembers(this.#addresses, isCommitted);
   }
 
-  /** Proposes the queued membership changes. Called in each turn, since a new leader accepts them only after its first commit. */
+  /**
+   * Proposes the queued membership changes. Called in each turn, since a new leader accepts them
+   * only after its first commit.
+   */
   turn(now: Millis): void {
     if (this.#queued.length + this.#proposed.length === 0) return;
     const queued = this.#queued;
@@ -92,27 +111,41 @@ export class ReplicaMembership {
     this.#expire(now);
   }
 
-  /** Called after a log entry was applied. An entry of kind 'config' may complete a membership change. */
+  /**
+   * Called after a log entry was applied. An entry of kind 'config' may complete a membership
+   * change.
+   */
   applied(entry: LogEntry): void {
     if (entry.kind !== 'config') return;
     const configuration = decodeConfiguration(entry.data);
     if (configuration === null) return;
     const isComplete = configuration.outgoing.length === 0;
     this.#settle((call) => {
-      if (call.at.index === entry.index && call.at.term !== entry.term) return refusal('NOT_LEADER');
+      if (call.at.index === entry.index && call.at.term !== entry.term)
+        return refusal('NOT_LEADER');
       if (call.at.index === entry.index) call.committed = configuration;
-      return call.committed !== null && isComplete ? { ok: true, configuration, at: call.at } : null;
+      return call.committed !== null && isComplete
+        ? { ok: true, configuration, at: call.at }
+        : null;
     });
   }
 
-  /** Called when another entry was committed at the index `at`. The membership change that was proposed there did not happen. */
+  /**
+   * Called when another entry was committed at the index `at`. The membership change that was
+   * proposed there did not happen.
+   */
   truncated(at: LogEntryId): void {
-    this.#settle((call) => (call.at.index === at.index && call.at.term === at.term ? refusal('NOT_LEADER') : null));
+    this.#settle((call) =>
+      call.at.index === at.index && call.at.term === at.term ? refusal('NOT_LEADER') : null,
+    );
   }
 
   /** Changes whose joint configuration is committed succeed, since any leader completes them. */
   leadershipLost(): void {
-    this.#settle(({ at, committed }) => committed && { ok: true, configuration: { ...committed, outgoing: [] }, at });
+    this.#settle(
+      ({ at, committed }) =>
+        committed && { ok: true, configuration: { ...committed, outgoing: [] }, at },
+    );
   }
 
   failPendingCalls(error: ErrorKind): void {
@@ -121,7 +154,11 @@ export class ReplicaMembership {
   }
 
   #propose(call: QueuedChange, now: Millis): void {
-    if (call.change.type === 'remove' && !call.isForced && this.#ports.isOnlyLifeHolder(call.change.id)) {
+    if (
+      call.change.type === 'remove' &&
+      !call.isForced &&
+      this.#ports.isOnlyLifeHolder(call.change.id)
+    ) {
       if (now >= call.deadline) call.done(refuseToLoseLife(call.change.id));
       else this.#queued.push(call);
       return;
@@ -129,7 +166,8 @@ export class ReplicaMembership {
     const result = this.#core.changeMembers(now, call.change, call.isForced);
     if (result.ok) this.#proposed.push({ ...call, at: result.at, committed: null });
     else if (result.reason === 'not-leader') call.done(refusal('NOT_LEADER'));
-    else if ('detail' in result) call.done({ ok: false, error: 'MEMBERSHIP_REFUSED', refusal: result });
+    else if ('detail' in result)
+      call.done({ ok: false, error: 'MEMBERSHIP_REFUSED', refusal: result });
     else if (now >= call.deadline) call.done(refusal('NO_QUORUM'));
     else this.#queued.push(call);
   }
@@ -152,7 +190,11 @@ export class ReplicaMembership {
   }
 }
 
-const refusal = (error: ErrorKind): MembershipChangeOutcome => ({ ok: false, error, refusal: null });
+const refusal = (error: ErrorKind): MembershipChangeOutcome => ({
+  ok: false,
+  error,
+  refusal: null,
+});
 
 function refuseToLoseLife(holder: NodeId): MembershipChangeOutcome {
   const detail =

@@ -1,11 +1,17 @@
-/** Defines when a running member does not serve. Its calls, its health pages and the readers of its status all use this. */
+/**
+ * Defines when a running member does not serve. Its calls, its health pages and the readers of its
+ * status all use this.
+ */
 import type { ErrorKind } from '../../base/errors.ts';
 import { describeHalt, type Halt } from './halt.ts';
 import { describeStateDivergence, type StateDivergence } from './state-comparison.ts';
 
 export interface MemberCondition {
   readonly id: string;
-  /** What the member has found itself: lost files, or a conflict with the leader. It lasts until an operator steps in. */
+  /**
+   * What the member has found itself: lost files, or a conflict with the leader. It lasts until an
+   * operator steps in.
+   */
   readonly halt: Halt | null;
   /** A peer's verdict on its disk or its process. A refill ends it. */
   readonly suspension: Halt | null;
@@ -41,8 +47,16 @@ export function findWithdrawal({ id, halted = null, divergence }: Standing): Wit
 }
 
 /** Why a member refuses all calls; null if it accepts them. */
-export function findNotServing({ id, halt, suspension, divergence, isStopping }: MemberCondition): NotServing | null {
+export function findNotServing({
+  id,
+  halt,
+  suspension,
+  divergence,
+  isStopping,
+}: MemberCondition): NotServing | null {
   const withdrawal = findWithdrawal({ id, halted: halt ?? suspension, divergence });
   if (withdrawal !== null) return { ...withdrawal, error: 'NOT_LEADER' };
-  return isStopping ? { reason: 'stopping', error: 'SHUTTING_DOWN', detail: `${id} is stopping.` } : null;
+  return isStopping
+    ? { reason: 'stopping', error: 'SHUTTING_DOWN', detail: `${id} is stopping.` }
+    : null;
 }

@@ -9,34 +9,61 @@ import type { Feature, KnownFeatures } from '../raft/members/features.ts';
 import type { RaftEvent } from '../raft/messages.ts';
 import type { RaftCoreOptions } from '../raft/options.ts';
 import type { Halt } from './halt.ts';
-import type { RaftLogStore, RaftTransport, RecoveredNodeState, ReplicaClock, SnapshotStore } from './ports.ts';
+import type {
+  RaftLogStore,
+  RaftTransport,
+  RecoveredNodeState,
+  ReplicaClock,
+  SnapshotStore,
+} from './ports.ts';
 import type { SnapshotPolicy } from './snapshotter.ts';
 import type { StateDivergence } from './state-comparison.ts';
 import type { MessageObserver } from './trace.ts';
 
-/** Maximum numbers of client writes and reads that wait for the replica's next turn. Further calls fail with OVERLOADED. */
+/**
+ * Maximum numbers of client writes and reads that wait for the replica's next turn. Further calls
+ * fail with OVERLOADED.
+ */
 export type ReplicaQueueLimits = { readonly [Name in 'proposalQueue' | 'readQueue']: number };
 
 /** The core's options, without those that the replica derives from `recovered` and `clock`. */
-type CoreOptions = Omit<RaftCoreOptions, 'hardState' | 'entries' | 'offset' | 'snapshot' | 'origin' | 'commitHint' | 'now'>;
+type CoreOptions = Omit<
+  RaftCoreOptions,
+  'hardState' | 'entries' | 'offset' | 'snapshot' | 'origin' | 'commitHint' | 'now'
+>;
 
 export interface ReplicaOptions extends CoreOptions {
   readonly recovered: RecoveredNodeState;
   readonly clock: ReplicaClock;
   readonly logStore: RaftLogStore;
-  /** Grows while the disk works. One batch may need many operations, as for a new segment. Default: only batches count. */
+  /**
+   * Grows while the disk works. One batch may need many operations, as for a new segment. Default:
+   * only batches count.
+   */
   readonly countDiskOperations?: () => number;
   readonly snapshots: SnapshotStore;
   /** When this replica takes snapshots. Defaults are in base/limits.ts. */
   readonly snapshotPolicy?: Partial<SnapshotPolicy>;
   readonly historyLimits?: RevisionHistoryLimits;
-  /** For a new store; states loaded from `snapshots` must have the same limits. Defaults are in base/limits.ts. */
+  /**
+   * For a new store; states loaded from `snapshots` must have the same limits. Defaults are in
+   * base/limits.ts.
+   */
   readonly sessionLimits?: ClientSessionLimits;
-  /** Maximum numbers of client calls that wait for the replica's next turn. Defaults are in base/limits.ts. */
+  /**
+   * Maximum numbers of client calls that wait for the replica's next turn. Defaults are in
+   * base/limits.ts.
+   */
   readonly queueLimits?: ReplicaQueueLimits;
-  /** Whether to refuse writes that would enlarge a store of `dataBytes`. They are not logged. Default: never. */
+  /**
+   * Whether to refuse writes that would enlarge a store of `dataBytes`. They are not logged.
+   * Default: never.
+   */
   readonly refusesGrowth?: (dataBytes: number) => boolean;
-  /** Whether a member with a store of `dataBytes` has the memory for work that it can do without. Default: always. */
+  /**
+   * Whether a member with a store of `dataBytes` has the memory for work that it can do without.
+   * Default: always.
+   */
   readonly hasSpareMemory?: (dataBytes: number) => boolean;
   /** Counts the calls that are refused with OVERLOADED. Default: a new counter. */
   readonly overloads?: OverloadCounter;
@@ -44,46 +71,72 @@ export interface ReplicaOptions extends CoreOptions {
   readonly tracer?: MessageObserver | undefined;
   /** Called with the value of `knownFeatures` for the next start, whenever it changes. */
   readonly onFeatures?: (known: KnownFeatures) => void;
-  /** The most entries, or keys of one revision, that the replica applies in one turn of its loop. Default: 512. */
+  /**
+   * The most entries, or keys of one revision, that the replica applies in one turn of its loop.
+   * Default: 512.
+   */
   readonly applySlice?: number;
   /**
-   * Called when the cluster's configuration has changed, with the URL of each member including this one. Also called in the first
-   * turn, and always before messages are sent under the new configuration. Called again when it is committed.
+   * Called when the cluster's configuration has changed, with the URL of each member including this
+   * one. Also called in the first turn, and always before messages are sent under the new
+   * configuration. Called again when it is committed.
    */
   readonly onMembers?: (members: ReadonlyMap<NodeId, string>, isCommitted: boolean) => void;
-  /** Whether no other member has stored the cluster's life yet. The removal of such a member waits. */
+  /**
+   * Whether no other member has stored the cluster's life yet. The removal of such a member waits.
+   */
   readonly isOnlyLifeHolder?: (member: NodeId) => boolean;
   /** Called when the store has a new revision, at most once in each turn of the replica's loop. */
   readonly onChange?: () => void;
   /** A divergence that was found before this start. A member that stopped for it stays stopped. */
   readonly divergence?: StateDivergence | null;
-  /** Called when this member's state differs from that of others, and with null when it no longer does. A member that stopped for it must stay stopped after a restart. */
+  /**
+   * Called when this member's state differs from that of others, and with null when it no longer
+   * does. A member that stopped for it must stay stopped after a restart.
+   */
   readonly onDivergence?: (divergence: StateDivergence | null) => void;
   /** Why an earlier process of this member halted. */
   readonly halted?: Halt | undefined;
-  /** Called when the replica halts. Without it, no disk goes back in time, and a conflict with the leader is a bug. */
+  /**
+   * Called when the replica halts. Without it, no disk goes back in time, and a conflict with the
+   * leader is a bug.
+   */
   readonly onHalt?: (halt: Halt) => void;
   /** Called in each turn in which the commit index has advanced, before the entries are applied. */
   readonly onCommit?: () => void;
   readonly onEvent: (event: RaftEvent) => void;
-  /** Called when a snapshot could not be taken, stored or read. The replica continues and tries again later. */
+  /**
+   * Called when a snapshot could not be taken, stored or read. The replica continues and tries
+   * again later.
+   */
   readonly onSnapshotError?: (error: Error) => void;
-  /** Called when a snapshot is used without its history, because that could not be stored or read. */
+  /**
+   * Called when a snapshot is used without its history, because that could not be stored or read.
+   */
   readonly onHistoryLost?: (error: Error) => void;
   /** Called when the disk fails or a Raft invariant is violated. The process must exit. */
   readonly onFatal: (error: Error) => void;
 }
 
 export interface ProposalAdmissionTraits {
-  /** A full disk refuses commands that can enlarge the store, and takes others while the log has room. Default: true. */
+  /**
+   * A full disk refuses commands that can enlarge the store, and takes others while the log has
+   * room. Default: true.
+   */
   readonly growsStore?: boolean;
   /** The feature that every member must support before the command is proposed. Default: none. */
   readonly feature?: Feature | null;
-  /** The command with its binary bounds rounded to text, for a store without binary keys. Default: none. */
+  /**
+   * The command with its binary bounds rounded to text, for a store without binary keys. Default:
+   * none.
+   */
   readonly textForm?: { readonly data: string; readonly feature: Feature } | null;
   /** The command's place in its session. Default: none. */
   readonly request?: SessionRequestId | null;
-  /** Whether it opens a session. It then does not wait for the other writes of its connection. Default: false. */
+  /**
+   * Whether it opens a session. It then does not wait for the other writes of its connection.
+   * Default: false.
+   */
   readonly opensSession?: boolean;
 }
 
@@ -91,6 +144,9 @@ export interface ProposalAdmissionTraits {
 export interface WriteOrigin {
   /** Writes without a session take turns by their connection. Only its identity is used. */
   readonly connection?: object;
-  /** Consecutive writes of one session with the same symbol share a log entry, if the cluster allows it. */
+  /**
+   * Consecutive writes of one session with the same symbol share a log entry, if the cluster allows
+   * it.
+   */
   readonly batch?: symbol;
 }

@@ -7,9 +7,10 @@ import type { RecoveredNodeState } from './ports.ts';
 export const RESTORE_TERM = asTerm(1);
 
 /**
- * Whether every release takes a snapshot with this last entry and revision for one that `restore` wrote: it is of the first term,
- * and its revision is its index (release 0.2.0: any revision at index 1). A running store can reach such a state too, because a
- * batch or the first write through etcd's API adds several revisions in one entry. It takes no snapshot of that state.
+ * Whether every release takes a snapshot with this last entry and revision for one that `restore`
+ * wrote: it is of the first term, and its revision is its index (release 0.2.0: any revision at
+ * index 1). A running store can reach such a state too, because a batch or the first write through
+ * etcd's API adds several revisions in one entry. It takes no snapshot of that state.
  */
 export function looksRestored(last: LogEntryId, revision: number): boolean {
   return last.term === RESTORE_TERM && (last.index === 1 ? revision > 0 : revision === last.index);

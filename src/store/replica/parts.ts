@@ -53,8 +53,14 @@ export interface ReplicaParts {
   readonly gauges: ReplicaGauges;
 }
 
-/** No callback may refer to `recovered`, since the log and the state from the start would then stay in memory. */
-export function createReplicaParts({ recovered, ...given }: ReplicaOptions, loop: ReplicaLoop): ReplicaParts {
+/**
+ * No callback may refer to `recovered`, since the log and the state from the start would then stay
+ * in memory.
+ */
+export function createReplicaParts(
+  { recovered, ...given }: ReplicaOptions,
+  loop: ReplicaLoop,
+): ReplicaParts {
   const options = { ...given, transport: tracedTransport(given.transport, given.tracer) };
   const { clock, electionMs, logStore, tracer, transport } = options;
   const { accept, refusal, schedule } = loop;
@@ -132,7 +138,14 @@ export function createReplicaParts({ recovered, ...given }: ReplicaOptions, loop
     },
   );
   stateExchange.begin(recovered.snapshot?.snapshot.time ?? null);
-  const peers = new ReplicaPeers({ core, stateExchange, progress: state.progress, tracer, status, accept });
+  const peers = new ReplicaPeers({
+    core,
+    stateExchange,
+    progress: state.progress,
+    tracer,
+    status,
+    accept,
+  });
 
   const gauges = new ReplicaGauges({ clock, state, calls, persister, snapshotter });
   return {

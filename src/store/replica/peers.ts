@@ -1,4 +1,7 @@
-/** What the network tells a replica about its peers, and what it asks for their handshakes. Most of it waits for the next turn. */
+/**
+ * What the network tells a replica about its peers, and what it asks for their handshakes. Most of
+ * it waits for the next turn.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import type { RaftCore } from '../raft/core.ts';
@@ -40,7 +43,8 @@ export class ReplicaPeers {
 
   /** Called with the voter list that `peer` has sent in its handshake, before its first message. */
   onMembers(peer: NodeId, list: VoterList | null): void {
-    if (list !== null && this.#parts.core.isOutgrownBy(peer, list)) this.#parts.stateExchange.forkedFrom(peer);
+    if (list !== null && this.#parts.core.isOutgrownBy(peer, list))
+      this.#parts.stateExchange.forkedFrom(peer);
     this.#parts.accept({ type: 'peer-members', peer, list });
   }
 
@@ -49,12 +53,17 @@ export class ReplicaPeers {
     this.#parts.accept({ type: 'peer-sending', peer });
   }
 
-  /** Called when the connection with `peer` has closed unexpectedly, so the peer may have stopped. */
+  /**
+   * Called when the connection with `peer` has closed unexpectedly, so the peer may have stopped.
+   */
   onClosed(peer: NodeId): void {
     this.#parts.accept({ type: 'peer-closed', peer });
   }
 
-  /** Returns this member's voter list, which is sent to the other members so that they can detect a conflict with theirs. */
+  /**
+   * Returns this member's voter list, which is sent to the other members so that they can detect a
+   * conflict with theirs.
+   */
   get memberList(): VoterList {
     return this.#parts.core.memberList;
   }
@@ -63,7 +72,10 @@ export class ReplicaPeers {
     return this.#parts.core.peerView;
   }
 
-  /** What a member with an empty disk must hear from its peers before it takes part in Raft; null if it does take part. */
+  /**
+   * What a member with an empty disk must hear from its peers before it takes part in Raft; null if
+   * it does take part.
+   */
   get waitsFor(): string | null {
     return this.#parts.core.waitsFor;
   }

@@ -15,7 +15,12 @@ export interface CallFailure {
 }
 
 export type ProposalOutcome =
-  | { readonly ok: true; readonly reply: KvCommandReply; readonly at: LogEntryId; readonly isRetry?: true }
+  | {
+      readonly ok: true;
+      readonly reply: KvCommandReply;
+      readonly at: LogEntryId;
+      readonly isRetry?: true;
+    }
   | CallFailure;
 export type LinearizableReadOutcome = { readonly ok: true } | CallFailure;
 
@@ -28,7 +33,10 @@ interface WaitingCall extends Pick<QueuedProposal, 'deadline' | 'done'> {
 }
 interface WaitingProposal {
   readonly at: LogEntryId;
-  /** The term in which this node, as the leader, has appended or inherited the entry. It stays in the log throughout that term. */
+  /**
+   * The term in which this node, as the leader, has appended or inherited the entry. It stays in
+   * the log throughout that term.
+   */
   leaderTerm: Term;
   /** The numbers of the entry's writes, in its order. */
   readonly requests: readonly (SessionRequestId | null)[];
@@ -45,14 +53,21 @@ interface GrantedRead extends WaitingRead {
 export interface QueuedProposal {
   readonly data: string;
   readonly request: SessionRequestId | null;
-  /** The owner of the share of the links that the write uses: a session, a connection, or new sessions and expiries together. */
+  /**
+   * The owner of the share of the links that the write uses: a session, a connection, or new
+   * sessions and expiries together.
+   */
   readonly client: number | object | 'housekeeping';
   readonly deadline: Millis;
-  /** The write waits for room in the backlog until this time. Its refusal must reach the caller before the deadline. */
+  /**
+   * The write waits for room in the backlog until this time. Its refusal must reach the caller
+   * before the deadline.
+   */
   readonly appendBy: Millis;
   /**
-   * Feature that all members must support for this command; null if every release supports it. Members that have
-   * reported nothing may still be starting, so the call waits for them until `waitUntil`.
+   * Feature that all members must support for this command; null if every release supports it.
+   * Members that have reported nothing may still be starting, so the call waits for them until
+   * `waitUntil`.
    */
   readonly needs: { readonly feature: Feature; readonly waitUntil: Millis } | null;
   readonly textForm?: ProposalAdmissionTraits['textForm'];
@@ -70,15 +85,17 @@ export interface QueuedLinearizableRead {
 const ignoreOutcome = (): void => {};
 
 /**
- * Holds the client calls that the Raft core has accepted, until their outcome is known. Each `done` is called exactly once.
+ * Holds the client calls that the Raft core has accepted, until their outcome is known. Each `done`
+ * is called exactly once.
  *
- * `CallQueue` adds writes under the index of their entry, and the replica ends them with `applied`, `truncated` or `skippedTo`.
- * An entry's record outlives the deadline of its calls, so that a retry can `join` it instead of being appended again.
- * A read is added under its ticket. It gets its read index from `granted`, and `answerReads` answers it once that index is
- * applied. `expire` and `abandon` fail the calls that remain.
+ * `CallQueue` adds writes under the index of their entry, and the replica ends them with `applied`,
+ * `truncated` or `skippedTo`. An entry's record outlives the deadline of its calls, so that a retry
+ * can `join` it instead of being appended again. A read is added under its ticket. It gets its read
+ * index from `granted`, and `answerReads` answers it once that index is applied. `expire` and
+ * `abandon` fail the calls that remain.
  *
- * A record is emptied when it leaves its map. A long-lived Map keeps deleted values in memory until the next full garbage
- * collection, and a record's callback would keep the whole call with it.
+ * A record is emptied when it leaves its map. A long-lived Map keeps deleted values in memory until
+ * the next full garbage collection, and a record's callback would keep the whole call with it.
  */
 export class PendingReplies {
   readonly #proposals = new Map<LogIndex, WaitingProposal>();
@@ -106,7 +123,9 @@ export class PendingReplies {
     this.#add({ at, leaderTerm: at.term, requests, calls });
   }
 
-  /** Records an unapplied entry of an earlier term that the leader of `leaderTerm` has in its log. */
+  /**
+   * Records an unapplied entry of an earlier term that the leader of `leaderTerm` has in its log.
+   */
   inherit(at: LogEntryId, leaderTerm: Term, requests: WaitingProposal['requests']): void {
     const known = this.#proposals.get(at.index);
     if (known?.at.term === at.term) known.leaderTerm = leaderTerm;
@@ -115,8 +134,8 @@ export class PendingReplies {
 
   #add(proposal: WaitingProposal): void {
     const { at, calls, requests } = proposal;
-    // An earlier write that was proposed at this log index was replaced in this log. Another log may still have it, so its
-    // outcome is unknown.
+    // An earlier write that was proposed at this log index was replaced in this log. Another log
+    // may still have it, so its outcome is unknown.
     this.#settle(at.index, { ok: false, error: 'UNKNOWN_OUTCOME' });
     this.#proposals.set(at.index, proposal);
     for (const request of requests) {
@@ -127,29 +146,48 @@ export class PendingReplies {
     this.#writeCount += calls.length;
   }
 
-  /** Whether this node has appended or inherited the write in `term`, and has not applied it yet. */
+  /**
+   * Whether this node has appended or inherited the write in `term`, and has not applied it yet.
+   */
   hasAppended(session: number, sequence: number, term: Term): boolean {
     return this.#find(session, sequence, term) !== undefined;
   }
 
-  /** Lets a retry wait for the entry of an earlier attempt. Returns false unless that was appended or inherited in `term`. */
-  join({ sequence, session }: SessionRequestId, term: Term, deadline: Millis, done: QueuedProposal['done']): boolean {
+  /**
+   * Lets a retry wait for the entry of an earlier attempt. Returns false unless that was appended
+   * or inherited in `term`.
+   */
+  join(
+    { sequence, session }: SessionRequestId,
+    term: Term,
+    deadline: Millis,
+    done: QueuedProposal['done'],
+  ): boolean {
     const waiting = this.#find(session, sequence, term);
     if (waiting === undefined) return false;
     // The writes of one entry belong to one session.
     const position = waiting.requests.findIndex((request) => request?.sequence === sequence);
-    waiting.calls.push({ deadline, position, done: (outcome) => done(outcome.ok ? { ...outcome, isRetry: true } : outcome) });
+    waiting.calls.push({
+      deadline,
+      position,
+      done: (outcome) => done(outcome.ok ? { ...outcome, isRetry: true } : outcome),
+    });
     this.#writeCount += 1;
     return true;
   }
 
-  addRead(ticket: ReadIndexTicket, deadline: Millis, done: (outcome: LinearizableReadOutcome) => void): void {
+  addRead(
+    ticket: ReadIndexTicket,
+    deadline: Millis,
+    done: (outcome: LinearizableReadOutcome) => void,
+  ): void {
     this.#reads.set(ticket, { deadline, done });
   }
 
   /**
-   * The replica calls this after it has applied the entry at `at`. Each write that was proposed at this index receives its
-   * reply, or an error if the entry is another one. Entries that Raft itself appended have no replies.
+   * The replica calls this after it has applied the entry at `at`. Each write that was proposed at
+   * this index receives its reply, or an error if the entry is another one. Entries that Raft
+   * itself appended have no replies.
    */
   applied(at: LogEntryId, replies: readonly KvCommandReply[]): void {
     const waiting = this.#take(at.index);
@@ -161,14 +199,22 @@ export class PendingReplies {
     }
   }
 
-  /** A snapshot has replaced the state up to `index`. The outcome of the writes proposed up to there is unknown. */
+  /**
+   * A snapshot has replaced the state up to `index`. The outcome of the writes proposed up to there
+   * is unknown.
+   */
   skippedTo(index: LogIndex): void {
-    for (const at of [...this.#proposals.keys()]) if (at <= index) this.#settle(at, { ok: false, error: 'UNKNOWN_OUTCOME' });
+    for (const at of [...this.#proposals.keys()])
+      if (at <= index) this.#settle(at, { ok: false, error: 'UNKNOWN_OUTCOME' });
   }
 
-  /** A newer leader has committed another entry at this index. The write proposed there definitely did not happen. */
+  /**
+   * A newer leader has committed another entry at this index. The write proposed there definitely
+   * did not happen.
+   */
   truncated(at: LogEntryId): void {
-    if (this.#proposals.get(at.index)?.at.term === at.term) this.#settle(at.index, { ok: false, error: 'NOT_LEADER' });
+    if (this.#proposals.get(at.index)?.at.term === at.term)
+      this.#settle(at.index, { ok: false, error: 'NOT_LEADER' });
   }
 
   granted(ticket: ReadIndexTicket, index: LogIndex): void {
@@ -192,7 +238,10 @@ export class PendingReplies {
     }
   }
 
-  /** Fails client calls whose deadline has passed. A write that was proposed may still be applied, so its outcome is unknown. */
+  /**
+   * Fails client calls whose deadline has passed. A write that was proposed may still be applied,
+   * so its outcome is unknown.
+   */
   expire(now: Millis): void {
     const isLate = ({ deadline }: WaitingCall): boolean => deadline <= now;
     for (const waiting of this.#proposals.values()) {
@@ -211,7 +260,8 @@ export class PendingReplies {
   }
 
   abandon(error: { readonly proposals: ErrorKind; readonly reads: ErrorKind }): void {
-    for (const index of [...this.#proposals.keys()]) this.#settle(index, { ok: false, error: error.proposals });
+    for (const index of [...this.#proposals.keys()])
+      this.#settle(index, { ok: false, error: error.proposals });
     const reads = [...this.#reads.values(), ...this.#granted];
     this.#reads.clear();
     this.#granted = [];
@@ -257,6 +307,14 @@ export class PendingReplies {
   }
 }
 
-export function includesWrite(writes: readonly WaitingWrite[], session: number, sequence: number): boolean {
-  return writes.findLast(({ request }) => request?.sequence === sequence && request.session === session) !== undefined;
+export function includesWrite(
+  writes: readonly WaitingWrite[],
+  session: number,
+  sequence: number,
+): boolean {
+  return (
+    writes.findLast(
+      ({ request }) => request?.sequence === sequence && request.session === session,
+    ) !== undefined
+  );
 }

@@ -1,9 +1,11 @@
 /**
- * Writes to the log, and then sends the messages that depend on the write. A message that acknowledges an entry or a vote is sent
- * only when that is durable, and never before such messages of an earlier Ready.
+ * Writes to the log, and then sends the messages that depend on the write. A message that
+ * acknowledges an entry or a vote is sent only when that is durable, and never before such messages
+ * of an earlier Ready.
  *
- * The replica calls `persist` for each Ready. One that writes nothing waits for the newest unfinished write, if there is any.
- * When the log store calls back, the persister sends the waiting messages and confirms each Ready through `onPersisted`.
+ * The replica calls `persist` for each Ready. One that writes nothing waits for the newest
+ * unfinished write, if there is any. When the log store calls back, the persister sends the waiting
+ * messages and confirms each Ready through `onPersisted`.
  */
 import { asMillis, type Millis } from '../../base/brand.ts';
 import { toError } from '../../base/cluster-error.ts';
@@ -26,11 +28,17 @@ export interface PersisterOptions {
   readonly onFatal: (error: Error) => void;
 }
 
-/** A batch of log entries that is being written to the disk, and the Readys whose messages wait for it. */
+/**
+ * A batch of log entries that is being written to the disk, and the Readys whose messages wait for
+ * it.
+ */
 interface PendingBatch {
   readonly readys: RaftReady[];
   readonly startedAt: Millis;
-  /** The waiting messages must not be sent, because entries of this batch or an earlier one did not fit on the disk. */
+  /**
+   * The waiting messages must not be sent, because entries of this batch or an earlier one did not
+   * fit on the disk.
+   */
   dropsMessages: boolean;
 }
 
@@ -55,7 +63,10 @@ export class Persister {
     return oldest === undefined ? null : asMillis(Math.max(oldest.startedAt, this.#completedAt));
   }
 
-  /** Returns whether the disk has completed an operation since the last call. Attempts to write to a full disk do not count. */
+  /**
+   * Returns whether the disk has completed an operation since the last call. Attempts to write to a
+   * full disk do not count.
+   */
   takeProgress(): boolean {
     const { countDiskOperations, logStore } = this.#options;
     const before = this.#diskOperations;
@@ -63,7 +74,10 @@ export class Persister {
     return this.#diskOperations > before && !logStore.isFull;
   }
 
-  /** Stops sending the messages that wait for the disk. Batches that are being written are still completed. */
+  /**
+   * Stops sending the messages that wait for the disk. Batches that are being written are still
+   * completed.
+   */
   stop(): void {
     this.#stopped = true;
   }
@@ -72,7 +86,9 @@ export class Persister {
     const newest = this.#batches.at(-1);
     if (ready.persist !== null) {
       this.#batches.push({ readys: [ready], startedAt: now, dropsMessages: false });
-      this.#options.logStore.append(ready.persist, (error, lacksRoom = false) => this.#onWritten(ready, error, lacksRoom));
+      this.#options.logStore.append(ready.persist, (error, lacksRoom = false) =>
+        this.#onWritten(ready, error, lacksRoom),
+      );
     } else if (newest !== undefined) {
       newest.readys.push(ready);
     } else {
@@ -81,7 +97,10 @@ export class Persister {
     }
   }
 
-  /** Called when the log store has written a batch of entries. It calls back in the order of the batches. */
+  /**
+   * Called when the log store has written a batch of entries. It calls back in the order of the
+   * batches.
+   */
   #onWritten(ready: RaftReady, error: Error | null, lacksRoom: boolean): void {
     const { acknowledgements, clock, fullDisk, onFatal } = this.#options;
     this.#completedAt = clock.now();
@@ -105,8 +124,8 @@ export class Persister {
   #send({ messagesAfterPersist, piecesReceived }: RaftReady): void {
     const { acknowledgements, snapshotter, transport } = this.#options;
     acknowledgements.check(messagesAfterPersist);
-    // These messages are not flushed one by one. A sync often stores the batches of several turns, whose messages are then sent
-    // together.
+    // These messages are not flushed one by one. A sync often stores the batches of several turns,
+    // whose messages are then sent together.
     for (const message of messagesAfterPersist) transport.send(message);
     for (const piece of piecesReceived) snapshotter.receivePiece(piece);
   }

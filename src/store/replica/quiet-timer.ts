@@ -2,9 +2,10 @@
  * Decides when a pause after heavy writing is used for a snapshot, which shortens the next start
  * (docs/decisions/0006-snapshots.md).
  *
- * `Snapshotter` reports each entry to `applied`, and asks `isDue` after each turn. Once writes have paused, this member asks the
- * others for their state hashes. The answers show that they are up and have applied the heavy writes, so that none of them needs
- * the entries that the snapshot replaces. Each member then waits for a different time, and the leader for the longest.
+ * `Snapshotter` reports each entry to `applied`, and asks `isDue` after each turn. Once writes have
+ * paused, this member asks the others for their state hashes. The answers show that they are up and
+ * have applied the heavy writes, so that none of them needs the entries that the snapshot replaces.
+ * Each member then waits for a different time, and the leader for the longest.
  */
 import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId } from '../../base/brand.ts';
 import type { KvMachine } from '../kv/machine.ts';
@@ -14,7 +15,9 @@ import type { LogEntry, MembershipConfiguration } from '../raft/stored-state.ts'
 export interface QuietPolicy {
   /** This many writes in each second are a light load. Those beyond them are heavy. */
   readonly lightWrites: number;
-  /** A snapshot is worth taking after this many heavy writes, or after more if the store is large. */
+  /**
+   * A snapshot is worth taking after this many heavy writes, or after more if the store is large.
+   */
   readonly heavyWrites: number;
   /** The time without heavy writes that counts as a pause. */
   readonly quietMs: number;
@@ -25,19 +28,31 @@ export interface QuietSurroundings {
   readonly now: () => Millis;
   /** Requests a turn of the replica's loop. */
   readonly schedule: () => void;
-  readonly status: () => { readonly leader: NodeId | null; readonly configuration: MembershipConfiguration };
+  readonly status: () => {
+    readonly leader: NodeId | null;
+    readonly configuration: MembershipConfiguration;
+  };
   readonly askForHashes: () => void;
-  /** Whether `member` has reported its state at `index` or a later one, and has done so since the time `since`. */
+  /**
+   * Whether `member` has reported its state at `index` or a later one, and has done so since the
+   * time `since`.
+   */
   readonly hasReported: (member: NodeId, index: LogIndex, since: number) => boolean;
   readonly hasSpareMemory: () => boolean;
 }
 
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
 const SECOND_MS = 1_000;
-/** The time of the entries stands still after a leader whose clock was ahead. A second then ends by this member's clock. */
+/**
+ * The time of the entries stands still after a leader whose clock was ahead. A second then ends by
+ * this member's clock.
+ */
 const LONGEST_SECOND_MS = 1_500;
 const CHECKS_PER_PAUSE = 4;
-/** A start needs three times as long for a write in the log as for a key in a snapshot. Fewer writes would save too little. */
+/**
+ * A start needs three times as long for a write in the log as for a key in a snapshot. Fewer writes
+ * would save too little.
+ */
 const MIN_WRITES_PER_KEY = 1 / 16;
 /** A store with large values counts as one key for this many bytes. */
 const BYTES_PER_KEY = 512;
@@ -49,12 +64,18 @@ const MAX_BACKOFF = 64;
 export class QuietTimer {
   readonly #policy: QuietPolicy;
   readonly #surroundings: QuietSurroundings;
-  /** The current second by the time of the entries, which also tells how fast the entries were written that a start applies. */
+  /**
+   * The current second by the time of the entries, which also tells how fast the entries were
+   * written that a start applies.
+   */
   #logSecond = 0;
   /** When that second began by this member's clock; null until the end of the turn. */
   #secondBeganAt: Millis | null = null;
   #writesInSecond = 0;
-  /** The heavy writes since the newest snapshot, and how many of them the snapshot has that is being written. */
+  /**
+   * The heavy writes since the newest snapshot, and how many of them the snapshot has that is being
+   * written.
+   */
   #heavyWrites = 0;
   #pinnedWrites = 0;
   #lastHeavyIndex = asLogIndex(0);
@@ -94,7 +115,8 @@ export class QuietTimer {
     if (now - (this.#secondBeganAt ?? now) >= LONGEST_SECOND_MS) this.#beginSecond();
     this.#secondBeganAt ??= now;
     const keys = Math.max(machine.size, machine.dataBytes / BYTES_PER_KEY);
-    const isWorthTaking = this.#heavyWrites - this.#pinnedWrites >= Math.max(heavyWrites, MIN_WRITES_PER_KEY * keys);
+    const isWorthTaking =
+      this.#heavyWrites - this.#pinnedWrites >= Math.max(heavyWrites, MIN_WRITES_PER_KEY * keys);
     if (!isWorthTaking || this.#hasNewHeavyWrites || this.#checkAt === NEVER) {
       this.#hasNewHeavyWrites = false;
       this.#checkAt = isWorthTaking ? asMillis(now + this.#backoff * quietMs) : NEVER;
@@ -114,8 +136,11 @@ export class QuietTimer {
     this.#checkAt = asMillis(now + checkMs);
     const { configuration, leader } = status();
     const members = listMemberIds(configuration);
-    const isComplete = members.every((member) => member === id || hasReported(member, this.#lastHeavyIndex, now - 2 * checkMs));
-    this.#readySince = leader !== null && isComplete ? asMillis(Math.min(this.#readySince, now)) : NEVER;
+    const isComplete = members.every(
+      (member) => member === id || hasReported(member, this.#lastHeavyIndex, now - 2 * checkMs),
+    );
+    this.#readySince =
+      leader !== null && isComplete ? asMillis(Math.min(this.#readySince, now)) : NEVER;
     const place = [...members.filter((member) => member !== leader), leader].indexOf(id);
     if (place < 0 || !hasSpareMemory()) return false;
     askForHashes();

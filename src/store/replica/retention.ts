@@ -1,4 +1,7 @@
-/** The memory that a replica's log and history take, and the means to reduce it. `MemoryTrimmer` decides when. */
+/**
+ * The memory that a replica's log and history take, and the means to reduce it. `MemoryTrimmer`
+ * decides when.
+ */
 import type { Revision } from '../../base/brand.ts';
 import type { ReplicaParts } from './parts.ts';
 
@@ -13,7 +16,10 @@ export interface Retention {
   limitHistory(bytes: number): Revision;
 }
 
-export function createRetention({ core, snapshotter, state }: ReplicaParts, schedule: () => void): Retention {
+export function createRetention(
+  { core, snapshotter, state }: ReplicaParts,
+  schedule: () => void,
+): Retention {
   return {
     get dataBytes() {
       return state.machine.dataBytes;

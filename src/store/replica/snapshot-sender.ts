@@ -1,7 +1,8 @@
 /**
- * Reads the pieces of a snapshot that the Raft core asks for, and sends them to followers. Pieces are not checked one by one, but
- * the follower verifies the whole file, and asks for it from the start if it is damaged. The sender then verifies its own copy. If
- * that is damaged too, it sends no more of it and asks for a new snapshot from memory. Once that is written, the followers that
+ * Reads the pieces of a snapshot that the Raft core asks for, and sends them to followers. Pieces
+ * are not checked one by one, but the follower verifies the whole file, and asks for it from the
+ * start if it is damaged. The sender then verifies its own copy. If that is damaged too, it sends
+ * no more of it and asks for a new snapshot from memory. Once that is written, the followers that
  * waited start again with it.
  */
 import type { LogIndex, NodeId } from '../../base/brand.ts';
@@ -17,7 +18,10 @@ export interface SnapshotSenderOptions {
   readonly send: (message: RaftMessage) => void;
   readonly accept: (input: RaftCoreInput) => void;
   readonly onSnapshotError: (error: Error) => void;
-  /** Called for each piece of the damaged newest snapshot, so that a rewrite that failed is tried again. */
+  /**
+   * Called for each piece of the damaged newest snapshot, so that a rewrite that failed is tried
+   * again.
+   */
   readonly requestRewrite: () => void;
 }
 
@@ -49,15 +53,16 @@ export class SnapshotSender {
       else this.replaced();
       return;
     }
-    // The queue gets longer than this only while the disk hangs. The Raft core repeats its request for a dropped piece.
+    // The queue gets longer than this only while the disk hangs. The Raft core repeats its request
+    // for a dropped piece.
     if (this.#queue.length >= LIMITS.maxInflightPieces * LIMITS.maxNodes) return;
     const snapshot = store.offer(piece.snapshot, sendsHistory(piece.to));
     if (piece.offset === 0 && this.#sentWhole.get(piece.to) === index) {
       this.#sentWhole.delete(piece.to);
       this.#verify(snapshot);
     }
-    // The core counts the history even if it is left out. For a piece of it, the last byte is sent again: the follower's reply
-    // then tells the core where to continue.
+    // The core counts the history even if it is left out. For a piece of it, the last byte is sent
+    // again: the follower's reply then tells the core where to continue.
     const offset = Math.min(piece.offset, snapshot.sizeBytes - 1);
     const count = Math.min(piece.count, snapshot.sizeBytes - offset);
     if (offset + count === snapshot.sizeBytes) this.#sentWhole.set(piece.to, index);
@@ -65,7 +70,10 @@ export class SnapshotSender {
     if (this.#queue.length === 1) this.#sendNext();
   }
 
-  /** Called when this node has a new snapshot. It has the index of the damaged one if the log has not grown. */
+  /**
+   * Called when this node has a new snapshot. It has the index of the damaged one if the log has
+   * not grown.
+   */
   replaced(): void {
     const { accept, store } = this.#options;
     const last = this.#damaged;
@@ -76,7 +84,9 @@ export class SnapshotSender {
     this.#sentWhole.clear();
   }
 
-  /** Reads and sends one piece at a time, since a receiver refuses pieces that arrive out of order. */
+  /**
+   * Reads and sends one piece at a time, since a receiver refuses pieces that arrive out of order.
+   */
   #sendNext(): void {
     const piece = this.#queue[0];
     if (piece === undefined) return;
@@ -85,7 +95,15 @@ export class SnapshotSender {
     store.read(snapshot, offset, count, (error, bytes) => {
       if (this.#isStopped) return;
       if (error === null && bytes.length === count) {
-        send({ type: 'install-snapshot', from, to, term, snapshot, offset, data: bytes.toString('base64') });
+        send({
+          type: 'install-snapshot',
+          from,
+          to,
+          term,
+          snapshot,
+          offset,
+          data: bytes.toString('base64'),
+        });
       } else {
         onSnapshotError(error ?? new Error(`a snapshot ends before byte ${offset + count}`));
         accept({ type: 'snapshot-unreadable', to, last: snapshot.last });

@@ -1,47 +1,64 @@
 /**
- * Decides whether this replica's state equals that of the others. Replicas that have applied the same index must have the same
- * state, so they compare hashes at indexes that all of them choose in the same way.
+ * Decides whether this replica's state equals that of the others. Replicas that have applied the
+ * same index must have the same state, so they compare hashes at indexes that all of them choose in
+ * the same way.
  *
- * `StateExchange` sends the messages. It passes in each applied entry and each hash of a peer, and collects hashes to send with
- * `takeDue` and differences with `takeDifference`. After a difference, `verdict` says whether this replica is the wrong one.
+ * `StateExchange` sends the messages. It passes in each applied entry and each hash of a peer, and
+ * collects hashes to send with `takeDue` and differences with `takeDifference`. After a difference,
+ * `verdict` says whether this replica is the wrong one.
  */
 import type { LogIndex, NodeId, WallClockTime } from '../../base/brand.ts';
 import { tallyVotes } from '../raft/quorum.ts';
 import type { LogEntry, LogEntryId, MembershipConfiguration } from '../raft/stored-state.ts';
 
-/** The hash of a member's state after one entry. The term shows different entries at one index too. */
+/**
+ * The hash of a member's state after one entry. The term shows different entries at one index too.
+ */
 export interface StateHashReport extends LogEntryId {
   readonly hash: number;
 }
 
-/** A difference between this replica's state after the log entry `index` and that of the nodes in `from`. */
+/**
+ * A difference between this replica's state after the log entry `index` and that of the nodes in
+ * `from`.
+ */
 export interface StateDivergence {
   readonly index: LogIndex;
   readonly from: readonly NodeId[];
-  /** True if the nodes in `from` are a majority of the voters with equal states: this node then does not serve, vote or lead. */
+  /**
+   * True if the nodes in `from` are a majority of the voters with equal states: this node then does
+   * not serve, vote or lead.
+   */
   readonly stopped: boolean;
 }
 
 /** Whether the node has led alone from an outdated folder, so that its log is not the cluster's. */
 export const isFork = ({ index, from }: StateDivergence): boolean => index === 0 && from.length > 0;
 
-export function describeStateDivergence(id: string, { index, from, stopped }: StateDivergence): string {
+export function describeStateDivergence(
+  id: string,
+  { index, from, stopped }: StateDivergence,
+): string {
   const others = from.length === 0 ? 'the others' : from.join(', ');
   if (isFork({ index, from, stopped })) {
     const cause = `it was started from an outdated folder as the only voter, but ${others} knows of more members`;
     return `${id} does not serve: ${cause}. Stop it, move its folder aside, and copy its current one from the operator's folder.`;
   }
   const next = `raftkv-tui refill ${id} shows what only ${id} has, and after confirmation replaces its data with the leader's`;
-  if (stopped) return `${id} does not serve: its data after entry ${index} differ from those of ${others}, a majority. ${next}.`;
+  if (stopped)
+    return `${id} does not serve: its data after entry ${index} differ from those of ${others}, a majority. ${next}.`;
   return `${id} has other data after entry ${index} than ${others}, and no majority agrees on either. ${next}.`;
 }
 
-/** Number of state hashes that are kept for each node, to compare them: about a minute of steady writes. */
+/**
+ * Number of state hashes that are kept for each node, to compare them: about a minute of steady
+ * writes.
+ */
 const MAX_HASHES = 64;
 const SECOND_MS = 1_000;
 /**
- * Replicas compare their states at each multiple of this log index, besides once a second of log time: after a leader whose clock
- * was ahead, the time of new entries does not advance.
+ * Replicas compare their states at each multiple of this log index, besides once a second of log
+ * time: after a leader whose clock was ahead, the time of new entries does not advance.
  */
 const COMPARE_EVERY = 4_096;
 const NO_VOTERS: ReadonlySet<NodeId> = new Set();
@@ -49,20 +66,27 @@ const NO_VOTERS: ReadonlySet<NodeId> = new Set();
 export class StateComparison {
   readonly #own = new Map<LogIndex, StateHashReport>();
   readonly #reported = new Map<NodeId, Map<LogIndex, StateHashReport>>();
-  /** Indexes that other nodes have reported and this replica has not applied yet. It compares its state there later. */
+  /**
+   * Indexes that other nodes have reported and this replica has not applied yet. It compares its
+   * state there later.
+   */
   readonly #awaited = new Set<LogIndex>();
   #nextSecondAt = 0;
   #due: StateHashReport | null = null;
   #difference: StateHashReport | null = null;
 
-  /** Called after a snapshot was installed. The `time` of its last entry determines the next comparison. */
+  /**
+   * Called after a snapshot was installed. The `time` of its last entry determines the next
+   * comparison.
+   */
   restored(time: WallClockTime): void {
     this.#nextSecondAt = nextSecond(time);
   }
 
   /**
-   * Called after an entry was applied. Replicas compare their states after the first entry of each second of log time: all choose
-   * the same entries, and a busy cluster compares no more often than a quiet one.
+   * Called after an entry was applied. Replicas compare their states after the first entry of each
+   * second of log time: all choose the same entries, and a busy cluster compares no more often than
+   * a quiet one.
    */
   applied({ index, term, time }: LogEntry, hash: () => number): void {
     const isComparisonPoint = time >= this.#nextSecondAt || index % COMPARE_EVERY === 0;
@@ -74,7 +98,10 @@ export class StateComparison {
     this.addOwnHash(report);
   }
 
-  /** Stores a hash of this replica's own state and compares it with the hashes that other nodes have reported. */
+  /**
+   * Stores a hash of this replica's own state and compares it with the hashes that other nodes have
+   * reported.
+   */
   addOwnHash(report: StateHashReport): void {
     storeReport(this.#own, report);
     for (const reports of this.#reported.values()) {
@@ -90,14 +117,19 @@ export class StateComparison {
     return due;
   }
 
-  /** Returns this replica's newest state hash that differs from another node's; null if there is none. Returns each only once. */
+  /**
+   * Returns this replica's newest state hash that differs from another node's; null if there is
+   * none. Returns each only once.
+   */
   takeDifference(): StateHashReport | null {
     const difference = this.#difference;
     this.#difference = null;
     return difference;
   }
 
-  /** Compares another node's hash. Returns this replica's own after the same entry; null if unknown. */
+  /**
+   * Compares another node's hash. Returns this replica's own after the same entry; null if unknown.
+   */
   addPeerHash(from: NodeId, report: StateHashReport, applied: LogIndex): StateHashReport | null {
     const reports = this.#reported.get(from) ?? new Map<LogIndex, StateHashReport>();
     this.#reported.set(from, reports);
@@ -112,11 +144,13 @@ export class StateComparison {
   }
 
   /**
-   * Decides whether this replica's state is wrong. Equal states of a majority of the voters are right; without such a
-   * majority, no node is known to be wrong. Null: no difference is known, or other nodes are wrong.
+   * Decides whether this replica's state is wrong. Equal states of a majority of the voters are
+   * right; without such a majority, no node is known to be wrong. Null: no difference is known, or
+   * other nodes are wrong.
    */
   verdict(self: NodeId, configuration: MembershipConfiguration): StateDivergence | null {
-    const isMajority = (nodes: readonly NodeId[]): boolean => tallyVotes(configuration, new Set(nodes), NO_VOTERS) === 'won';
+    const isMajority = (nodes: readonly NodeId[]): boolean =>
+      tallyVotes(configuration, new Set(nodes), NO_VOTERS) === 'won';
     let undecided: StateDivergence | null = null;
     let agreesWithMajority = false;
     for (const own of [...this.#own.values()].toSorted((one, other) => other.index - one.index)) {
@@ -125,12 +159,16 @@ export class StateComparison {
       const majority = different.find(isMajority);
       if (majority !== undefined) return { index, from: majority.toSorted(), stopped: true };
       agreesWithMajority ||= undecided === null && isMajority([self, ...equal]);
-      if (different.length > 0 && !agreesWithMajority) undecided ??= { index, from: different.flat().toSorted(), stopped: false };
+      if (different.length > 0 && !agreesWithMajority)
+        undecided ??= { index, from: different.flat().toSorted(), stopped: false };
     }
     return undecided;
   }
 
-  #groupsAt(own: StateHashReport): { readonly equal: readonly NodeId[]; readonly different: readonly (readonly NodeId[])[] } {
+  #groupsAt(own: StateHashReport): {
+    readonly equal: readonly NodeId[];
+    readonly different: readonly (readonly NodeId[])[];
+  } {
     const equal: NodeId[] = [];
     const different = new Map<string, NodeId[]>();
     for (const [node, reports] of this.#reported) {
@@ -146,11 +184,15 @@ export class StateComparison {
   }
 }
 
-const isSame = (one: StateHashReport, other: StateHashReport): boolean => one.term === other.term && one.hash === other.hash;
+const isSame = (one: StateHashReport, other: StateHashReport): boolean =>
+  one.term === other.term && one.hash === other.hash;
 
 const nextSecond = (time: number): number => (Math.floor(time / SECOND_MS) + 1) * SECOND_MS;
 
-/** Stores a node's state hash in place of an earlier one for the same index. If there are too many, the oldest is dropped. */
+/**
+ * Stores a node's state hash in place of an earlier one for the same index. If there are too many,
+ * the oldest is dropped.
+ */
 function storeReport(reports: Map<LogIndex, StateHashReport>, report: StateHashReport): void {
   reports.delete(report.index);
   reports.set(report.index, report);

@@ -1,10 +1,11 @@
 /**
- * Detects a member whose state differs from that of the others, by exchanging state hashes. state-comparison.ts decides which
- * hashes are compared and which member is wrong.
+ * Detects a member whose state differs from that of the others, by exchanging state hashes.
+ * state-comparison.ts decides which hashes are compared and which member is wrong.
  *
- * The replica calls `applied` for each entry, `afterTurn` to send a hash that is due, and `received` for each hash of a peer.
- * When two hashes differ, this member asks all members for theirs at that index. If a majority agrees on another state,
- * `onStopped` is called. If no majority agrees, the difference is only reported, and the question is repeated.
+ * The replica calls `applied` for each entry, `afterTurn` to send a hash that is due, and
+ * `received` for each hash of a peer. When two hashes differ, this member asks all members for
+ * theirs at that index. If a majority agrees on another state, `onStopped` is called. If no
+ * majority agrees, the difference is only reported, and the question is repeated.
  */
 import {
   asLogIndex,
@@ -23,9 +24,15 @@ import type { ReplicaOptions } from './options.ts';
 import type { CancelFunction } from './ports.ts';
 import { StateComparison, type StateDivergence, type StateHashReport } from './state-comparison.ts';
 
-/** After this long without a new entry, a member reports its hash once, so that all compare the same state. */
+/**
+ * After this long without a new entry, a member reports its hash once, so that all compare the same
+ * state.
+ */
 const QUIET_MS = asMillis(500);
-/** Interval in milliseconds at which the members are asked again about an unresolved difference between their states. */
+/**
+ * Interval in milliseconds at which the members are asked again about an unresolved difference
+ * between their states.
+ */
 const RETRY_MS = asMillis(5_000);
 
 type Options = Pick<ReplicaOptions, 'id' | 'clock' | 'transport' | 'divergence' | 'onDivergence'>;
@@ -50,7 +57,10 @@ export class StateExchange {
   #divergence: StateDivergence | null;
   /** The applied index when this member last checked whether its state is unchanged. */
   #indexAtLastPoll = -1;
-  /** Applied index for which this member last reported the hash of its unchanged state, so that it is reported once. */
+  /**
+   * Applied index for which this member last reported the hash of its unchanged state, so that it
+   * is reported once.
+   */
   #reportedAt = -1;
   /** Index of the newest difference between states about which this member has asked the others. */
   #requestedAt = -1;
@@ -60,7 +70,10 @@ export class StateExchange {
   #hasApplied = false;
   #hasEnded = false;
 
-  /** `onStopped` is called when a majority has another state than this replica, which must then stop serving. */
+  /**
+   * `onStopped` is called when a majority has another state than this replica, which must then stop
+   * serving.
+   */
   constructor(options: Options, applied: AppliedState, core: Core, onStopped: () => void) {
     this.#options = options;
     this.#applied = applied;
@@ -78,19 +91,28 @@ export class StateExchange {
     return this.#divergence?.stopped === true;
   }
 
-  /** Begins to compare states. `time` comes from the last recovered entry, and is null for an empty state. */
+  /**
+   * Begins to compare states. `time` comes from the last recovered entry, and is null for an empty
+   * state.
+   */
   begin(time: WallClockTime | null): void {
     if (time !== null) this.restored(time);
     if (this.isStopped) this.#onStopped();
   }
 
-  /** Called after each log entry was applied, in log order, to hash the state where the members compare it. */
+  /**
+   * Called after each log entry was applied, in log order, to hash the state where the members
+   * compare it.
+   */
   applied(entry: LogEntry, hash: () => number): void {
     this.#hasApplied = true;
     this.#comparison.applied(entry, hash);
   }
 
-  /** Called when a snapshot has replaced this member's state. `time` comes from the state's last entry. */
+  /**
+   * Called when a snapshot has replaced this member's state. `time` comes from the state's last
+   * entry.
+   */
   restored(time: WallClockTime): void {
     this.#comparison.restored(time);
   }
@@ -105,7 +127,10 @@ export class StateExchange {
     this.#checkLater(QUIET_MS);
   }
 
-  /** After a change of the leader, the hash is reported again, since the new leader may have missed the last report. */
+  /**
+   * After a change of the leader, the hash is reported again, since the new leader may have missed
+   * the last report.
+   */
   happened(event: RaftEvent): void {
     if (event.type !== 'role' || event.role !== 'follower' || event.leader === null) return;
     this.#reportedAt = -1;
@@ -120,10 +145,14 @@ export class StateExchange {
     const own = this.#comparison.addPeerHash(from, { index, term, hash }, current.index);
     if (asks && own !== null) this.#send(from, own, false);
     this.#considerDifference();
-    if (this.#awaitsAnswers || this.#divergence !== null) this.#compare({ hasWaitedForAnswers: false });
+    if (this.#awaitsAnswers || this.#divergence !== null)
+      this.#compare({ hasWaitedForAnswers: false });
   }
 
-  /** Asks for the hashes of this member's present state. Only the members that have applied the same entries answer. */
+  /**
+   * Asks for the hashes of this member's present state. Only the members that have applied the same
+   * entries answer.
+   */
   askAll(): void {
     if (this.isStopped) return;
     const current = this.#currentReport();
@@ -150,7 +179,10 @@ export class StateExchange {
     this.#cancelPoll?.();
   }
 
-  /** Asks all members for their state hashes after a difference was found, since the state of a single one proves nothing. */
+  /**
+   * Asks all members for their state hashes after a difference was found, since the state of a
+   * single one proves nothing.
+   */
   #considerDifference(): void {
     const own = this.#comparison.takeDifference();
     if (own === null) return;
@@ -206,7 +238,8 @@ export class StateExchange {
 
   #broadcast(report: StateHashReport, asks: boolean): void {
     const { configuration } = this.#core.status();
-    for (const member of listMemberIds(configuration)) if (member !== this.#options.id) this.#send(member, report, asks);
+    for (const member of listMemberIds(configuration))
+      if (member !== this.#options.id) this.#send(member, report, asks);
   }
 
   #currentReport(): StateHashReport {

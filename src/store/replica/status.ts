@@ -1,4 +1,7 @@
-/** What a member reports about itself, and what follows from it. The types are generated from store/wire/status-schema.ts. */
+/**
+ * What a member reports about itself, and what follows from it. The types are generated from
+ * store/wire/status-schema.ts.
+ */
 import type { MemberStatus, NodeEvent, PeerConnectionStatus } from './generated/status.ts';
 import { findWithdrawal } from './not-serving.ts';
 
@@ -12,9 +15,13 @@ export function whyNotServing(status: MemberStatus): 'halted' | 'diverged' | 're
 }
 
 /** Whether the background check has found damage in a file that the next start needs. */
-export const hasDamagedFiles = (status: MemberStatus | null): boolean => (status?.fileCheck?.damaged.length ?? 0) > 0;
+export const hasDamagedFiles = (status: MemberStatus | null): boolean =>
+  (status?.fileCheck?.damaged.length ?? 0) > 0;
 
-/** Whether that damage may keep the node from starting with its whole log. A start repairs one copy of the vote from the other. */
+/**
+ * Whether that damage may keep the node from starting with its whole log. A start repairs one copy
+ * of the vote from the other.
+ */
 export function hasHarmfulDamage(status: MemberStatus | null): boolean {
   const [first, ...others] = status?.fileCheck?.damaged ?? [];
   return first !== undefined && (others.length > 0 || !VOTE_FILE.test(first.file));
@@ -22,12 +29,20 @@ export function hasHarmfulDamage(status: MemberStatus | null): boolean {
 
 const VOTE_FILE = /[\\/]meta-[ab]$/;
 
-/** Whether a member has lost entries of its log. One that still waits with an empty disk also reports `repairing`, but may be new. */
-export function hasDamagedLog({ repairing, waitsFor }: Pick<MemberStatus, 'repairing' | 'waitsFor'>): boolean {
+/**
+ * Whether a member has lost entries of its log. One that still waits with an empty disk also
+ * reports `repairing`, but may be new.
+ */
+export function hasDamagedLog({
+  repairing,
+  waitsFor,
+}: Pick<MemberStatus, 'repairing' | 'waitsFor'>): boolean {
   return repairing && waitsFor === undefined;
 }
 
-/** Whether a member is known to have left its cluster. One that repairs its log is on its way back. */
+/**
+ * Whether a member is known to have left its cluster. One that repairs its log is on its way back.
+ */
 export function hasWithdrawn(status: MemberStatus | null): boolean {
   return status !== null && findWithdrawal(status) !== null;
 }
@@ -35,19 +50,29 @@ export function hasWithdrawn(status: MemberStatus | null): boolean {
 /** Two missed pings and half a second for a busy machine. */
 export const MAX_SILENT_MS = 2_500;
 
-export const isPeerSilent = ({ silentMs = 0 }: PeerConnectionStatus): boolean => silentMs > MAX_SILENT_MS;
+export const isPeerSilent = ({ silentMs = 0 }: PeerConnectionStatus): boolean =>
+  silentMs > MAX_SILENT_MS;
 
 /** A peer whose address fails can still be heard, on the connection that it has opened itself. */
 export const isPeerHeard = (link: PeerConnectionStatus): boolean =>
   (link.connected || link.incomingIp !== undefined) && !isPeerSilent(link);
 
-/** The parts of a status that change only when a problem begins or ends, so that such a change is sent and drawn immediately. */
+/**
+ * The parts of a status that change only when a problem begins or ends, so that such a change is
+ * sent and drawn immediately.
+ */
 export function problemSignature(status: MemberStatus): string {
   const { commitWaitMs = 0, diskWaitMs = 0, fullDisk, links, shortage, snapshotFailure } = status;
   return JSON.stringify([
     [status.isOutOfFiles, links.map((link) => [link.isOutOfFiles, link.movesTo])],
     [Math.floor(commitWaitMs / 1_000), Math.floor(diskWaitMs / 1_000)],
-    [fullDisk?.dir, shortage?.refusesWrites, snapshotFailure?.count, status.certificateEndsAt, status.reloadFailure],
+    [
+      fullDisk?.dir,
+      shortage?.refusesWrites,
+      snapshotFailure?.count,
+      status.certificateEndsAt,
+      status.reloadFailure,
+    ],
     links.map((link) => [
       link.peer,
       link.connected,

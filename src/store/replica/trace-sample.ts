@@ -5,8 +5,8 @@ const WINDOW_MS = 200;
 const RECORDS_PER_WINDOW = 16;
 
 /**
- * The sample of a node's trace is the first records with each peer in every window. Windows follow the wall clock, so both ends of
- * a link record the same stretch, and requests keep their replies.
+ * The sample of a node's trace is the first records with each peer in every window. Windows follow
+ * the wall clock, so both ends of a link record the same stretch, and requests keep their replies.
  */
 export class TraceSample {
   #window = 0;

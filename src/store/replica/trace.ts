@@ -1,4 +1,7 @@
-/** The message trace: what one node saw of Raft's messages (docs/decisions/0016-message-trace.md). It holds no keys or values. */
+/**
+ * The message trace: what one node saw of Raft's messages (docs/decisions/0016-message-trace.md).
+ * It holds no keys or values.
+ */
 
 import type { NodeId } from '../../base/brand.ts';
 import type { RaftEvent, RaftMessage, RaftStatus } from '../raft/messages.ts';
@@ -38,7 +41,10 @@ export interface TracedMessage {
 }
 
 /** The receiver just before it handled a message. */
-export type ReceiverState = Pick<RaftStatus, 'term' | 'votedFor' | 'lastIndex' | 'lastTerm' | 'commitIndex'> & {
+export type ReceiverState = Pick<
+  RaftStatus,
+  'term' | 'votedFor' | 'lastIndex' | 'lastTerm' | 'commitIndex'
+> & {
   readonly role: string;
 };
 
@@ -80,12 +86,21 @@ export type TraceRecord = SentRecord | DroppedRecord | ReceivedRecord | RoleReco
 /** The replica's port for the trace. It must not change what the replica does. */
 export interface MessageObserver {
   sent(message: RaftMessage): void;
-  /** Called before the core handles a message. Returns what takes the verdict, or null if the message is not traced. */
-  receiving(message: RaftMessage, status: () => RaftStatus): ((verdict: MessageVerdict) => void) | null;
+  /**
+   * Called before the core handles a message. Returns what takes the verdict, or null if the
+   * message is not traced.
+   */
+  receiving(
+    message: RaftMessage,
+    status: () => RaftStatus,
+  ): ((verdict: MessageVerdict) => void) | null;
   happened(event: RaftEvent): void;
 }
 
-export function tracedTransport(transport: RaftTransport, tracer: MessageObserver | undefined): RaftTransport {
+export function tracedTransport(
+  transport: RaftTransport,
+  tracer: MessageObserver | undefined,
+): RaftTransport {
   if (tracer === undefined) return transport;
   return {
     send: (message) => {

@@ -1,17 +1,24 @@
 /**
- * Decides when the replica's loop runs its next turn. The replica calls `schedule` whenever it has new input, and all calls
- * before the turn begins share that turn. After each turn it calls `arm` with its next deadline, and `pause` if it is catching
- * up. A turn never runs inside these calls, but only after the event loop has read the sockets.
+ * Decides when the replica's loop runs its next turn. The replica calls `schedule` whenever it has
+ * new input, and all calls before the turn begins share that turn. After each turn it calls `arm`
+ * with its next deadline, and `pause` if it is catching up. A turn never runs inside these calls,
+ * but only after the event loop has read the sockets.
  */
 import { asMillis, type Millis } from '../../base/brand.ts';
 import { clamp } from '../../base/numbers.ts';
 import type { CancelFunction, ReplicaClock } from './ports.ts';
 
 const NEVER = asMillis(Number.POSITIVE_INFINITY);
-/** A follower that is far behind pauses after each turn, to leave processor time to the nodes that serve clients. */
+/**
+ * A follower that is far behind pauses after each turn, to leave processor time to the nodes that
+ * serve clients.
+ */
 const CATCH_UP_PAUSE_MS = asMillis(2);
 
-/** A Node.js timer with a longer delay fires immediately. For a later deadline, the next turn starts another timer. */
+/**
+ * A Node.js timer with a longer delay fires immediately. For a later deadline, the next turn starts
+ * another timer.
+ */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 export class TurnScheduler {
@@ -19,7 +26,10 @@ export class TurnScheduler {
   readonly #turn: () => void;
   #isScheduled = false;
   #isPaused = false;
-  /** When the timer for the replica's next turn fires. It may be earlier than the deadline, which moves with every heartbeat. */
+  /**
+   * When the timer for the replica's next turn fires. It may be earlier than the deadline, which
+   * moves with every heartbeat.
+   */
   #timerAt: Millis = NEVER;
   #cancelTimer: CancelFunction = () => {};
   #isStopped = false;
@@ -40,12 +50,15 @@ export class TurnScheduler {
     if (deadline >= this.#timerAt) return;
     this.#cancelTimer();
     this.#timerAt = deadline;
-    // The timer only requests a turn of the replica's loop, which runs after the sockets were read once more: a pause of this
-    // process may have made the timer late.
-    this.#cancelTimer = this.#clock.after(asMillis(clamp(deadline - this.#clock.now(), 0, LONGEST_TIMER_MS)), () => {
-      this.#timerAt = NEVER;
-      this.schedule();
-    });
+    // The timer only requests a turn of the replica's loop, which runs after the sockets were read
+    // once more: a pause of this process may have made the timer late.
+    this.#cancelTimer = this.#clock.after(
+      asMillis(clamp(deadline - this.#clock.now(), 0, LONGEST_TIMER_MS)),
+      () => {
+        this.#timerAt = NEVER;
+        this.schedule();
+      },
+    );
   }
 
   pause(): void {

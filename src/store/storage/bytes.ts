@@ -1,6 +1,7 @@
 /**
- * Encodes integers in the log's files (indexes, terms and batch numbers) as eight bytes. The top eleven bits are always the same,
- * most of them set, so that the bytes are never all zeros: a run of zeros then proves that a sector was not written.
+ * Encodes integers in the log's files (indexes, terms and batch numbers) as eight bytes. The top
+ * eleven bits are always the same, most of them set, so that the bytes are never all zeros: a run
+ * of zeros then proves that a sector was not written.
  */
 const MARK = 0xb4e0_0000;
 const HIGH_BITS = 0x001f_ffff;
@@ -31,11 +32,15 @@ export function isAllZeros(bytes: Buffer, from: number, to: number): boolean {
   return true;
 }
 
-/** Returns the offset after which `bytes` contains only zeros, which are space that was never written. */
+/**
+ * Returns the offset after which `bytes` contains only zeros, which are space that was never
+ * written.
+ */
 export function findEndOfNonZeroBytes(bytes: Buffer): number {
   let end = bytes.length;
   for (let step = ZEROS.length; step > 0; step >>= 4) {
-    while (end > 0 && isAllZeros(bytes, Math.max(0, end - step), end)) end = Math.max(0, end - step);
+    while (end > 0 && isAllZeros(bytes, Math.max(0, end - step), end))
+      end = Math.max(0, end - step);
   }
   return end;
 }

@@ -7,7 +7,11 @@ import type { DirectoryContext } from './directory-context.ts';
 import { type Disk, type DiskFile, writeAndSyncFile } from './disk.ts';
 import { DURABLE_MARK_FILE, encodeDurableMark } from './durable-mark.ts';
 import { checkFormatMark, FORMAT_FILE } from './format-mark.ts';
-import { encodeHardStateCopy, FIRST_HARD_STATE_SEQUENCE, HARD_STATE_FILE_NAMES } from './hard-state.ts';
+import {
+  encodeHardStateCopy,
+  FIRST_HARD_STATE_SEQUENCE,
+  HARD_STATE_FILE_NAMES,
+} from './hard-state.ts';
 import { type Procedure, run, thenClose, wait, waitForAll } from './sequence.ts';
 import { loadNewestSnapshot, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
 import { type LoadedLog, readLogSegments } from './wal/read-segments.ts';
@@ -26,11 +30,18 @@ export interface DirectoryContents extends LoadedLog {
   readonly snapshots: SnapshotSearchResult;
 }
 
-/** With `skipCompacted`, reads only the headers of the log segments whose entries the newest snapshot replaces. */
-export function* readDirectory(context: DirectoryContext, { skipCompacted = false } = {}): Procedure<DirectoryContents> {
+/**
+ * With `skipCompacted`, reads only the headers of the log segments whose entries the newest
+ * snapshot replaces.
+ */
+export function* readDirectory(
+  context: DirectoryContext,
+  { skipCompacted = false } = {},
+): Procedure<DirectoryContents> {
   const { disk, dir, walDir } = context;
-  const [inDir = [], inWal = []] = yield* waitForAll<string, readonly string[]>([dir, walDir], (path, done) =>
-    disk.list(path, done),
+  const [inDir = [], inWal = []] = yield* waitForAll<string, readonly string[]>(
+    [dir, walDir],
+    (path, done) => disk.list(path, done),
   );
   let formatMark: Buffer = EMPTY;
   if (inDir.includes(FORMAT_FILE)) {
@@ -39,8 +50,9 @@ export function* readDirectory(context: DirectoryContext, { skipCompacted = fals
     const refusal = checkFormatMark(formatMark, path);
     if (refusal !== null) throw refusal;
   }
-  const [a = EMPTY, b = EMPTY, mark = EMPTY] = yield* waitForAll<string, Buffer>(SMALL_FILES, (name, done) =>
-    inDir.includes(name) ? disk.read(`${dir}/${name}`, done) : done(null, EMPTY),
+  const [a = EMPTY, b = EMPTY, mark = EMPTY] = yield* waitForAll<string, Buffer>(
+    SMALL_FILES,
+    (name, done) => (inDir.includes(name) ? disk.read(`${dir}/${name}`, done) : done(null, EMPTY)),
   );
   const snapshots = yield* loadNewestSnapshot(context);
   const covered = skipCompacted ? (snapshots.newest?.snapshot.last.index ?? 0) : 0;
@@ -52,17 +64,26 @@ export function* readDirectory(context: DirectoryContext, { skipCompacted = fals
   return { copies: [a, b], mark, formatMark, snapshots, ...log };
 }
 
-/** The first segment gets its name last, which completes the directory. Files are synced together, which is faster. */
+/**
+ * The first segment gets its name last, which completes the directory. Files are synced together,
+ * which is faster.
+ */
 export function* createDirectory(context: DirectoryContext): Procedure {
   const { disk, dir, walDir, identity, onProgress } = context;
-  const copy = encodeHardStateCopy({ sequence: FIRST_HARD_STATE_SEQUENCE, hardState: NO_HARD_STATE, durableBatch: 0 }, identity);
+  const copy = encodeHardStateCopy(
+    { sequence: FIRST_HARD_STATE_SEQUENCE, hardState: NO_HARD_STATE, durableBatch: 0 },
+    identity,
+  );
   const files = [
     { path: `${dir}/${DURABLE_MARK_FILE}`, bytes: encodeDurableMark(0, identity) },
     ...HARD_STATE_FILE_NAMES.map((name) => ({ path: `${dir}/${name}`, bytes: copy })),
   ];
   const report = (steps: number): void => onProgress({ reading: 'nothing', steps, of: 4 });
   report(0);
-  yield* waitForAll([writeFirstSegment(context), ...files.map(({ path, bytes }) => writeDraft(disk, path, bytes))], run<void>);
+  yield* waitForAll(
+    [writeFirstSegment(context), ...files.map(({ path, bytes }) => writeDraft(disk, path, bytes))],
+    run<void>,
+  );
   report(1);
   yield* waitForAll(files, ({ path }, done) => disk.rename(`${path}.tmp`, path, done));
   report(2);
@@ -76,7 +97,9 @@ function* writeFirstSegment(context: DirectoryContext): Procedure {
   yield (done) => file.close(done);
 }
 
-/** Replaces a file atomically and durably: after a crash it has either its old or its new content. */
+/**
+ * Replaces a file atomically and durably: after a crash it has either its old or its new content.
+ */
 export function* replaceFile(disk: Disk, dir: string, name: string, bytes: Buffer): Procedure {
   const path = `${dir}/${name}`;
   yield* writeDraft(disk, path, bytes);
@@ -85,7 +108,13 @@ export function* replaceFile(disk: Disk, dir: string, name: string, bytes: Buffe
 }
 
 /** `replaceFile` with a callback. */
-export function writeFileAtomically(disk: Disk, dir: string, name: string, bytes: Buffer, done: ErrorFirstCallback): void {
+export function writeFileAtomically(
+  disk: Disk,
+  dir: string,
+  name: string,
+  bytes: Buffer,
+  done: ErrorFirstCallback,
+): void {
   run(replaceFile(disk, dir, name, bytes), done);
 }
 

@@ -4,12 +4,14 @@ import { toStorageError } from './storage-error.ts';
 /** Calls `again` after a pause, for example to retry a write when the disk is full. */
 export type RetryDelayScheduler = (again: () => void) => void;
 
-export const isDiskFullError = (error: Error | null): boolean => error !== null && toStorageError(error, '').kind === 'full';
+export const isDiskFullError = (error: Error | null): boolean =>
+  error !== null && toStorageError(error, '').kind === 'full';
 
 /**
- * Lets the log wait for room on a full disk, where any other error would be final. The log's parts wrap a write in `attempt`, or
- * ask `shouldRetry` and then call `later`. They report each attempt to extend the log's file with `onLogExtended`. `isFull` tells
- * the replica whether to refuse new writes, and `giveUp` ends all waiting when the log closes.
+ * Lets the log wait for room on a full disk, where any other error would be final. The log's parts
+ * wrap a write in `attempt`, or ask `shouldRetry` and then call `later`. They report each attempt
+ * to extend the log's file with `onLogExtended`. `isFull` tells the replica whether to refuse new
+ * writes, and `giveUp` ends all waiting when the log closes.
  */
 export class DiskFullRetry {
   readonly #pause: RetryDelayScheduler | null;
@@ -19,8 +21,9 @@ export class DiskFullRetry {
   #hasGivenUp = false;
 
   /**
-   * `pause` delays the next attempt after a failed write; without it, a full disk is an ordinary error. `watchPause` delays the
-   * next check of the free space; without it, a full disk is noticed only when a write fails.
+   * `pause` delays the next attempt after a failed write; without it, a full disk is an ordinary
+   * error. `watchPause` delays the next check of the free space; without it, a full disk is noticed
+   * only when a write fails.
    */
   constructor(pause: RetryDelayScheduler | null, watchPause: RetryDelayScheduler | null = null) {
     this.#pause = pause;
@@ -41,7 +44,10 @@ export class DiskFullRetry {
     this.#cannotExtendLog = this.shouldRetry(error);
   }
 
-  /** Calls `observe` repeatedly to check for a full disk, after a pause each time, until the log is being closed. */
+  /**
+   * Calls `observe` repeatedly to check for a full disk, after a pause each time, until the log is
+   * being closed.
+   */
   watch(observe: () => void): void {
     this.#watchPause?.(() => {
       if (this.#hasGivenUp) return;
@@ -50,7 +56,9 @@ export class DiskFullRetry {
     });
   }
 
-  /** Runs `again` after a pause, to retry a write to a full disk, unless the log is being closed. */
+  /**
+   * Runs `again` after a pause, to retry a write to a full disk, unless the log is being closed.
+   */
   later(again: () => void): void {
     this.#pause?.(() => {
       if (!this.#hasGivenUp) again();
@@ -58,8 +66,9 @@ export class DiskFullRetry {
   }
 
   /**
-   * Repeats a writing `step` until the disk has room for it. The step must write its data again each time; a failed sync alone is
-   * never repeated, since the kernel may treat the data as written although the disk never received them (ATC'20).
+   * Repeats a writing `step` until the disk has room for it. The step must write its data again
+   * each time; a failed sync alone is never repeated, since the kernel may treat the data as
+   * written although the disk never received them (ATC'20).
    */
   attempt(step: (next: ErrorFirstCallback) => void, done: ErrorFirstCallback): void {
     step((error) => {

@@ -1,21 +1,23 @@
 /**
- * A directory lock that works across all containers that share the directory: a listening Unix socket with a name in
- * it. The kernel finds the socket by its file, whatever the network and process namespaces are. The alternatives are
- * worse: with a lock based on file times, a paused process loses its lock; SQLite's lock is lost when its process
- * closes any other descriptor of the file, and needs a flag before Node 22.13.
+ * A directory lock that works across all containers that share the directory: a listening Unix
+ * socket with a name in it. The kernel finds the socket by its file, whatever the network and
+ * process namespaces are. The alternatives are worse: with a lock based on file times, a paused
+ * process loses its lock; SQLite's lock is lost when its process closes any other descriptor of the
+ * file, and needs a flag before Node 22.13.
  *
- * A socket's name outlives its process, so the names are numbered: `.node.lock.7` replaces `.node.lock.6`. Processes
- * that start at the same moment need not wait for each other:
- * - A socket listens before it gets its number, so a number that refuses connections belongs to a dead process.
- * - link(2) gives a number to only one process, and a process claims a number only after it found the holder of the
- *   previous one dead.
- * - The highest number is never removed. A slow process that claims a lower number, free again after its removal,
- *   therefore sees the higher one and tries again.
+ * A socket's name outlives its process, so the names are numbered: `.node.lock.7` replaces
+ * `.node.lock.6`. Processes that start at the same moment need not wait for each other:
+ * - A socket listens before it gets its number, so a number that refuses connections belongs to a
+ *   dead process.
+ * - link(2) gives a number to only one process, and a process claims a number only after it found
+ *   the holder of the previous one dead.
+ * - The highest number is never removed. A slow process that claims a lower number, free again
+ *   after its removal, therefore sees the higher one and tries again.
  *
  * A new name usually needs no free disk block, so a directory on a full disk can be locked.
  *
- * lock.ts uses this lock on Linux, always together with an abstract socket. In a directory that cannot contain a socket,
- * only the abstract one remains, which covers one network namespace.
+ * lock.ts uses this lock on Linux, always together with an abstract socket. In a directory that
+ * cannot contain a socket, only the abstract one remains, which covers one network namespace.
  */
 
 import { randomBytes } from 'node:crypto';
@@ -41,10 +43,24 @@ export interface SocketLock {
 /** Other processes may start and end meanwhile. After these attempts, the lock counts as held. */
 const MAX_TRIES = 100;
 /** The directory's file system supports no sockets or links, or it is not writable. */
-const UNSUPPORTED: readonly string[] = ['EACCES', 'EINVAL', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP', 'EPERM', 'EROFS'];
+const UNSUPPORTED: readonly string[] = [
+  'EACCES',
+  'EINVAL',
+  'ENOSYS',
+  'ENOTSUP',
+  'EOPNOTSUPP',
+  'EPERM',
+  'EROFS',
+];
 
-/** Resolves to the holder if another process has the lock, and to null if the directory cannot contain a socket. */
-export async function acquireSocketLock(dir: string, purpose: string): Promise<SocketLock | DirectoryLockHolder | null> {
+/**
+ * Resolves to the holder if another process has the lock, and to null if the directory cannot
+ * contain a socket.
+ */
+export async function acquireSocketLock(
+  dir: string,
+  purpose: string,
+): Promise<SocketLock | DirectoryLockHolder | null> {
   const names = new LockNames(dir, purpose);
   let server: Server | null = null;
   const letGo = async (): Promise<void> => {
@@ -71,8 +87,14 @@ export async function acquireSocketLock(dir: string, purpose: string): Promise<S
   }
 }
 
-/** Finds the process that holds a directory lock; null when none does. Changes nothing in the directory. */
-export async function findSocketLockHolder(dir: string, purpose: string): Promise<DirectoryLockHolder | null> {
+/**
+ * Finds the process that holds a directory lock; null when none does. Changes nothing in the
+ * directory.
+ */
+export async function findSocketLockHolder(
+  dir: string,
+  purpose: string,
+): Promise<DirectoryLockHolder | null> {
   const names = new LockNames(dir, purpose);
   try {
     const newest = names.highest();
@@ -101,8 +123,8 @@ async function takeNumber(names: LockNames, draft: string): Promise<number | Dir
 class LockNames {
   readonly #folder: number;
   /**
-   * Path of the locked directory through its open descriptor: a socket's path has at most 107 bytes, and the directory may be
-   * renamed while it is locked.
+   * Path of the locked directory through its open descriptor: a socket's path has at most 107
+   * bytes, and the directory may be renamed while it is locked.
    */
   readonly #base: string;
   readonly #prefix: string;
@@ -123,7 +145,10 @@ class LockNames {
     return Math.max(0, ...this.#numbers());
   }
 
-  /** Gives the socket at `draft` the name with this number. Returns false if another process has the number. */
+  /**
+   * Gives the socket at `draft` the name with this number. Returns false if another process has the
+   * number.
+   */
   claim(draft: string, number: number): boolean {
     try {
       linkSync(draft, this.path(number));
@@ -138,14 +163,17 @@ class LockNames {
     for (const each of this.#numbers()) if (each < number) rmSync(this.path(each), { force: true });
   }
 
-  /** An empty file with the next number replaces the socket, so that copies and archives contain no socket. */
+  /**
+   * An empty file with the next number replaces the socket, so that copies and archives contain no
+   * socket.
+   */
   leave(number: number): void {
     try {
       closeSync(openSync(this.path(number + 1), 'wx', 0o600));
       rmSync(this.path(number), { force: true });
     } catch {
-      // The file could not be created: the directory was removed, or the disk is full. The closed socket then stays, and also
-      // shows that the lock is free.
+      // The file could not be created: the directory was removed, or the disk is full. The closed
+      // socket then stays, and also shows that the lock is free.
     }
   }
 

@@ -1,6 +1,7 @@
 /**
- * A release that stores something which older ones would skip or take for damage first writes format.json into the data
- * directory, from format 6 on with its `release`. A directory without the file is readable.
+ * A release that stores something which older ones would skip or take for damage first writes
+ * format.json into the data directory, from format 6 on with its `release`. A directory without the
+ * file is readable.
  */
 import { z } from 'zod';
 import { isBatch } from '../kv/batch-text.ts';
@@ -27,7 +28,10 @@ const FIRST_READERS: readonly MarkedFormat[] = [
   { format: ANY_KEYS_FORMAT, release: '0.6.0' },
 ];
 
-/** Decodes a mark that `checkFormatMark` has accepted. Null if the directory has none that keeps a release from opening it. */
+/**
+ * Decodes a mark that `checkFormatMark` has accepted. Null if the directory has none that keeps a
+ * release from opening it.
+ */
 export function decodeFormatMark(bytes: Buffer): MarkedFormat | null {
   const marked = formatOfMark(bytes);
   return FIRST_READERS.find(({ format }) => format === marked) ?? null;
@@ -43,7 +47,10 @@ export function formatOfEntry(data: string): number {
   return isBatch(data) ? BATCH_FORMAT : 0;
 }
 
-/** The mark of an open directory. The log and the snapshots call `raise` before they store anything of a newer format. */
+/**
+ * The mark of an open directory. The log and the snapshots call `raise` before they store anything
+ * of a newer format.
+ */
 export class FormatMark {
   readonly #write: (bytes: Buffer, done: ErrorFirstCallback) => void;
   /** The format of the intact mark on the disk; 0 for none. */
@@ -80,21 +87,34 @@ export class FormatMark {
 }
 
 function formatOfMark(bytes: Buffer): number {
-  return MARKS.find(({ format }) => isMarkWithFlippedBit(bytes, format))?.format ?? parseMark(bytes)?.format ?? 0;
+  return (
+    MARKS.find(({ format }) => isMarkWithFlippedBit(bytes, format))?.format ??
+    parseMark(bytes)?.format ??
+    0
+  );
 }
 
-function parseMark(bytes: Buffer): { readonly format: number; readonly release?: string | undefined } | null {
+function parseMark(
+  bytes: Buffer,
+): { readonly format: number; readonly release?: string | undefined } | null {
   try {
-    return z.object({ format: z.int(), release: z.string().max(64).optional() }).parse(JSON.parse(bytes.toString()));
+    return z
+      .object({ format: z.int(), release: z.string().max(64).optional() })
+      .parse(JSON.parse(bytes.toString()));
   } catch {
     return null;
   }
 }
 
-/** A flipped bit must not keep a node from starting. Later marks name their release, so none is this close to one of ours. */
+/**
+ * A flipped bit must not keep a node from starting. Later marks name their release, so none is this
+ * close to one of ours.
+ */
 function isMarkWithFlippedBit(bytes: Buffer, format: number): boolean {
   const own = encodeFormatMark(format);
-  const [difference, ...others] = [...own].map((byte, at) => byte ^ (bytes[at] ?? 0)).filter((bits) => bits !== 0);
+  const [difference, ...others] = [...own]
+    .map((byte, at) => byte ^ (bytes[at] ?? 0))
+    .filter((bits) => bits !== 0);
   const isOneBit = difference !== undefined && (difference & (difference - 1)) === 0;
   return bytes.length === own.length && isOneBit && others.length === 0;
 }
@@ -104,18 +124,28 @@ export const REWRITE_MARK = `unless a newer release has run on these data, write
 
 export class UnreadableMarkError extends StorageError {
   constructor(file: string) {
-    const detail = 'this file is damaged, or a newer release has marked these data and this one cannot read the mark';
-    super({ kind: 'version', file, offset: null, detail, nextStep: `Keep the folder, and ${REWRITE_MARK}` });
+    const detail =
+      'this file is damaged, or a newer release has marked these data and this one cannot read the mark';
+    super({
+      kind: 'version',
+      file,
+      offset: null,
+      detail,
+      nextStep: `Keep the folder, and ${REWRITE_MARK}`,
+    });
   }
 }
 
 /** Returns why this release must not open a directory with this mark; null if it may. */
 export function checkFormatMark(bytes: Buffer, file: string): StorageError | null {
   if (MARKS.some(({ format }) => isMarkWithFlippedBit(bytes, format))) return null;
-  const refuse = (detail: string): StorageError => new StorageError({ kind: 'version', file, offset: null, detail });
+  const refuse = (detail: string): StorageError =>
+    new StorageError({ kind: 'version', file, offset: null, detail });
   const mark = parseMark(bytes);
   if (mark === null) return new UnreadableMarkError(file);
   if (mark.format <= STORED_FORMAT) return null;
   const writer = mark.release === undefined ? 'a newer release' : `release ${mark.release}`;
-  return refuse(`${writer} has stored data of format ${mark.format} here, and this release reads formats up to ${STORED_FORMAT}`);
+  return refuse(
+    `${writer} has stored data of format ${mark.format} here, and this release reads formats up to ${STORED_FORMAT}`,
+  );
 }

@@ -1,11 +1,13 @@
 /**
- * Stores a node's Raft term and vote in two copies. Both are written and synced, one after the other, before any message that
- * depends on them is sent: a single damaged copy then cannot hide a vote, and a torn write leaves the other copy intact. Two
- * syncs are acceptable, since elections are rare. The files need no new disk space, so a node on a full disk can still vote.
+ * Stores a node's Raft term and vote in two copies. Both are written and synced, one after the
+ * other, before any message that depends on them is sent: a single damaged copy then cannot hide a
+ * vote, and a torn write leaves the other copy intact. Two syncs are acceptable, since elections
+ * are rare. The files need no new disk space, so a node on a full disk can still vote.
  *
- * A copy has 512 bytes (one sector), with these fields after their byte offsets: 0 magic u32, 4 checksum over the rest, 8 version
- * u32, 16 sequence, 24 term, 32 durable batch, 40 owner (88 bytes), 128 length of the vote u8 (0xff: none), 129 vote as UTF-8,
- * 200 term in which the repair of the log began (0: no repair), 208 longest time in milliseconds for which this member may have
+ * A copy has 512 bytes (one sector), with these fields after their byte offsets: 0 magic u32, 4
+ * checksum over the rest, 8 version u32, 16 sequence, 24 term, 32 durable batch, 40 owner (88
+ * bytes), 128 length of the vote u8 (0xff: none), 129 vote as UTF-8, 200 term in which the repair
+ * of the log began (0: no repair), 208 longest time in milliseconds for which this member may have
  * promised to withhold its vote (zeros: none, as release 0.1.0 always writes).
  */
 import { asNodeId, asTerm } from '../../base/brand.ts';
@@ -38,11 +40,16 @@ const MAX_VOTE_BYTES = 64;
 export interface HardStateCopy {
   readonly sequence: number;
   readonly hardState: HardState;
-  /** The last durable batch when this copy was written. If the log ends before it, entries are lost. */
+  /**
+   * The last durable batch when this copy was written. If the log ends before it, entries are lost.
+   */
   readonly durableBatch: number;
 }
 
-export function encodeHardStateCopy({ sequence, hardState, durableBatch }: HardStateCopy, identity: StorageOwner): Buffer {
+export function encodeHardStateCopy(
+  { sequence, hardState, durableBatch }: HardStateCopy,
+  identity: StorageOwner,
+): Buffer {
   const bytes = Buffer.alloc(HARD_STATE_FILE_BYTES);
   bytes.writeUInt32LE(MAGIC, 0);
   bytes.writeUInt32LE(VERSION, 8);
@@ -58,15 +65,29 @@ export function encodeHardStateCopy({ sequence, hardState, durableBatch }: HardS
   return bytes;
 }
 
-/** Returns the node to which a stored copy of term and vote belongs; null for a copy that is damaged or cut short. */
+/**
+ * Returns the node to which a stored copy of term and vote belongs; null for a copy that is damaged
+ * or cut short.
+ */
 export function readHardStateOwner(bytes: Buffer): StorageOwner | null {
-  if (bytes.length !== HARD_STATE_FILE_BYTES || seededCrc32(bytes.subarray(8), 0) !== bytes.readUInt32LE(4)) return null;
+  if (
+    bytes.length !== HARD_STATE_FILE_BYTES ||
+    seededCrc32(bytes.subarray(8), 0) !== bytes.readUInt32LE(4)
+  )
+    return null;
   const { clusterId, nodeId } = decodeStorageOwner(bytes, 40);
   return { clusterId, nodeId: asNodeId(nodeId) };
 }
 
-/** Null for a damaged or short copy; an error if it belongs to another member or has another format version. */
-export function decodeHardStateCopy(bytes: Buffer, file: string, identity: StorageOwner): HardStateCopy | StorageError | null {
+/**
+ * Null for a damaged or short copy; an error if it belongs to another member or has another format
+ * version.
+ */
+export function decodeHardStateCopy(
+  bytes: Buffer,
+  file: string,
+  identity: StorageOwner,
+): HardStateCopy | StorageError | null {
   if (bytes.length !== HARD_STATE_FILE_BYTES || bytes.readUInt32LE(0) !== MAGIC) return null;
   if (seededCrc32(bytes.subarray(8), 0) !== bytes.readUInt32LE(4)) return null;
   const version = bytes.readUInt32LE(8);
@@ -75,7 +96,8 @@ export function decodeHardStateCopy(bytes: Buffer, file: string, identity: Stora
   if (foreign !== null) return foreign;
   const voteBytes = bytes.readUInt8(128);
   const repairFrom = readNeverAllZeroInteger(bytes, REPAIR_AT);
-  const votedFor = voteBytes === NO_VOTE ? null : asNodeId(bytes.toString('utf8', 129, 129 + voteBytes));
+  const votedFor =
+    voteBytes === NO_VOTE ? null : asNodeId(bytes.toString('utf8', 129, 129 + voteBytes));
   const boundMs = readNeverAllZeroInteger(bytes, BOUND_AT);
   const hardState = {
     term: asTerm(readNeverAllZeroInteger(bytes, 24)),
@@ -91,11 +113,17 @@ export function decodeHardStateCopy(bytes: Buffer, file: string, identity: Stora
 
 export interface ChosenHardStateCopy {
   readonly copy: HardStateCopy;
-  /** True if the other copy of term and vote is damaged or outdated: both must be rewritten before the state is used. */
+  /**
+   * True if the other copy of term and vote is damaged or outdated: both must be rewritten before
+   * the state is used.
+   */
   readonly repair: boolean;
 }
 
-/** Returns the newer valid copy of term and vote; an error when both copies are damaged, since a vote may be lost. */
+/**
+ * Returns the newer valid copy of term and vote; an error when both copies are damaged, since a
+ * vote may be lost.
+ */
 export function chooseNewestHardState(
   copies: readonly (HardStateCopy | null)[],
   file: string,
@@ -104,13 +132,17 @@ export function chooseNewestHardState(
   const b = copies[1] ?? null;
   const newer = a !== null && (b === null || a.sequence >= b.sequence) ? a : b;
   if (newer === null) {
-    const detail = 'both copies of the term and the vote are damaged or missing, so this node could vote twice';
+    const detail =
+      'both copies of the term and the vote are damaged or missing, so this node could vote twice';
     return new StorageError({ kind: 'vote', file, offset: null, detail });
   }
   return { copy: newer, repair: a?.sequence !== b?.sequence };
 }
 
-/** Writes a node's term and vote to both of their files; the caller waits for `done` before it writes again. */
+/**
+ * Writes a node's term and vote to both of their files; the caller waits for `done` before it
+ * writes again.
+ */
 export class HardStateWriter {
   readonly #files: readonly DiskFile[];
   readonly #identity: StorageOwner;
@@ -141,9 +173,15 @@ export class HardStateWriter {
   write(hardState: HardState, durableBatch: number, done: ErrorFirstCallback): void {
     this.#sequence += 1;
     this.#current = hardState;
-    const bytes = encodeHardStateCopy({ sequence: this.#sequence, hardState, durableBatch }, this.#identity);
+    const bytes = encodeHardStateCopy(
+      { sequence: this.#sequence, hardState, durableBatch },
+      this.#identity,
+    );
     const copy = (file: DiskFile) => (next: ErrorFirstCallback) =>
-      runInSequence([(written) => file.write(bytes, 0, written), (synced) => this.#timeSync(file, synced)], next);
+      runInSequence(
+        [(written) => file.write(bytes, 0, written), (synced) => this.#timeSync(file, synced)],
+        next,
+      );
     runInSequence(this.#files.map(copy), done);
   }
 

@@ -9,11 +9,20 @@ import { type DirectoryContents, readDirectory } from './directory.ts';
 import { createContext, type DirectoryContext } from './directory-context.ts';
 import type { Disk, ErrorFirstResultCallback } from './disk.ts';
 import { decodeFormatMark, type MarkedFormat } from './format-mark.ts';
-import { decodeHardStateCopy, HARD_STATE_FILE_NAMES, type HardStateCopy, readHardStateOwner } from './hard-state.ts';
+import {
+  decodeHardStateCopy,
+  HARD_STATE_FILE_NAMES,
+  type HardStateCopy,
+  readHardStateOwner,
+} from './hard-state.ts';
 import { needsAllSegments, planStorageRecovery, type StorageRecoveryPlan } from './recovery.ts';
 import { mergeSalvaged } from './repair.ts';
 import { type Procedure, run, wait } from './sequence.ts';
-import { loadNewestSnapshot, readSnapshot, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
+import {
+  loadNewestSnapshot,
+  readSnapshot,
+  type SnapshotSearchResult,
+} from './snapshots/find-snapshots.ts';
 import { stateBytesOf } from './snapshots/history-file.ts';
 import { StorageError } from './storage-error.ts';
 import { chooseSegments } from './wal/read-segments.ts';
@@ -30,8 +39,8 @@ export interface StorageDamage {
 }
 
 /**
- * What a start makes of a folder. After `lost-entries`, the leader repairs the node's log, so an only member cannot start. After
- * `lost-vote`, no member can.
+ * What a start makes of a folder. After `lost-entries`, the leader repairs the node's log, so an
+ * only member cannot start. After `lost-vote`, no member can.
  */
 export type StartVerdict = 'starts' | 'lost-entries' | 'lost-vote';
 
@@ -44,7 +53,11 @@ export interface DataDirectoryInspection {
   readonly hardState: HardState | null;
   readonly snapshot: RecoveredNodeState['snapshot'];
   /** All intact snapshots in the data directory, the oldest first. */
-  readonly snapshots: readonly { readonly file: string; readonly last: LogEntryId; readonly sizeBytes: number }[];
+  readonly snapshots: readonly {
+    readonly file: string;
+    readonly last: LogEntryId;
+    readonly sizeBytes: number;
+  }[];
   readonly segments: readonly { readonly file: string; readonly sizeBytes: number }[];
   /** Index and term of the log entry before the first of `entries`. */
   readonly offset: LogEntryId;
@@ -53,30 +66,49 @@ export interface DataDirectoryInspection {
   readonly last: LogEntryId;
   /** Lower bound of the node's commit index, which is not stored exactly. */
   readonly commitIndex: LogIndex;
-  /** The newest in the log or a snapshot; null if neither has one: the node then uses its node.json. */
+  /**
+   * The newest in the log or a snapshot; null if neither has one: the node then uses its node.json.
+   */
   readonly configuration: MembershipConfiguration | null;
   /** Size in bytes of an unfinished last write to the log. Its entries were never acknowledged. */
   readonly tornBytes: number;
   readonly damage: readonly StorageDamage[];
   readonly start: StartVerdict;
-  /** False if `damage` has cost log entries or both copies of the vote. A loss that an earlier start has found shows in `hardState.repairFrom`. */
+  /**
+   * False if `damage` has cost log entries or both copies of the vote. A loss that an earlier start
+   * has found shows in `hardState.repairFrom`.
+   */
   readonly isWhole: boolean;
 }
 
-/** Fails with a StorageError if the directory has no files of a node, or if another release wrote them. */
-export function inspectDataDirectory(disk: Disk, dir: string, done: ErrorFirstResultCallback<DataDirectoryInspection>): void {
+/**
+ * Fails with a StorageError if the directory has no files of a node, or if another release wrote
+ * them.
+ */
+export function inspectDataDirectory(
+  disk: Disk,
+  dir: string,
+  done: ErrorFirstResultCallback<DataDirectoryInspection>,
+): void {
   run(inspect(withMissingFolders(disk), dir), done);
 }
 
 function* inspect(disk: Disk, dir: string): Procedure<DataDirectoryInspection> {
   const owner = yield* findOwner(disk, dir);
-  const context = createContext(disk, dir, owner, { limits: { segmentBytes: 0 }, tailEntries: Number.MAX_SAFE_INTEGER });
+  const context = createContext(disk, dir, owner, {
+    limits: { segmentBytes: 0 },
+    tailEntries: Number.MAX_SAFE_INTEGER,
+  });
   const found = yield* readDirectory(context);
   const judged = yield* judgeLikeStart(context, found);
   return summarize(context, found, judged, yield* checkOlderSnapshots(context, found));
 }
 
-export function identifyOwner(disk: Disk, dir: string, done: ErrorFirstResultCallback<StorageOwner>): void {
+export function identifyOwner(
+  disk: Disk,
+  dir: string,
+  done: ErrorFirstResultCallback<StorageOwner>,
+): void {
   run(findOwner(withMissingFolders(disk), dir), done);
 }
 
@@ -98,22 +130,36 @@ interface JudgedLog {
   readonly skippedDamage: StorageError | null;
 }
 
-/** Checks all segments. If one is damaged, it finds out whether a start would read that one at all. */
-function* judgeLikeStart(context: DirectoryContext, found: DirectoryContents): Procedure<JudgedLog> {
+/**
+ * Checks all segments. If one is damaged, it finds out whether a start would read that one at all.
+ */
+function* judgeLikeStart(
+  context: DirectoryContext,
+  found: DirectoryContents,
+): Procedure<JudgedLog> {
   const all = judge(context, found);
   const { damage } = all.plan.scanned;
   if (damage === null) return all;
   const startContext = createContext(context.disk, context.dir, context.identity, {});
   const numbers = found.segments.map(({ segment }) => segment);
-  const { skipped } = yield* chooseSegments(startContext, numbers, all.plan.snapshot?.last.index ?? 0);
+  const { skipped } = yield* chooseSegments(
+    startContext,
+    numbers,
+    all.plan.snapshot?.last.index ?? 0,
+  );
   if (skipped.length === 0) return all;
-  const needed = judge(context, { ...found, skipped, segments: found.segments.slice(skipped.length) });
+  const needed = judge(context, {
+    ...found,
+    skipped,
+    segments: found.segments.slice(skipped.length),
+  });
   return needsAllSegments(needed.plan) ? all : { ...needed, skippedDamage: damage };
 }
 
 function judge(context: DirectoryContext, found: DirectoryContents): JudgedLog {
   const asMember = planStorageRecovery(context, found, { alone: false, acceptLoss: false });
-  if (!(asMember instanceof StorageError)) return { plan: asMember, lostVote: null, skippedDamage: null };
+  if (!(asMember instanceof StorageError))
+    return { plan: asMember, lostVote: null, skippedDamage: null };
   if (asMember.kind !== 'vote') throw asMember;
   const withoutVote = planStorageRecovery(context, found, { alone: true, acceptLoss: true });
   if (withoutVote instanceof StorageError) throw withoutVote;
@@ -140,8 +186,12 @@ const withMissingFolders = (disk: Disk): Disk => ({
 function* findOwner(disk: Disk, dir: string): Procedure<StorageOwner> {
   const inDir = yield* wait<readonly string[]>((done) => disk.list(dir, done));
   const inWal = yield* wait<readonly string[]>((done) => disk.list(`${dir}/wal`, done));
-  const copies = HARD_STATE_FILE_NAMES.filter((name) => inDir.includes(name)).map((name) => `${dir}/${name}`);
-  const segments = inWal.filter((name) => parseLogSegmentNumber(name) !== null).map((name) => `${dir}/wal/${name}`);
+  const copies = HARD_STATE_FILE_NAMES.filter((name) => inDir.includes(name)).map(
+    (name) => `${dir}/${name}`,
+  );
+  const segments = inWal
+    .filter((name) => parseLogSegmentNumber(name) !== null)
+    .map((name) => `${dir}/wal/${name}`);
   for (const file of [...copies, ...segments]) {
     const bytes = yield* wait<Buffer>((done) => disk.read(file, done));
     const owner = file.endsWith('.log') ? readLogSegmentOwner(bytes) : readHardStateOwner(bytes);
@@ -158,7 +208,9 @@ function* findOwner(disk: Disk, dir: string): Procedure<StorageOwner> {
 
 type OlderSnapshot = DataDirectoryInspection['snapshots'][number] | StorageDamage;
 
-/** Verifies the snapshots that a node does not read at startup: all except the newest intact one. */
+/**
+ * Verifies the snapshots that a node does not read at startup: all except the newest intact one.
+ */
 function* checkOlderSnapshots(
   { disk, snapDir, identity }: DirectoryContext,
   { snapshots }: DirectoryContents,
@@ -166,13 +218,24 @@ function* checkOlderSnapshots(
   const checked: OlderSnapshot[] = [];
   for (const name of [...snapshots.names.slice(0, -1), ...snapshots.damaged.toReversed()]) {
     const path = `${snapDir}/${name}`;
-    const loaded = yield* readSnapshot({ disk, path, clusterId: identity.clusterId, restores: false });
-    checked.push(loaded instanceof StorageError ? damageOf(loaded) : { ...loaded.snapshot, file: path });
+    const loaded = yield* readSnapshot({
+      disk,
+      path,
+      clusterId: identity.clusterId,
+      restores: false,
+    });
+    checked.push(
+      loaded instanceof StorageError ? damageOf(loaded) : { ...loaded.snapshot, file: path },
+    );
   }
   return checked;
 }
 
-const damageOf = ({ file, offset, detail }: StorageError): StorageDamage => ({ file, offset, detail });
+const damageOf = ({ file, offset, detail }: StorageError): StorageDamage => ({
+  file,
+  offset,
+  detail,
+});
 
 const markHarmless = (damage: StorageDamage, isHarmless: boolean): StorageDamage =>
   isHarmless ? { ...damage, harmless: true } : damage;
@@ -186,14 +249,24 @@ function summarize(
   const { dir, identity, snapDir } = context;
   const { plan, lostVote, skippedDamage } = judged;
   const { newest, names } = found.snapshots;
-  const copies = found.copies.map((bytes, i) => copyOf(bytes, `${dir}/${HARD_STATE_FILE_NAMES[i] ?? ''}`, identity));
+  const copies = found.copies.map((bytes, i) =>
+    copyOf(bytes, `${dir}/${HARD_STATE_FILE_NAMES[i] ?? ''}`, identity),
+  );
   const whole = copies.flatMap(({ copy }) => (copy === null ? [] : [copy]));
   const { offset, entries, last } = logOf(plan, newest?.snapshot.last ?? null);
-  const commitIndex = asLogIndex(Math.max(plan.scanned.commitHint, newest?.snapshot.last.index ?? 0));
+  const commitIndex = asLogIndex(
+    Math.max(plan.scanned.commitHint, newest?.snapshot.last.index ?? 0),
+  );
   const newestFile =
     newest === null
       ? []
-      : [{ last: newest.snapshot.last, sizeBytes: stateBytesOf(newest.snapshot), file: `${snapDir}/${names.at(-1) ?? ''}` }];
+      : [
+          {
+            last: newest.snapshot.last,
+            sizeBytes: stateBytesOf(newest.snapshot),
+            file: `${snapDir}/${names.at(-1) ?? ''}`,
+          },
+        ];
   const { torn, damage } = plan.scanned;
   const historyError = newest?.snapshot.historyError;
   return {
@@ -202,11 +275,13 @@ function summarize(
     formatMark: decodeFormatMark(found.formatMark),
     hardState: whole.toSorted((a, b) => b.sequence - a.sequence)[0]?.hardState ?? null,
     snapshot: newest,
-    snapshots: [...older.filter((one) => 'last' in one), ...newestFile].map(({ file, last: end, sizeBytes }) => ({
-      file,
-      last: end,
-      sizeBytes,
-    })),
+    snapshots: [...older.filter((one) => 'last' in one), ...newestFile].map(
+      ({ file, last: end, sizeBytes }) => ({
+        file,
+        last: end,
+        sizeBytes,
+      }),
+    ),
     segments: found.segments.map(({ file, bytes }) => ({ file, sizeBytes: bytes.length })),
     offset,
     entries,
@@ -217,7 +292,9 @@ function summarize(
     isWhole: plan.damage === null,
     tornBytes: torn === null || damage !== null ? 0 : torn.to - torn.from,
     damage: [
-      ...copies.flatMap(({ problem }) => (problem === null ? [] : [markHarmless(problem, lostVote === null)])),
+      ...copies.flatMap(({ problem }) =>
+        problem === null ? [] : [markHarmless(problem, lostVote === null)],
+      ),
       ...(lostVote !== null && whole.length > 0 ? [damageOf(lostVote)] : []),
       ...(skippedDamage === null ? [] : [markHarmless(damageOf(skippedDamage), true)]),
       ...(damage === null ? [] : [damageOf(damage)]),
@@ -235,11 +312,16 @@ function copyOf(
   const copy = decodeHardStateCopy(bytes, file, owner);
   if (copy instanceof StorageError) return { copy: null, problem: damageOf(copy) };
   const detail =
-    bytes.length === 0 ? 'this copy of the term and the vote is missing' : 'this copy of the term and the vote is damaged';
+    bytes.length === 0
+      ? 'this copy of the term and the vote is missing'
+      : 'this copy of the term and the vote is damaged';
   return { copy, problem: copy === null ? { file, offset: null, detail } : null };
 }
 
-/** Returns the log as a start of the node would recover it, plus the undamaged entries of an incomplete batch. */
+/**
+ * Returns the log as a start of the node would recover it, plus the undamaged entries of an
+ * incomplete batch.
+ */
 function logOf(
   { scanned, resetsLog }: StorageRecoveryPlan,
   snapshot: LogEntryId | null,
@@ -247,7 +329,8 @@ function logOf(
   if (resetsLog && snapshot !== null) return { offset: snapshot, entries: [], last: snapshot };
   const { offset, salvaged } = scanned;
   const entries = mergeSalvaged(scanned, salvaged);
-  if (entries === null) return { offset, entries: scanned.entries, last: lastScannedLogEntryId(scanned) };
+  if (entries === null)
+    return { offset, entries: scanned.entries, last: lastScannedLogEntryId(scanned) };
   const { index, term } = salvaged.at(-1) ?? offset;
   return { offset, entries, last: { index, term } };
 }

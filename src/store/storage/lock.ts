@@ -1,14 +1,24 @@
 /**
- * A lock on a directory for one purpose, such as running a node, which only one process can hold. The kernel releases it when the
- * process ends for any reason, so there are no stale locks.
- * - Linux: a listening socket in the directory (folder-lock.ts), and another one in the abstract namespace, named after the
- *   directory's device and inode. Some older releases use only the second, which is visible only within one network namespace.
+ * A lock on a directory for one purpose, such as running a node, which only one process can hold.
+ * The kernel releases it when the process ends for any reason, so there are no stale locks.
+ * - Linux: a listening socket in the directory (folder-lock.ts), and another one in the abstract
+ *   namespace, named after the directory's device and inode. Some older releases use only the
+ *   second, which is visible only within one network namespace.
  * - macOS and the BSDs: a file opened with O_EXLOCK, which contains the holder's process id.
- * - Windows: a file opened without sharing. No other process can read it, so a second file has the process id.
+ * - Windows: a file opened without sharing. No other process can read it, so a second file has the
+ *   process id.
  */
 
 import { createHash } from 'node:crypto';
-import { closeSync, constants, ftruncateSync, openSync, readFileSync, statSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  ftruncateSync,
+  openSync,
+  readFileSync,
+  statSync,
+  writeSync,
+} from 'node:fs';
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { lockHolderFile, openLockedFile } from '../../base/file-system.ts';
 import { lazyValue } from '../../base/once.ts';
@@ -28,8 +38,8 @@ export interface DirectoryLock {
   /** Releases the directory lock. Further calls do nothing. */
   release(): Promise<void>;
   /**
-   * False if the directory's file system supports no sockets. The lock then does not exclude processes in containers with another
-   * network namespace.
+   * False if the directory's file system supports no sockets. The lock then does not exclude
+   * processes in containers with another network namespace.
    */
   readonly coversContainers: boolean;
 }
@@ -40,30 +50,54 @@ export class DirectoryLockHeldError extends StorageError {
   /** Null if the holder does not answer, as when it is paused, or runs in another container. */
   readonly pid: number | null;
 
-  constructor(directory: string, purpose: string, pid: number | null, holder: string = describe(pid)) {
-    super({ kind: 'locked', file: directory, offset: null, detail: `its ${purpose} lock is held by ${holder}` });
+  constructor(
+    directory: string,
+    purpose: string,
+    pid: number | null,
+    holder: string = describe(pid),
+  ) {
+    super({
+      kind: 'locked',
+      file: directory,
+      offset: null,
+      detail: `its ${purpose} lock is held by ${holder}`,
+    });
     this.directory = directory;
     this.pid = pid;
   }
 }
 
-const describe = (pid: number | null): string => (pid === null ? UNRESPONSIVE_HOLDER.description : `process ${pid}`);
+const describe = (pid: number | null): string =>
+  pid === null ? UNRESPONSIVE_HOLDER.description : `process ${pid}`;
 
 /** Holders may end meanwhile. After these attempts, the lock counts as held. */
 const MAX_TRIES = 5;
 
-/** Rejects with DirectoryLockHeldError if a process holds it, or with a system error if `dir` is inaccessible. */
+/**
+ * Rejects with DirectoryLockHeldError if a process holds it, or with a system error if `dir` is
+ * inaccessible.
+ */
 export async function acquireDirectoryLock(dir: string, purpose: string): Promise<DirectoryLock> {
-  if (LOCK_KIND === 'sockets') return lockBothSockets(abstractName(hashOf(dir, purpose)), dir, purpose);
+  if (LOCK_KIND === 'sockets')
+    return lockBothSockets(abstractName(hashOf(dir, purpose)), dir, purpose);
   if (LOCK_KIND === 'file') return lockFile(dir, purpose);
-  throw new StorageError({ kind: 'io', file: dir, offset: null, detail: `no safe lock is known for ${PLATFORM}` });
+  throw new StorageError({
+    kind: 'io',
+    file: dir,
+    offset: null,
+    detail: `no safe lock is known for ${PLATFORM}`,
+  });
 }
 
-/** Rejects with DirectoryLockHeldError when a process holds the directory lock. Changes nothing in `dir`. */
+/**
+ * Rejects with DirectoryLockHeldError when a process holds the directory lock. Changes nothing in
+ * `dir`.
+ */
 export async function assertDirectoryUnlocked(dir: string, purpose: string): Promise<void> {
   if (LOCK_KIND !== 'sockets') return assertFileUnlocked(dir, purpose);
   const state =
-    (await findSocketLockHolder(dir, purpose)) ?? (await queryDirectoryLockHolder(abstractName(hashOf(dir, purpose))));
+    (await findSocketLockHolder(dir, purpose)) ??
+    (await queryDirectoryLockHolder(abstractName(hashOf(dir, purpose))));
   if (typeof state === 'object') throw heldBy(state, dir, purpose);
 }
 
@@ -79,8 +113,8 @@ async function lockBothSockets(name: string, dir: string, purpose: string): Prom
   if (folder !== null && 'description' in folder) throw heldBy(folder, dir, purpose);
   try {
     const named = await lockAbstractName(name, dir, purpose);
-    // Releases both sockets of the directory lock. The one in the directory is last: the next process takes it first, and must
-    // then find the abstract name free.
+    // Releases both sockets of the directory lock. The one in the directory is last: the next
+    // process takes it first, and must then find the abstract name free.
     const release = lazyValue(async () => {
       await named.release();
       await folder?.release();
@@ -92,20 +126,28 @@ async function lockBothSockets(name: string, dir: string, purpose: string): Prom
   }
 }
 
-async function lockAbstractName(name: string, dir: string, purpose: string): Promise<DirectoryLock> {
+async function lockAbstractName(
+  name: string,
+  dir: string,
+  purpose: string,
+): Promise<DirectoryLock> {
   for (let tries = 1; ; tries += 1) {
     const server = await listenOnSocketPath(name, lockHolderPidResponse());
-    if (server !== null) return { release: lazyValue(() => closeServer(server)), coversContainers: true };
+    if (server !== null)
+      return { release: lazyValue(() => closeServer(server)), coversContainers: true };
     const state = await queryDirectoryLockHolder(name);
     if (typeof state === 'object') throw heldBy(state, dir, purpose);
-    // The lock's holder ended during the query, so the lock is free and the next attempt may take it. Only after too many
-    // attempts does it count as held.
+    // The lock's holder ended during the query, so the lock is free and the next attempt may take
+    // it. Only after too many attempts does it count as held.
     if (tries >= MAX_TRIES) throw heldBy(UNRESPONSIVE_HOLDER, dir, purpose);
   }
 }
 
-const heldBy = ({ pid, description }: DirectoryLockHolder, dir: string, purpose: string): DirectoryLockHeldError =>
-  new DirectoryLockHeldError(dir, purpose, pid, description);
+const heldBy = (
+  { pid, description }: DirectoryLockHolder,
+  dir: string,
+  purpose: string,
+): DirectoryLockHeldError => new DirectoryLockHeldError(dir, purpose, pid, description);
 
 const lockFilePath = (dir: string, purpose: string): string => `${dir}/.${purpose}.lock`;
 
@@ -128,8 +170,8 @@ function lockFile(dir: string, purpose: string): DirectoryLock {
 }
 
 /**
- * A file lock can be tested only by taking it, which would refuse a node that starts at that instant. So the test is made only
- * while the process that the file names is alive.
+ * A file lock can be tested only by taking it, which would refuse a node that starts at that
+ * instant. So the test is made only while the process that the file names is alive.
  */
 function assertFileUnlocked(dir: string, purpose: string): void {
   const pid = readHolderPid(lockFilePath(dir, purpose));
@@ -146,7 +188,11 @@ function isAlive(pid: number): boolean {
 
 /** The file is overwritten in place, which also works on a full disk. */
 function writeHolderPid(path: string): void {
-  const descriptor = openSync(lockHolderFile(path), constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW, 0o600);
+  const descriptor = openSync(
+    lockHolderFile(path),
+    constants.O_WRONLY | constants.O_CREAT | constants.O_NOFOLLOW,
+    0o600,
+  );
   try {
     ftruncateSync(descriptor, writeSync(descriptor, `${process.pid}\n`));
   } finally {

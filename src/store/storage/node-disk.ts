@@ -1,4 +1,7 @@
-/** Implements the file system interface with the callbacks of node:fs, so that the event loop is never blocked. */
+/**
+ * Implements the file system interface with the callbacks of node:fs, so that the event loop is
+ * never blocked.
+ */
 
 import * as fs from 'node:fs';
 import { dirname, resolve } from 'node:path';
@@ -6,7 +9,12 @@ import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 import { NAME_OPERATIONS } from '../../base/file-system.ts';
 import { procPath } from '../../base/platform.ts';
 import type { ErrorFirstCallback } from '../replica/ports.ts';
-import { type Disk, type DiskFile, type ErrorFirstResultCallback, writeAndSyncFile } from './disk.ts';
+import {
+  type Disk,
+  type DiskFile,
+  type ErrorFirstResultCallback,
+  writeAndSyncFile,
+} from './disk.ts';
 
 const { O_CREAT, O_DSYNC, O_NOFOLLOW, O_RDONLY, O_RDWR, O_TRUNC, O_WRONLY } = fs.constants;
 const FILE_MODE = 0o600;
@@ -15,7 +23,10 @@ const DIR_MODE = 0o700;
 class NodeFile implements DiskFile {
   readonly path: string;
   readonly #descriptor: number;
-  /** A second descriptor with O_DSYNC; null before the first durable write, and where O_DSYNC is not supported. */
+  /**
+   * A second descriptor with O_DSYNC; null before the first durable write, and where O_DSYNC is not
+   * supported.
+   */
   #durable: number | null = null;
   /** Opens the same file again, also after a rename; null where that is not possible. */
   #reopenPath: string | null;
@@ -30,7 +41,10 @@ class NodeFile implements DiskFile {
     this.#write(this.#descriptor, bytes, position, done);
   }
 
-  /** One system call. For a small write this takes a third less time than two calls, and half the processor time. */
+  /**
+   * One system call. For a small write this takes a third less time than two calls, and half the
+   * processor time.
+   */
   writeDurably(bytes: Buffer, position: number, done: ErrorFirstCallback): void {
     if (this.#durable !== null) this.#write(this.#durable, bytes, position, done);
     else if (this.#reopenPath === null) writeAndSyncFile(this, bytes, position, done);
@@ -45,17 +59,30 @@ class NodeFile implements DiskFile {
 
   #write(descriptor: number, bytes: Buffer, position: number, done: ErrorFirstCallback): void {
     const writeFrom = (offset: number): void => {
-      fs.write(descriptor, bytes, offset, bytes.length - offset, position + offset, (error, written) => {
-        if (error !== null) return done(error);
-        if (written === 0 && bytes.length > offset) return done(new Error(`${this.path}: the write made no progress`));
-        if (offset + written < bytes.length) writeFrom(offset + written);
-        else done(null);
-      });
+      fs.write(
+        descriptor,
+        bytes,
+        offset,
+        bytes.length - offset,
+        position + offset,
+        (error, written) => {
+          if (error !== null) return done(error);
+          if (written === 0 && bytes.length > offset)
+            return done(new Error(`${this.path}: the write made no progress`));
+          if (offset + written < bytes.length) writeFrom(offset + written);
+          else done(null);
+        },
+      );
     };
     writeFrom(0);
   }
 
-  read(position: number, count: number, done: ErrorFirstResultCallback<Buffer>, room?: Buffer): void {
+  read(
+    position: number,
+    count: number,
+    done: ErrorFirstResultCallback<Buffer>,
+    room?: Buffer,
+  ): void {
     const bytes = room ?? Buffer.allocUnsafe(count);
     const readFrom = (offset: number): void => {
       fs.read(this.#descriptor, bytes, offset, count - offset, position + offset, (error, read) => {
@@ -78,7 +105,8 @@ class NodeFile implements DiskFile {
   close(done: ErrorFirstCallback): void {
     const durable = this.#durable;
     this.#durable = null;
-    const close = (first: Error | null): void => fs.close(this.#descriptor, (error) => done(first ?? error ?? null));
+    const close = (first: Error | null): void =>
+      fs.close(this.#descriptor, (error) => done(first ?? error ?? null));
     if (durable === null) close(null);
     else fs.close(durable, (error) => close(error ?? null));
   }
@@ -103,19 +131,25 @@ function read(path: string, done: ErrorFirstResultCallback<Buffer>): void {
 function makeDir(path: string, done: ErrorFirstCallback): void {
   fs.mkdir(path, { recursive: true, mode: DIR_MODE }, (error, first) => {
     if (error !== null) return done(error);
-    // Absolute path of the directory. Its parents are synced even if it existed, since its name may not be durable after a crash.
+    // Absolute path of the directory. Its parents are synced even if it existed, since its name may
+    // not be durable after a crash.
     const absolute = resolve(path);
     syncParents(absolute, resolve(first ?? absolute), done);
   });
 }
 
-/** Syncs the parent directories up to the parent of `first`, which makes the name of every new directory durable. */
+/**
+ * Syncs the parent directories up to the parent of `first`, which makes the name of every new
+ * directory durable.
+ */
 function syncParents(path: string, first: string, done: ErrorFirstCallback): void {
   const parent = dirname(path);
   NAME_OPERATIONS.syncDir(parent, (error) => {
-    // Whether the sync of the parent directory failed. It is not an error if this user may not open that directory.
+    // Whether the sync of the parent directory failed. It is not an error if this user may not open
+    // that directory.
     const refused = error !== null && !['EACCES', 'EPERM'].includes(systemErrorCodeOf(error) ?? '');
-    if (refused || path.length <= first.length || parent === path) return done(refused ? error : null);
+    if (refused || path.length <= first.length || parent === path)
+      return done(refused ? error : null);
     syncParents(parent, first, done);
   });
 }
@@ -127,25 +161,44 @@ export const nodeFsDisk: Disk = {
   open: (path, done) => openFile(path, O_RDWR, done),
   read,
   list: (path, done) => {
-    fs.readdir(path, (error, names) => (error === null ? done(null, names.sort()) : done(error, null)));
+    fs.readdir(path, (error, names) =>
+      error === null ? done(null, names.sort()) : done(error, null),
+    );
   },
   freeBytes: (path, done) => {
     fs.statfs(path, (error, found) => {
-      // Returns the free space of the disk in bytes. Some file systems do not report free blocks; their free space counts as
-      // unlimited.
-      if (error === null) done(null, found.blocks === 0 ? Number.POSITIVE_INFINITY : blockBytesOf(found) * found.bavail);
+      // Returns the free space of the disk in bytes. Some file systems do not report free blocks;
+      // their free space counts as unlimited.
+      if (error === null)
+        done(
+          null,
+          found.blocks === 0 ? Number.POSITIVE_INFINITY : blockBytesOf(found) * found.bavail,
+        );
       else done(error, null);
     });
   },
   ...NAME_OPERATIONS,
 };
 
-/** The unit of the counts of statfs. `bsize` is only the best size of a write, but older versions of Node report nothing else. */
-export const blockBytesOf = ({ bsize, frsize }: { readonly bsize: number; readonly frsize?: number }): number => frsize || bsize;
+/**
+ * The unit of the counts of statfs. `bsize` is only the best size of a write, but older versions of
+ * Node report nothing else.
+ */
+export const blockBytesOf = ({
+  bsize,
+  frsize,
+}: {
+  readonly bsize: number;
+  readonly frsize?: number;
+}): number => frsize || bsize;
 
-const refuseWriting = (path: string, done: (error: Error) => void): void => done(new Error(`${path} is only read here`));
+const refuseWriting = (path: string, done: (error: Error) => void): void =>
+  done(new Error(`${path} is only read here`));
 
-/** Refuses all changes, to read a node's data directory without risk, even on a read-only file system. */
+/**
+ * Refuses all changes, to read a node's data directory without risk, even on a read-only file
+ * system.
+ */
 export const readOnlyNodeFsDisk: Disk = {
   ...nodeFsDisk,
   makeDir: refuseWriting,

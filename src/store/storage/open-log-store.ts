@@ -2,8 +2,18 @@
 import { assert } from '../../base/assert.ts';
 import { asLogIndex, type NodeId } from '../../base/brand.ts';
 import type { RaftLogStore, RecoveredNodeState, SnapshotStore } from '../replica/ports.ts';
-import { createDirectory, type DirectoryContents, readDirectory, SMALL_FILES, writeFileAtomically } from './directory.ts';
-import { createContext, type DirectoryContext, type DirectoryOptions } from './directory-context.ts';
+import {
+  createDirectory,
+  type DirectoryContents,
+  readDirectory,
+  SMALL_FILES,
+  writeFileAtomically,
+} from './directory.ts';
+import {
+  createContext,
+  type DirectoryContext,
+  type DirectoryOptions,
+} from './directory-context.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from './disk.ts';
 import { DurableMark } from './durable-mark.ts';
 import { FORMAT_FILE, FormatMark } from './format-mark.ts';
@@ -15,7 +25,14 @@ import {
   planStorageRecovery,
   type StorageRecoveryPlan,
 } from './recovery.ts';
-import { createLogDamageReport, mergeSalvaged, repairDirectory, repairLogEnd, resetMark, rewriteHardState } from './repair.ts';
+import {
+  createLogDamageReport,
+  mergeSalvaged,
+  repairDirectory,
+  repairLogEnd,
+  resetMark,
+  rewriteHardState,
+} from './repair.ts';
 import { type Procedure, run, waitForAll } from './sequence.ts';
 import { cleanUpSnapshots, type SnapshotSearchResult } from './snapshots/find-snapshots.ts';
 import { stateBytesOf } from './snapshots/history-file.ts';
@@ -35,7 +52,10 @@ export interface RaftLogStoreOptions extends DirectoryOptions {
   /** Id of the cluster: 32 hexadecimal digits. */
   readonly clusterId: string;
   readonly nodeId: NodeId;
-  /** The only voter refuses to start with a damaged log, since no other node has the lost entries. Default: true. */
+  /**
+   * The only voter refuses to start with a damaged log, since no other node has the lost entries.
+   * Default: true.
+   */
   readonly alone?: boolean;
   /** Whether an operator lets the node start with the rest of a damaged log. Default: false. */
   readonly acceptLoss?: boolean;
@@ -58,10 +78,14 @@ export interface NeededFile {
 }
 
 /**
- * Opens the storage of a node. A damaged log is repaired if other nodes have the lost entries (see HardState.repairFrom), or if
- * the loss is accepted. Otherwise the call fails with a StorageError and changes nothing.
+ * Opens the storage of a node. A damaged log is repaired if other nodes have the lost entries (see
+ * HardState.repairFrom), or if the loss is accepted. Otherwise the call fails with a StorageError
+ * and changes nothing.
  */
-export function openRaftLogStore(options: RaftLogStoreOptions, done: ErrorFirstResultCallback<OpenedRaftLogStore>): void {
+export function openRaftLogStore(
+  options: RaftLogStoreOptions,
+  done: ErrorFirstResultCallback<OpenedRaftLogStore>,
+): void {
   const { disk, dir, clusterId, nodeId, alone = true, acceptLoss = false } = options;
   const identity = { clusterId, nodeId };
   assertValidStorageOwner(identity);
@@ -70,7 +94,11 @@ export function openRaftLogStore(options: RaftLogStoreOptions, done: ErrorFirstR
   run(open(createContext(disk, dir, identity, options), { alone, acceptLoss }), finish);
 }
 
-function* open(context: DirectoryContext, policy: LogDamagePolicy, mayStartOver = true): Procedure<OpenedRaftLogStore> {
+function* open(
+  context: DirectoryContext,
+  policy: LogDamagePolicy,
+  mayStartOver = true,
+): Procedure<OpenedRaftLogStore> {
   const { disk, dir, walDir, snapDir } = context;
   yield* waitForAll([dir, walDir, snapDir], (path, done) => disk.makeDir(path, done));
   let found = yield* readDirectory(context, { skipCompacted: true });
@@ -94,11 +122,18 @@ function* open(context: DirectoryContext, policy: LogDamagePolicy, mayStartOver 
   if (nextPlan.damage !== null && mayStartOver) return yield* open(context, policy, false);
   if (nextPlan.damage !== null) throw nextPlan.damage;
   const opened = yield* cleanUpAndOpen(context, repaired, nextPlan);
-  const recovered = { ...opened.recovered, damage: createLogDamageReport(context, plan.damage, plan) };
+  const recovered = {
+    ...opened.recovered,
+    damage: createLogDamageReport(context, plan.damage, plan),
+  };
   const { salvaged } = plan.scanned;
   const entries = mergeSalvaged(recovered, salvaged);
   if (entries !== null)
-    yield (done) => opened.store.append({ hardState: null, entries: salvaged, commit: recovered.commitHint }, done);
+    yield (done) =>
+      opened.store.append(
+        { hardState: null, entries: salvaged, commit: recovered.commitHint },
+        done,
+      );
   return { ...opened, recovered: { ...recovered, entries: entries ?? recovered.entries } };
 }
 
@@ -116,9 +151,17 @@ function* cleanUpAndOpen(
   for (const { file } of plan.staleSegments) yield (done) => disk.unlink(file, done);
   // After a crash the names of the segments may not be durable yet.
   yield (done) => disk.syncDir(walDir, done);
-  const paths = [...SMALL_FILES.map((name) => `${dir}/${name}`), `${walDir}/${logSegmentFileName(plan.scanned.segment)}`];
-  const [a, b, mark, segment] = yield* waitForAll<string, DiskFile>(paths, (path, done) => disk.open(path, done));
-  assert(a !== undefined && b !== undefined && mark !== undefined && segment !== undefined, 'all files are open');
+  const paths = [
+    ...SMALL_FILES.map((name) => `${dir}/${name}`),
+    `${walDir}/${logSegmentFileName(plan.scanned.segment)}`,
+  ];
+  const [a, b, mark, segment] = yield* waitForAll<string, DiskFile>(paths, (path, done) =>
+    disk.open(path, done),
+  );
+  assert(
+    a !== undefined && b !== undefined && mark !== undefined && segment !== undefined,
+    'all files are open',
+  );
   const formatMark = openFormatMark(context, foundMark);
   const { store, writer } = assemble(context, plan, { copies: [a, b], mark, segment }, formatMark);
   const { snapshot: newest } = plan;
@@ -134,10 +177,19 @@ function* cleanUpAndOpen(
   });
   const recovered = recoveredOf(found, plan);
   if (plan.resetsLog && newest !== null) {
-    yield (done) => store.append({ hardState: null, reset: newest, entries: [], commit: newest.last.index }, done);
+    yield (done) =>
+      store.append(
+        { hardState: null, reset: newest, entries: [], commit: newest.last.index },
+        done,
+      );
   }
   // A closure would keep the recovered log in memory.
-  return { store, snapshots, recovered, neededFiles: listNeededFiles.bind(null, context, writer, snapshots) };
+  return {
+    store,
+    snapshots,
+    recovered,
+    neededFiles: listNeededFiles.bind(null, context, writer, snapshots),
+  };
 }
 
 function openFormatMark({ disk, dir, reserve }: DirectoryContext, found: Buffer): FormatMark {
@@ -169,7 +221,8 @@ function recoveredOf(
   { newest, scanned, snapshot, resetsLog }: StorageRecoveryPlan,
 ): RecoveredNodeState {
   const { torn, commitHint } = scanned;
-  const { offset, entries } = resetsLog && snapshot !== null ? { offset: snapshot.last, entries: [] } : scanned;
+  const { offset, entries } =
+    resetsLog && snapshot !== null ? { offset: snapshot.last, entries: [] } : scanned;
   return {
     hardState: newest.hardState,
     snapshot: found.newest,
@@ -197,7 +250,8 @@ function assemble(
   const { disk, dir, walDir, identity, sizes, room, reserve } = context;
   const { scanned, newest, lastSegment } = plan;
   const syncTimes = new SyncTimes(context.onSync);
-  const allocatedBytes = scanned.torn === null ? (lastSegment?.bytes.length ?? 0) : scanned.endBytes;
+  const allocatedBytes =
+    scanned.torn === null ? (lastSegment?.bytes.length ?? 0) : scanned.endBytes;
   const segment = new SegmentWriter({
     disk,
     walDir,
@@ -216,8 +270,8 @@ function assemble(
   const hardState = new HardStateWriter(files.copies, identity, newest, (file, next) =>
     withSyncDurationRecording(disk, syncTimes, (synced) => file.sync(synced))(next),
   );
-  // On a full disk the mark may stay outdated: the next start then cannot prove that the newest entries were durable, but does
-  // not misjudge them.
+  // On a full disk the mark may stay outdated: the next start then cannot prove that the newest
+  // entries were durable, but does not misjudge them.
   const onError = (error: Error): void => {
     if (!room.shouldRetry(error)) wal.fail(error);
   };

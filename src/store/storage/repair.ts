@@ -1,4 +1,7 @@
-/** Repairs a damaged log: moves everything from the damage onwards to the folder `quarantine`, and keeps the log before it. */
+/**
+ * Repairs a damaged log: moves everything from the damage onwards to the folder `quarantine`, and
+ * keeps the log before it.
+ */
 import { asLogIndex, type LogIndex } from '../../base/brand.ts';
 import type { LogEntrySequence } from '../raft/log/packed-row.ts';
 import type { LogEntry, LogEntryId } from '../raft/stored-state.ts';
@@ -16,9 +19,10 @@ import { FIRST_LOG_SEGMENT_HEADER, logSegmentFileName } from './wal/segment.ts';
 import { createSegment } from './wal/segment-file.ts';
 
 /**
- * Repairs a damaged log in an order that survives a crash: after any step the directory is either still damaged or
- * repaired. The new term is written first, together with the fact that the log is under repair (unless the loss is
- * accepted). The mark that proves the existence of removed batches is reset last.
+ * Repairs a damaged log in an order that survives a crash: after any step the directory is either
+ * still damaged or repaired. The new term is written first, together with the fact that the log is
+ * under repair (unless the loss is accepted). The mark that proves the existence of removed batches
+ * is reset last.
  */
 export function* repairDirectory(context: DirectoryContext, plan: StorageRecoveryPlan): Procedure {
   const { disk, dir, walDir } = context;
@@ -26,7 +30,12 @@ export function* repairDirectory(context: DirectoryContext, plan: StorageRecover
   yield (done) => disk.makeDir(quarantine, done);
   yield* rewriteHardState(context, plan.newest);
   for (const { file, segment } of plan.lostSegments) {
-    yield (done) => disk.rename(file, `${quarantine}/${quarantineName(plan.newest, logSegmentFileName(segment))}`, done);
+    yield (done) =>
+      disk.rename(
+        file,
+        `${quarantine}/${quarantineName(plan.newest, logSegmentFileName(segment))}`,
+        done,
+      );
   }
   yield (done) => disk.syncDir(quarantine, done);
   yield (done) => disk.syncDir(walDir, done);
@@ -38,8 +47,12 @@ export function* repairDirectory(context: DirectoryContext, plan: StorageRecover
   yield* resetMark(context);
 }
 
-export function* rewriteHardState({ disk, dir, identity }: DirectoryContext, copy: HardStateCopy): Procedure {
-  for (const name of HARD_STATE_FILE_NAMES) yield* replaceFile(disk, dir, name, encodeHardStateCopy(copy, identity));
+export function* rewriteHardState(
+  { disk, dir, identity }: DirectoryContext,
+  copy: HardStateCopy,
+): Procedure {
+  for (const name of HARD_STATE_FILE_NAMES)
+    yield* replaceFile(disk, dir, name, encodeHardStateCopy(copy, identity));
 }
 
 export function resetMark({ disk, dir, identity }: DirectoryContext): Procedure {
@@ -47,17 +60,24 @@ export function resetMark({ disk, dir, identity }: DirectoryContext): Procedure 
 }
 
 /**
- * Repairs the end of the log: cuts off an incomplete last batch, or writes the last batch again if it is not proved to be
- * durable. After a failed sync, the kernel may treat cached data as written although the disk never received them (ATC'20), so it
- * is not enough to read them. A shortened log is written as a new file, since a lost truncation would leave no trace.
+ * Repairs the end of the log: cuts off an incomplete last batch, or writes the last batch again if
+ * it is not proved to be durable. After a failed sync, the kernel may treat cached data as written
+ * although the disk never received them (ATC'20), so it is not enough to read them. A shortened log
+ * is written as a new file, since a lost truncation would leave no trace.
  */
-export function* repairLogEnd({ disk, dir, walDir }: DirectoryContext, plan: StorageRecoveryPlan): Procedure {
+export function* repairLogEnd(
+  { disk, dir, walDir }: DirectoryContext,
+  plan: StorageRecoveryPlan,
+): Procedure {
   if (plan.lastSegment === null) return;
   const { file: path, bytes } = plan.lastSegment;
   const { torn, unprovedFrom, endBytes, segment } = plan.scanned;
   if (torn !== null) {
     const quarantine = `${dir}/quarantine`;
-    const name = quarantineName(plan.damage === null ? null : plan.newest, `${logSegmentFileName(segment)}-${endBytes}`);
+    const name = quarantineName(
+      plan.damage === null ? null : plan.newest,
+      `${logSegmentFileName(segment)}-${endBytes}`,
+    );
     yield (done) => disk.makeDir(quarantine, done);
     yield* replaceFile(disk, quarantine, name, bytes.subarray(torn.from, torn.to));
     yield* replaceFile(disk, walDir, logSegmentFileName(segment), bytes.subarray(0, endBytes));
@@ -65,12 +85,18 @@ export function* repairLogEnd({ disk, dir, walDir }: DirectoryContext, plan: Sto
     const file = yield* wait<DiskFile>((done) => disk.open(path, done));
     const batch = bytes.subarray(unprovedFrom, endBytes);
     yield thenClose(file, (done) =>
-      runInSequence([(next) => file.write(batch, unprovedFrom, next), (next) => file.sync(next)], done),
+      runInSequence(
+        [(next) => file.write(batch, unprovedFrom, next), (next) => file.sync(next)],
+        done,
+      ),
     );
   }
 }
 
-/** Files from a repair have its term in their name, so that they never overwrite those of an earlier repair. */
+/**
+ * Files from a repair have its term in their name, so that they never overwrite those of an earlier
+ * repair.
+ */
 const quarantineName = (repair: HardStateCopy | null, name: string): string =>
   repair === null ? name : `term-${repair.hardState.term}-${name}`;
 
@@ -85,7 +111,9 @@ export interface QuarantinedSegment {
 /** Null for a snapshot, and for the rest of a torn write. */
 export function parseQuarantineName(name: string): QuarantinedSegment | null {
   const match = /^term-(\d+)-(\d{8})\.log(?:-(\d+))?$/.exec(name);
-  return match === null ? null : { name, term: Number(match[1]), segment: Number(match[2]), offset: Number(match[3] ?? 0) };
+  return match === null
+    ? null
+    : { name, term: Number(match[1]), segment: Number(match[2]), offset: Number(match[3] ?? 0) };
 }
 
 export function createLogDamageReport(
@@ -106,11 +134,12 @@ export function createLogDamageReport(
   };
 }
 
-const lastGood = (scanned: RaftLogScanResult): LogIndex => scanned.salvaged.at(-1)?.index ?? lastScannedLogEntryId(scanned).index;
+const lastGood = (scanned: RaftLogScanResult): LogIndex =>
+  scanned.salvaged.at(-1)?.index ?? lastScannedLogEntryId(scanned).index;
 
 /**
- * Adds the valid entries of an incomplete batch to the log, where they replace the entries from their first index on. Returns
- * null if there are none, or if they do not connect to the log.
+ * Adds the valid entries of an incomplete batch to the log, where they replace the entries from
+ * their first index on. Returns null if there are none, or if they do not connect to the log.
  */
 export function mergeSalvaged(
   { offset, entries }: { readonly offset: LogEntryId; readonly entries: LogEntrySequence },

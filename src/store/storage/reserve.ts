@@ -1,7 +1,7 @@
 /**
- * A file that reserves disk space for the few small writes without which no leader can be elected. Most file systems
- * overwrite in place, but those that copy on write (btrfs, ZFS) need free blocks even for that. The file is emptied for
- * such a write and filled again after it.
+ * A file that reserves disk space for the few small writes without which no leader can be elected.
+ * Most file systems overwrite in place, but those that copy on write (btrfs, ZFS) need free blocks
+ * even for that. The file is emptied for such a write and filled again after it.
  */
 import type { ErrorFirstCallback } from '../replica/ports.ts';
 import type { Disk, DiskFile } from './disk.ts';
@@ -9,7 +9,10 @@ import { isDiskFullError } from './disk-full-retry.ts';
 import { runInSequence } from './sequence.ts';
 
 export const DISK_RESERVE_FILE_NAME = 'reserve';
-/** Bytes of one write while the file that reserves disk space is filled. On a full disk, less than this stays free. */
+/**
+ * Bytes of one write while the file that reserves disk space is filled. On a full disk, less than
+ * this stays free.
+ */
 const PIECE_BYTES = 16 * 1_024;
 
 export class StorageReserve {
@@ -39,7 +42,10 @@ export class StorageReserve {
     });
   }
 
-  /** Runs a step that writes. If the disk is full, frees the reserved disk space and runs the step again. */
+  /**
+   * Runs a step that writes. If the disk is full, frees the reserved disk space and runs the step
+   * again.
+   */
   attempt(step: (next: ErrorFirstCallback) => void, done: ErrorFirstCallback): void {
     step((error) => {
       if (!isDiskFullError(error)) done(error);
@@ -54,7 +60,11 @@ export class StorageReserve {
     });
   }
 
-  #attemptWithRoom(step: (next: ErrorFirstCallback) => void, error: Error | null, done: ErrorFirstCallback): void {
+  #attemptWithRoom(
+    step: (next: ErrorFirstCallback) => void,
+    error: Error | null,
+    done: ErrorFirstCallback,
+  ): void {
     const file = this.#file;
     if (file === null || this.#heldBytes === 0) {
       done(error);
@@ -99,7 +109,10 @@ export class StorageReserve {
   }
 }
 
-/** Returns bytes that a file system cannot compress, so that the file really takes the disk space that it reserves. */
+/**
+ * Returns bytes that a file system cannot compress, so that the file really takes the disk space
+ * that it reserves.
+ */
 function randomBytes(count: number, seed: number): Buffer {
   const bytes = Buffer.allocUnsafe(count);
   let state = seed + 1;

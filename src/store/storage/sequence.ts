@@ -1,6 +1,7 @@
 /**
- * Runs disk operations in order. Storage uses callbacks instead of promises, so that the simulator controls when each operation
- * completes. A longer procedure is a generator, in which `yield` takes the place of `await`.
+ * Runs disk operations in order. Storage uses callbacks instead of promises, so that the simulator
+ * controls when each operation completes. A longer procedure is a generator, in which `yield` takes
+ * the place of `await`.
  */
 import type { ErrorFirstCallback } from '../replica/ports.ts';
 import type { DiskFile, ErrorFirstResultCallback } from './disk.ts';
@@ -11,8 +12,14 @@ export type Step<T = void> = (done: (error: Error | null, value?: T | null) => v
 /** Yields one step at a time. A failed step throws its error at the `yield`. */
 export type Procedure<T = void> = Generator<Step<unknown>, T, unknown>;
 
-/** `done` receives the errors of steps and any StorageError. Other exceptions, such as failed assertions, are rethrown. */
-export function run<T>(procedure: Procedure<T>, done: ErrorFirstResultCallback<T> | ((error: Error | null) => void)): void {
+/**
+ * `done` receives the errors of steps and any StorageError. Other exceptions, such as failed
+ * assertions, are rethrown.
+ */
+export function run<T>(
+  procedure: Procedure<T>,
+  done: ErrorFirstResultCallback<T> | ((error: Error | null) => void),
+): void {
   const finish = done as ErrorFirstResultCallback<T>;
   const resume = (failure: Error | null, value?: unknown): void => {
     let next: IteratorResult<Step<unknown>, T>;
@@ -30,7 +37,10 @@ export function run<T>(procedure: Procedure<T>, done: ErrorFirstResultCallback<T
   resume(null);
 }
 
-/** Waits for a step that has a result: `const bytes = yield* wait<Buffer>((done) => disk.read(path, done))`. */
+/**
+ * Waits for a step that has a result:
+ * `const bytes = yield* wait<Buffer>((done) => disk.read(path, done))`.
+ */
 export function* wait<T>(step: Step<T>): Procedure<T> {
   return (yield step) as T;
 }
@@ -62,7 +72,10 @@ export function thenClose(file: DiskFile, step: Step): Step {
 }
 
 /** Stops at the first error. For short sequences, such as those of the write path. */
-export function runInSequence(steps: readonly ((done: ErrorFirstCallback) => void)[], done: ErrorFirstCallback): void {
+export function runInSequence(
+  steps: readonly ((done: ErrorFirstCallback) => void)[],
+  done: ErrorFirstCallback,
+): void {
   const runFrom = (next: number): void => {
     const step = steps[next];
     if (step === undefined) done(null);
@@ -72,6 +85,9 @@ export function runInSequence(steps: readonly ((done: ErrorFirstCallback) => voi
 }
 
 /** Creates a callback that passes the result to `next`, or the error to `fail`. */
-export function onResult<T>(fail: (error: Error) => void, next: (value: T) => void): ErrorFirstResultCallback<T> {
+export function onResult<T>(
+  fail: (error: Error) => void,
+  next: (value: T) => void,
+): ErrorFirstResultCallback<T> {
   return (error, value) => (error === null ? next(value) : fail(error));
 }

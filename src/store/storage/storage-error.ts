@@ -1,9 +1,18 @@
 import { systemErrorCodeOf } from '../../base/cluster-error.ts';
 
 /** Errors of a node's disk or of its data files. The message names the file and the next step. */
-export type StorageErrorKind = 'corrupt' | 'suspect' | 'vote' | 'version' | 'full' | 'io' | 'locked' | 'foreign';
+export type StorageErrorKind =
+  | 'corrupt'
+  | 'suspect'
+  | 'vote'
+  | 'version'
+  | 'full'
+  | 'io'
+  | 'locked'
+  | 'foreign';
 
-const RECOVER = '`raftkv-tui recover`, followed by the folder of node.json unless the cluster is local';
+const RECOVER =
+  '`raftkv-tui recover`, followed by the folder of node.json unless the cluster is local';
 
 const LAST_RESORT = `Run ${RECOVER}. It uses the intact entries where it can, and first says what is lost. You can also restore a backup, or run \`raftkv-tui node --config FILE --accept-data-loss\` once, where FILE is its node.json. The log then ends before the damage, and the later entries are moved to quarantine/.`;
 
@@ -18,20 +27,37 @@ const NEXT_STEP: Readonly<Record<StorageErrorKind, string>> = {
   foreign: 'Point the node at its own directory.',
 };
 
-/** A node does not know how commands select its cluster, so the commands of a local one fill that in. */
-export function withLocalCommands(message: string, node: string, lineOf: (command: string) => string): string {
+/**
+ * A node does not know how commands select its cluster, so the commands of a local one fill that
+ * in.
+ */
+export function withLocalCommands(
+  message: string,
+  node: string,
+  lineOf: (command: string) => string,
+): string {
   return message
     .replace(RECOVER, () => `\`${lineOf('recover')}\``)
     .replace('raftkv-tui refill NODE', () => lineOf(`refill ${node}`));
 }
 
-/** Whether a node has refused to start for lost entries or a lost vote. In every release, only those errors name this flag. */
+/**
+ * Whether a node has refused to start for lost entries or a lost vote. In every release, only those
+ * errors name this flag.
+ */
 export const offersDataLoss = (message: string): boolean => message.includes('--accept-data-loss');
 
-/** Matches the next steps that end in LAST_RESORT, in every release, and also in a text that was shortened. */
-const LOSS_ADVICE = /\. Nothing was changed(?:, and no other node|\. It is unknown).*?(?:moved to quarantine\/\.|$)/g;
+/**
+ * Matches the next steps that end in LAST_RESORT, in every release, and also in a text that was
+ * shortened.
+ */
+const LOSS_ADVICE =
+  /\. Nothing was changed(?:, and no other node|\. It is unknown).*?(?:moved to quarantine\/\.|$)/g;
 
-/** That advice is for an only voter that cannot start. It is wrong in the errors of a node that runs. */
+/**
+ * That advice is for an only voter that cannot start. It is wrong in the errors of a node that
+ * runs.
+ */
 export const withoutLossAdvice = (message: string): string => message.replace(LOSS_ADVICE, '');
 
 interface StorageErrorParts {
@@ -45,8 +71,8 @@ interface StorageErrorParts {
 }
 
 /**
- * An error of the disk or its files, after which a node's storage must not be used. The failed operation is never retried, since
- * the kernel may mark pages clean after a failed sync (ATC'20).
+ * An error of the disk or its files, after which a node's storage must not be used. The failed
+ * operation is never retried, since the kernel may mark pages clean after a failed sync (ATC'20).
  */
 export class StorageError extends Error {
   override readonly name: string = 'StorageError';

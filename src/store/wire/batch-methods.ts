@@ -5,7 +5,10 @@ import { commonRpcParamSchemas } from './call-fields.ts';
 import type { JsonRpcRequest } from './guard.ts';
 import { method } from './lazy-method.ts';
 
-/** Their responses are small. Those of `kv.cas` and `kv.txn` carry values, and several of them may not fit into one frame. */
+/**
+ * Their responses are small. Those of `kv.cas` and `kv.txn` carry values, and several of them may
+ * not fit into one frame.
+ */
 export const BATCHED_METHODS = ['kv.put', 'kv.delete'] as const;
 export type BatchedMethod = (typeof BATCHED_METHODS)[number];
 
@@ -17,7 +20,9 @@ export const BATCH_METHOD_SPECS = {
           .array(z.strictObject({ method: z.enum(BATCHED_METHODS), params: z.unknown() }))
           .min(1)
           .max(LIMITS.batchWrites)
-          .describe('Each has the `params` of its method. The `forward` and `deadlineMs` of the batch apply to all.'),
+          .describe(
+            'Each has the `params` of its method. The `forward` and `deadlineMs` of the batch apply to all.',
+          ),
         ...commonRpcParamSchemas,
       }),
     result: () =>
@@ -38,7 +43,9 @@ export const BATCH_METHOD_SPECS = {
   }),
 };
 
-/** How many calls a request counts as in limits and statistics. Its parameters need not be valid. */
+/**
+ * How many calls a request counts as in limits and statistics. Its parameters need not be valid.
+ */
 export function weightOf({ method: name, params }: JsonRpcRequest): number {
   const writes = name === 'kv.batch' ? params?.['writes'] : null;
   return Array.isArray(writes) ? Math.min(Math.max(writes.length, 1), LIMITS.batchWrites) : 1;

@@ -1,6 +1,6 @@
 /**
- * A client cancels a write by deleting an unused key under the write's sequence number. Nodes of every release accept a delete,
- * also when the store is full.
+ * A client cancels a write by deleting an unused key under the write's sequence number. Nodes of
+ * every release accept a delete, also when the store is full.
  */
 const PREFIX = 'cancelled-write/';
 const KEY = new RegExp(`^${PREFIX}[0-9a-z]*$`);

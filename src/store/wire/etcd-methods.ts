@@ -21,10 +21,20 @@ export const ETCD_METHOD_SPECS = {
     result: () =>
       z.object({
         code: nonNegativeIntSchema.describe('The status code of gRPC.'),
-        response: z.string().describe('The protocol buffer as base64 if the code is 0; otherwise the error message.'),
+        response: z
+          .string()
+          .describe('The protocol buffer as base64 if the code is 0; otherwise the error message.'),
       }),
     role: 'client',
-    summary: "Runs a call of etcd's API on the leader. Nodes forward such calls with it; programs use the port for that API.",
-    errors: ['NOT_LEADER', 'NO_QUORUM', 'UNKNOWN_OUTCOME', 'TOO_LARGE', 'STORAGE_FULL', 'UPGRADE_NEEDED'],
+    summary:
+      "Runs a call of etcd's API on the leader. Nodes forward such calls with it; programs use the port for that API.",
+    errors: [
+      'NOT_LEADER',
+      'NO_QUORUM',
+      'UNKNOWN_OUTCOME',
+      'TOO_LARGE',
+      'STORAGE_FULL',
+      'UPGRADE_NEEDED',
+    ],
   }),
 };

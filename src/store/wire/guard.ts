@@ -1,11 +1,17 @@
-/** Validates every received RPC frame before other code uses it: first size and nesting, then the JSON-RPC 2.0 envelope. */
+/**
+ * Validates every received RPC frame before other code uses it: first size and nesting, then the
+ * JSON-RPC 2.0 envelope.
+ */
 import type { ErrorKind } from '../../base/errors.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { findJsonComplexityProblem, type JsonComplexityLimits } from './scan.ts';
 
 export type JsonRpcId = string | number;
 
-/** A received JSON-RPC request, or a notification if `id` is absent. Its method and parameters are not validated yet. */
+/**
+ * A received JSON-RPC request, or a notification if `id` is absent. Its method and parameters are
+ * not validated yet.
+ */
 export interface JsonRpcRequest {
   readonly jsonrpc: '2.0';
   readonly method: string;
@@ -13,7 +19,10 @@ export interface JsonRpcRequest {
   readonly params?: Readonly<Record<string, unknown>>;
 }
 
-/** A received JSON-RPC response with either `result` or `error`. `id` is null if the peer could not read the request's id. */
+/**
+ * A received JSON-RPC response with either `result` or `error`. `id` is null if the peer could not
+ * read the request's id.
+ */
 export interface JsonRpcResponse {
   readonly jsonrpc: '2.0';
   readonly id: JsonRpcId | null;
@@ -22,7 +31,10 @@ export interface JsonRpcResponse {
 }
 
 export interface RpcFrameLimits extends JsonComplexityLimits {
-  /** Maximum size of a received frame in bytes of UTF-8. The socket refuses a larger one before it has arrived completely. */
+  /**
+   * Maximum size of a received frame in bytes of UTF-8. The socket refuses a larger one before it
+   * has arrived completely.
+   */
   readonly bytes: number;
 }
 
@@ -55,32 +67,42 @@ export type ParsedRpcFrame =
       readonly type: 'calls';
       readonly batch: boolean;
       readonly calls: readonly JsonRpcRequest[];
-      /** Invalid requests of a JSON-RPC batch, each of which gets its own error response; absent if there are none. */
+      /**
+       * Invalid requests of a JSON-RPC batch, each of which gets its own error response; absent if
+       * there are none.
+       */
       readonly refused?: readonly InvalidJsonRpcRequest[];
     }
   | { readonly type: 'replies'; readonly replies: readonly JsonRpcResponse[] }
   | (InvalidJsonRpcRequest & {
       readonly type: 'refused';
-      /** Whether to close the connection after this invalid frame, since no correct client sends such a frame. */
+      /**
+       * Whether to close the connection after this invalid frame, since no correct client sends
+       * such a frame.
+       */
       readonly fatal: boolean;
     });
 
 /**
- * Parses and validates a received RPC frame; never throws. No request of a refused frame is executed. The requests of a batch are
- * accepted or refused one by one (JSON-RPC 2.0 §6).
+ * Parses and validates a received RPC frame; never throws. No request of a refused frame is
+ * executed. The requests of a batch are accepted or refused one by one (JSON-RPC 2.0 §6).
  */
 export function parseRpcFrame(text: string, bounds: RpcFrameLimits): ParsedRpcFrame {
-  if (text.length > bounds.bytes) return refused('TOO_LARGE', `a frame may take ${bounds.bytes} bytes`, null, true);
+  if (text.length > bounds.bytes)
+    return refused('TOO_LARGE', `a frame may take ${bounds.bytes} bytes`, null, true);
   const shape = findJsonComplexityProblem(text, bounds);
-  if (shape === 'too-deep') return refused('INVALID_REQUEST', `nested deeper than ${bounds.depth}`, null, true);
-  if (shape === 'too-many-tokens') return refused('INVALID_REQUEST', `more than ${bounds.tokens} tokens`, null, true);
+  if (shape === 'too-deep')
+    return refused('INVALID_REQUEST', `nested deeper than ${bounds.depth}`, null, true);
+  if (shape === 'too-many-tokens')
+    return refused('INVALID_REQUEST', `more than ${bounds.tokens} tokens`, null, true);
   let parsed: unknown;
   try {
     parsed = JSON.parse(text);
   } catch {
     return refused('PARSE_ERROR', 'not JSON', null);
   }
-  if (!Array.isArray(parsed)) return isReply(parsed) ? guardReplies([parsed]) : guardCalls([parsed], false);
+  if (!Array.isArray(parsed))
+    return isReply(parsed) ? guardReplies([parsed]) : guardCalls([parsed], false);
   const items: readonly unknown[] = parsed;
   if (items.length === 0) return refused('INVALID_REQUEST', 'an empty batch', null);
   if (items.length > LIMITS.batchCalls) {
@@ -89,7 +111,12 @@ export function parseRpcFrame(text: string, bounds: RpcFrameLimits): ParsedRpcFr
   return items.every(isReply) ? guardReplies(items) : guardCalls(items, true);
 }
 
-function refused(kind: ErrorKind, detail: string, id: JsonRpcId | null, fatal = false): ParsedRpcFrame {
+function refused(
+  kind: ErrorKind,
+  detail: string,
+  id: JsonRpcId | null,
+  fatal = false,
+): ParsedRpcFrame {
   return { type: 'refused', kind, detail, id, fatal };
 }
 
@@ -98,7 +125,8 @@ function isObject(value: unknown): value is Record<string, unknown> {
 }
 
 function isJsonRpcId(value: unknown): value is JsonRpcId {
-  if (typeof value === 'string') return value.length <= LIMITS.requestIdLength && value.isWellFormed();
+  if (typeof value === 'string')
+    return value.length <= LIMITS.requestIdLength && value.isWellFormed();
   return Number.isSafeInteger(value);
 }
 
@@ -112,17 +140,28 @@ function guardCalls(items: readonly unknown[], batch: boolean): ParsedRpcFrame {
     if (problem === null) calls.push(item as JsonRpcRequest);
     else if (!isNotification(item)) {
       const kind = problem === POSITIONAL_PARAMS ? 'INVALID_PARAMS' : 'INVALID_REQUEST';
-      problems.push({ kind, detail: problem, id: isObject(item) && isJsonRpcId(item['id']) ? item['id'] : null });
+      problems.push({
+        kind,
+        detail: problem,
+        id: isObject(item) && isJsonRpcId(item['id']) ? item['id'] : null,
+      });
     }
   }
   const [first] = problems;
   if (first === undefined) return { type: 'calls', batch, calls };
-  return batch ? { type: 'calls', batch, calls, refused: problems } : { type: 'refused', ...first, fatal: false };
+  return batch
+    ? { type: 'calls', batch, calls, refused: problems }
+    : { type: 'refused', ...first, fatal: false };
 }
 
 /** A notification gets no response, not even for invalid parameters (JSON-RPC 2.0 §4.1). */
 function isNotification(item: unknown): boolean {
-  return isObject(item) && item['jsonrpc'] === '2.0' && typeof item['method'] === 'string' && item['id'] === undefined;
+  return (
+    isObject(item) &&
+    item['jsonrpc'] === '2.0' &&
+    typeof item['method'] === 'string' &&
+    item['id'] === undefined
+  );
 }
 
 function callProblem(item: unknown): string | null {
@@ -137,7 +176,8 @@ function callProblem(item: unknown): string | null {
       case 'method':
         break;
       case 'id':
-        if (!isJsonRpcId(item[member])) return `\`id\` must be a string of at most ${LIMITS.requestIdLength} or a safe integer`;
+        if (!isJsonRpcId(item[member]))
+          return `\`id\` must be a string of at most ${LIMITS.requestIdLength} or a safe integer`;
         break;
       case 'params':
         if (!isObject(item[member])) return POSITIONAL_PARAMS;
@@ -152,13 +192,18 @@ function callProblem(item: unknown): string | null {
 
 /** Judges only by the names of the fields. `guardReplies` validates the item. */
 function isReply(item: unknown): boolean {
-  return isObject(item) && item['method'] === undefined && (item['result'] !== undefined || item['error'] !== undefined);
+  return (
+    isObject(item) &&
+    item['method'] === undefined &&
+    (item['result'] !== undefined || item['error'] !== undefined)
+  );
 }
 
 function guardReplies(items: readonly unknown[]): ParsedRpcFrame {
   const replies: JsonRpcResponse[] = [];
   for (const item of items) {
-    if (!isWellFormedReply(item)) return refused('INVALID_REQUEST', 'not a JSON-RPC 2.0 answer', null);
+    if (!isWellFormedReply(item))
+      return refused('INVALID_REQUEST', 'not a JSON-RPC 2.0 answer', null);
     replies.push(item);
   }
   return { type: 'replies', replies };

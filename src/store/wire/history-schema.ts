@@ -1,4 +1,6 @@
-/** Schemas for keys with their versions, and for the change events that watchers receive over RPC. */
+/**
+ * Schemas for keys with their versions, and for the change events that watchers receive over RPC.
+ */
 import { z } from 'zod';
 import {
   kvKeySchema,
@@ -13,7 +15,10 @@ import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import { keyRangeParamSchemas, rejectKeyCombinedWithRange } from './call-fields.ts';
 
-/** `z.object` ignores unknown fields, so that clients accept results of later releases, which may have more. */
+/**
+ * `z.object` ignores unknown fields, so that clients accept results of later releases, which may
+ * have more.
+ */
 export const keyValueSchema = lazyValue(() =>
   z.object({
     key: z.string(),
@@ -39,9 +44,18 @@ export const keyVersionSchema = lazyValue(() =>
       type: z.literal('put'),
       revision: revisionSchema,
       kv: keyValueSchema(),
-      origin: origin().nullable().describe('The log entry that wrote it; null if only the result of the write is still known.'),
+      origin: origin()
+        .nullable()
+        .describe(
+          'The log entry that wrote it; null if only the result of the write is still known.',
+        ),
     }),
-    z.object({ type: z.literal('delete'), revision: revisionSchema, key: z.string(), origin: origin() }),
+    z.object({
+      type: z.literal('delete'),
+      revision: revisionSchema,
+      key: z.string(),
+      origin: origin(),
+    }),
   ]),
 );
 
@@ -52,7 +66,9 @@ export const watchParamsSchema = lazyValue(() =>
     .strictObject({
       watch: watchId
         .optional()
-        .describe('A number for the watch that is not in use on this connection; absent: the node chooses.'),
+        .describe(
+          'A number for the watch that is not in use on this connection; absent: the node chooses.',
+        ),
       key: kvKeySchema.optional().describe('Only this key.'),
       ...keyRangeParamSchemas,
       fromRevision: positiveIntSchema
@@ -65,7 +81,9 @@ export const watchParamsSchema = lazyValue(() =>
 export const watchResultSchema = lazyValue(() =>
   z.object({
     watch: watchId,
-    revision: revisionSchema.describe('The revision of the newest change that the node has applied.'),
+    revision: revisionSchema.describe(
+      'The revision of the newest change that the node has applied.',
+    ),
   }),
 );
 export const unwatchParamsSchema = lazyValue(() => z.strictObject({ watch: watchId }));
@@ -74,12 +92,24 @@ const prevKv = lazyValue(() =>
   keyValueSchema()
     .nullable()
     .optional()
-    .describe('The previous version, if it was requested and both fit into a frame; null if there was none.'),
+    .describe(
+      'The previous version, if it was requested and both fit into a frame; null if there was none.',
+    ),
 );
 const change = lazyValue(() =>
   z.discriminatedUnion('type', [
-    z.object({ type: z.literal('put'), revision: revisionSchema, kv: keyValueSchema(), prevKv: prevKv() }),
-    z.object({ type: z.literal('delete'), revision: revisionSchema, key: z.string(), prevKv: prevKv() }),
+    z.object({
+      type: z.literal('put'),
+      revision: revisionSchema,
+      kv: keyValueSchema(),
+      prevKv: prevKv(),
+    }),
+    z.object({
+      type: z.literal('delete'),
+      revision: revisionSchema,
+      key: z.string(),
+      prevKv: prevKv(),
+    }),
   ]),
 );
 export const watchEventSchema = lazyValue(() =>
@@ -105,7 +135,9 @@ export const watchEventSchema = lazyValue(() =>
           .describe('With COMPACTED: the oldest revision that the node still knows.'),
       })
       .optional()
-      .describe('The watch has ended: its next revision is compacted, or the node has had no leader for too long.'),
+      .describe(
+        'The watch has ended: its next revision is compacted, or the node has had no leader for too long.',
+      ),
   }),
 );
 

@@ -1,4 +1,7 @@
-/** Builds the schemas of RPC methods on first use: most runs need few of them, and building all would slow down the start. */
+/**
+ * Builds the schemas of RPC methods on first use: most runs need few of them, and building all
+ * would slow down the start.
+ */
 import type { z } from 'zod';
 import type { ErrorKind } from '../../base/errors.ts';
 import { lazyValue } from '../../base/once.ts';

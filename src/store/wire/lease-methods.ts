@@ -1,7 +1,12 @@
 /** Schemas of the RPC methods for leases. A lease id is a positive integer. */
 import { z } from 'zod';
 import type { ErrorKind } from '../../base/errors.ts';
-import { millisecondsSchema, nonNegativeIntSchema, positiveIntSchema, revisionSchema } from '../../base/field-schemas.ts';
+import {
+  millisecondsSchema,
+  nonNegativeIntSchema,
+  positiveIntSchema,
+  revisionSchema,
+} from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import { commonRpcParamSchemas, WRITE_CALL_ERROR_KINDS, writeParamsSchema } from './call-fields.ts';
@@ -11,13 +16,17 @@ const leaseId = positiveIntSchema.describe('The id of a lease.');
 const leaseRow = {
   lease: leaseId,
   ttlMs: millisecondsSchema.describe('The time to live that was granted.'),
-  remainingMs: millisecondsSchema.describe('Time until the lease expires, unless it is kept alive.'),
+  remainingMs: millisecondsSchema.describe(
+    'Time until the lease expires, unless it is kept alive.',
+  ),
   keyCount: nonNegativeIntSchema.describe('Keys that expire with the lease.'),
 };
 const keptAliveLease = lazyValue(() =>
   z.object({
     lease: leaseId,
-    ttlMs: millisecondsSchema.nullable().describe('The remaining time to live; null if the lease is gone.'),
+    ttlMs: millisecondsSchema
+      .nullable()
+      .describe('The remaining time to live; null if the lease is gone.'),
   }),
 );
 const LEASE_READ_ERRORS = ['NOT_LEADER', 'NO_QUORUM'] as const satisfies ErrorKind[];
@@ -41,7 +50,10 @@ export const LEASE_METHOD_SPECS = {
       z.object({
         lease: leaseId,
         ttlMs: millisecondsSchema,
-        alias: z.string().optional().describe("Its id in etcd's API, if another lease has this number as its id there."),
+        alias: z
+          .string()
+          .optional()
+          .describe("Its id in etcd's API, if another lease has this number as its id there."),
       }),
     role: 'client',
     summary: 'Grants a lease. Keys that are put with it are deleted when it expires.',
@@ -52,7 +64,9 @@ export const LEASE_METHOD_SPECS = {
     result: () =>
       z.object({
         revoked: z.boolean().describe('False when there was no such lease.'),
-        deleted: nonNegativeIntSchema.describe('Keys that were deleted with it, all in one revision.'),
+        deleted: nonNegativeIntSchema.describe(
+          'Keys that were deleted with it, all in one revision.',
+        ),
         revision: revisionSchema,
       }),
     role: 'client',
@@ -60,10 +74,16 @@ export const LEASE_METHOD_SPECS = {
     errors: [...WRITE_CALL_ERROR_KINDS, 'UPGRADE_NEEDED'],
   }),
   'lease.keepAlive': method({
-    params: () => z.strictObject({ leases: z.array(leaseId).min(1).max(LIMITS.leasesPerCall), ...commonRpcParamSchemas }),
-    result: () => z.object({ leases: z.array(keptAliveLease()).describe('In the order of the request.') }),
+    params: () =>
+      z.strictObject({
+        leases: z.array(leaseId).min(1).max(LIMITS.leasesPerCall),
+        ...commonRpcParamSchemas,
+      }),
+    result: () =>
+      z.object({ leases: z.array(keptAliveLease()).describe('In the order of the request.') }),
     role: 'client',
-    summary: 'Renews leases. Answered once a majority has confirmed the leader, whose clock counts the time.',
+    summary:
+      'Renews leases. Answered once a majority has confirmed the leader, whose clock counts the time.',
     errors: LEASE_READ_ERRORS,
   }),
   'lease.timeToLive': method({
@@ -79,7 +99,9 @@ export const LEASE_METHOD_SPECS = {
         keys: z
           .array(z.string())
           .optional()
-          .describe('If requested: the keys in order, as many as fit into one response. `keyCount` is the total.'),
+          .describe(
+            'If requested: the keys in order, as many as fit into one response. `keyCount` is the total.',
+          ),
       }),
     role: 'client',
     summary: 'Returns the remaining time of a lease.',
@@ -88,8 +110,13 @@ export const LEASE_METHOD_SPECS = {
   'lease.list': method({
     params: () =>
       z.strictObject({
-        after: nonNegativeIntSchema.optional().describe('Only leases with a greater id: the next page.'),
-        limit: positiveIntSchema.max(LIMITS.leasesPerCall).optional().describe(`Default ${LIMITS.leasesPerCall}.`),
+        after: nonNegativeIntSchema
+          .optional()
+          .describe('Only leases with a greater id: the next page.'),
+        limit: positiveIntSchema
+          .max(LIMITS.leasesPerCall)
+          .optional()
+          .describe(`Default ${LIMITS.leasesPerCall}.`),
         ...commonRpcParamSchemas,
       }),
     result: () =>

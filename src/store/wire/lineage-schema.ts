@@ -1,4 +1,6 @@
-/** The form in which nodes store and send a lineage. net/peers/lineage.ts builds and compares them. */
+/**
+ * The form in which nodes store and send a lineage. net/peers/lineage.ts builds and compares them.
+ */
 import { z } from 'zod';
 import { nonNegativeIntSchema as count } from '../../base/field-schemas.ts';
 import { lazyValue } from '../../base/once.ts';

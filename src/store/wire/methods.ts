@@ -54,7 +54,10 @@ import { TRACE_METHOD_SPECS } from './trace-methods.ts';
 import { TRANSACTION_METHOD_SPECS } from './transaction-methods.ts';
 import { VIEW_METHOD_SPECS } from './view-methods.ts';
 
-/** An admin may also call all client methods. `server` marks notifications that nodes send to subscribers. */
+/**
+ * An admin may also call all client methods. `server` marks notifications that nodes send to
+ * subscribers.
+ */
 export type RpcMethodCallerRole = 'client' | 'admin' | 'peer' | 'server';
 
 export interface RpcMethodSpec {
@@ -68,7 +71,9 @@ export interface RpcMethodSpec {
 }
 
 const atRevision = {
-  revision: revisionSchema.optional().describe('Reads the state at this revision; absent: the newest.'),
+  revision: revisionSchema
+    .optional()
+    .describe('Reads the state at this revision; absent: the newest.'),
 };
 const read = {
   consistency: z
@@ -85,7 +90,10 @@ const memberUrlSchema = z
   .describe('Where the other members and clients reach it.');
 const memberChange = {
   deadlineMs: commonRpcParamSchemas.deadlineMs,
-  force: z.boolean().optional().describe('Allows a change after which writes may stop for a while.'),
+  force: z
+    .boolean()
+    .optional()
+    .describe('Allows a change after which writes may stop for a while.'),
 };
 const memberChangeResult = lazyValue(() =>
   z.object({
@@ -101,7 +109,12 @@ const memberChangeResult = lazyValue(() =>
 const empty = lazyValue(() => z.object({}));
 const noParams = lazyValue(() => z.strictObject({}));
 
-const MEMBER_CHANGE_ERRORS = ['NOT_LEADER', 'NO_QUORUM', 'UNKNOWN_OUTCOME', 'MEMBERSHIP_REFUSED'] as const satisfies ErrorKind[];
+const MEMBER_CHANGE_ERRORS = [
+  'NOT_LEADER',
+  'NO_QUORUM',
+  'UNKNOWN_OUTCOME',
+  'MEMBERSHIP_REFUSED',
+] as const satisfies ErrorKind[];
 const READ_ERRORS = ['NOT_LEADER', 'NO_QUORUM', 'TOO_LARGE'] as const satisfies ErrorKind[];
 
 export const RPC_METHODS = {
@@ -112,13 +125,15 @@ export const RPC_METHODS = {
         ...kvValueParamSchemas,
         lease: positiveIntSchema.optional().describe('The key expires with this lease.'),
       }).check(requireExactlyOneValueField),
-    result: () => z.object({ revision: revisionSchema, index: logIndexSchema, term: raftTermSchema }),
+    result: () =>
+      z.object({ revision: revisionSchema, index: logIndexSchema, term: raftTermSchema }),
     role: 'client',
     summary: 'Sets a key; acknowledged once a majority has it on disk.',
     errors: [...WRITE_CALL_ERROR_KINDS, 'LEASE_NOT_FOUND', 'UPGRADE_NEEDED'],
   }),
   'kv.get': method({
-    params: () => z.strictObject({ key: kvKeySchema, ...atRevision, ...read, ...commonRpcParamSchemas }),
+    params: () =>
+      z.strictObject({ key: kvKeySchema, ...atRevision, ...read, ...commonRpcParamSchemas }),
     result: () => z.object({ kv: keyValueSchema().nullable(), revision: revisionSchema }),
     role: 'client',
     summary: 'Reads a key, at the newest or an old revision; `kv` is null when there is none.',
@@ -135,14 +150,19 @@ export const RPC_METHODS = {
     params: () =>
       z.strictObject({
         ...keyRangeParamSchemas,
-        limit: nonNegativeIntSchema.max(LIMITS.rangeRows).optional().describe('0 or absent: as many as one answer holds.'),
+        limit: nonNegativeIntSchema
+          .max(LIMITS.rangeRows)
+          .optional()
+          .describe('0 or absent: as many as one answer holds.'),
         reverse: z.boolean().optional(),
         keysOnly: z.boolean().optional().describe('Leaves the values empty.'),
         countOnly: z.boolean().optional().describe('Returns only the count.'),
         diverged: z
           .boolean()
           .optional()
-          .describe("Allows a `stale` read from a node that has stopped serving because its data differs from the majority's."),
+          .describe(
+            "Allows a `stale` read from a node that has stopped serving because its data differs from the majority's.",
+          ),
         ...atRevision,
         ...read,
         ...commonRpcParamSchemas,
@@ -159,15 +179,21 @@ export const RPC_METHODS = {
           .describe("The ids that the leases of these keys have in etcd's API, where they differ."),
       }),
     role: 'client',
-    summary: 'Reads keys in order; `more` says that the result was cut, and `count` covers the whole range.',
+    summary:
+      'Reads keys in order; `more` says that the result was cut, and `count` covers the whole range.',
     errors: [...READ_ERRORS, 'COMPACTED'],
   }),
   'kv.history': method({
     params: () =>
       z.strictObject({
         key: kvKeySchema,
-        limit: nonNegativeIntSchema.max(LIMITS.historyRows).optional().describe('0 or absent: as many as one answer holds.'),
-        before: revisionSchema.optional().describe('Only versions older than this revision: the next page.'),
+        limit: nonNegativeIntSchema
+          .max(LIMITS.historyRows)
+          .optional()
+          .describe('0 or absent: as many as one answer holds.'),
+        before: revisionSchema
+          .optional()
+          .describe('Only versions older than this revision: the next page.'),
         ...read,
         ...commonRpcParamSchemas,
       }),
@@ -194,11 +220,15 @@ export const RPC_METHODS = {
       z.object({
         swapped: z.boolean(),
         current: z.string().nullable(),
-        base64: z.string().optional().describe('The current value, if it is not UTF-8; `current` is then empty.'),
+        base64: z
+          .string()
+          .optional()
+          .describe('The current value, if it is not UTF-8; `current` is then empty.'),
         revision: revisionSchema,
       }),
     role: 'client',
-    summary: 'Sets a key only if its value is the expected one; `current` is the value it has afterwards.',
+    summary:
+      'Sets a key only if its value is the expected one; `current` is the value it has afterwards.',
     errors: WRITE_CALL_ERROR_KINDS,
   }),
   'kv.watch': method({
@@ -220,14 +250,18 @@ export const RPC_METHODS = {
     params: () =>
       z.strictObject({
         prefix: keyRangeBoundSchema.optional().describe('The parent; absent: all keys.'),
-        separators: shortTextSchema.optional().describe('Characters that end a prefix. Default `/:.`.'),
+        separators: shortTextSchema
+          .optional()
+          .describe('Characters that end a prefix. Default `/:.`.'),
       }),
     result: () =>
       z.object({
         keys: nonNegativeIntSchema,
         rows: z.array(prefixUsageSchema()).max(LIMITS.rangeRows).describe('The largest first.'),
         recentWrites: nonNegativeIntSchema.describe('How many of the newest writes were counted.'),
-        since: finiteNumberSchema.nullable().describe('When the oldest of them was made, in milliseconds since 1970.'),
+        since: finiteNumberSchema
+          .nullable()
+          .describe('When the oldest of them was made, in milliseconds since 1970.'),
       }),
     role: 'client',
     summary:
@@ -256,14 +290,18 @@ export const RPC_METHODS = {
   'node.role': method({
     params: () =>
       z.strictObject({
-        notify: z.boolean().optional().describe('Asks for `node.leader` when the node next learns of a leader.'),
+        notify: z
+          .boolean()
+          .optional()
+          .describe('Asks for `node.leader` when the node next learns of a leader.'),
       }),
     result: () =>
       memberStatusSchema()
         .pick({ id: true, role: true, term: true, leader: true, waitsFor: true })
         .extend({ willNotify: z.boolean().optional() }),
     role: 'client',
-    summary: 'Returns the part of the status that a client needs to find the leader. Nodes before 0.5.0 have only `node.status`.',
+    summary:
+      'Returns the part of the status that a client needs to find the leader. Nodes before 0.5.0 have only `node.status`.',
     errors: [],
   }),
   'node.clients': method({
@@ -272,17 +310,25 @@ export const RPC_METHODS = {
       z.object({
         clients: z.array(
           z.object({
-            name: z.string().nullable().describe('null: all clients for which the table has no room.'),
+            name: z
+              .string()
+              .nullable()
+              .describe('null: all clients for which the table has no room.'),
             ports: z.array(z.string()).describe('`json-rpc`, `etcd` or both.'),
             connections: nonNegativeIntSchema,
             calls: nonNegativeIntSchema,
             callsPerSecond: finiteNumberSchema.describe('The mean of the last five seconds.'),
             errors: nonNegativeIntSchema,
             watches: nonNegativeIntSchema,
-            leases: nonNegativeIntSchema.describe('The live leases that it was granted or has renewed through this node.'),
+            leases: nonNegativeIntSchema.describe(
+              'The live leases that it was granted or has renewed through this node.',
+            ),
           }),
         ),
-        selectsWrites: z.boolean().optional().describe('Whether its faults of clients can select writes and take a seed.'),
+        selectsWrites: z
+          .boolean()
+          .optional()
+          .describe('Whether its faults of clients can select writes and take a seed.'),
       }),
     role: 'client',
     summary: 'Lists the clients of this node by name, on both ports.',
@@ -298,14 +344,20 @@ export const RPC_METHODS = {
             name: z.string(),
             fingerprint: z
               .string()
-              .describe("The first 12 digits of the SHA-256 of the token, or of the authority's public key."),
+              .describe(
+                "The first 12 digits of the SHA-256 of the token, or of the authority's public key.",
+              ),
           }),
         ),
         limitedTokens: z.array(z.object({ name: z.string(), fingerprint: z.string() })).optional(),
-        hostNames: z.array(z.string()).optional().describe('Those of the node.json that the node has started with.'),
+        hostNames: z
+          .array(z.string())
+          .optional()
+          .describe('Those of the node.json that the node has started with.'),
       }),
     role: 'admin',
-    summary: 'Lists the tokens that this node accepts and the authorities that it trusts, by name and fingerprint.',
+    summary:
+      'Lists the tokens that this node accepts and the authorities that it trusts, by name and fingerprint.',
     errors: [],
   }),
   'node.check': method({
@@ -319,7 +371,8 @@ export const RPC_METHODS = {
     params: () => z.strictObject({ node: nodeIdSchema, error: z.string().max(1_000) }),
     result: () => z.object({}),
     role: 'admin',
-    summary: 'Tells this node why another member could not start. Its status then shows that error.',
+    summary:
+      'Tells this node why another member could not start. Its status then shows that error.',
     errors: [],
   }),
   'node.log': method({
@@ -327,18 +380,23 @@ export const RPC_METHODS = {
       z.strictObject({
         from: logIndexSchema,
         limit: positiveIntSchema.max(256),
-        commands: z.boolean().optional().describe('Adds the commands of each row as fields. Release 0.5.0 and older refuse it.'),
+        commands: z
+          .boolean()
+          .optional()
+          .describe('Adds the commands of each row as fields. Release 0.5.0 and older refuse it.'),
       }),
     result: () => z.object({ rows: z.array(raftLogRowSchema()).max(256) }),
     role: 'client',
-    summary: 'Shows rows of the log of the asked node, committed or not; fewer than `limit` if the entries are large.',
+    summary:
+      'Shows rows of the log of the asked node, committed or not; fewer than `limit` if the entries are large.',
     errors: ['COMPACTED'],
   }),
   'node.subscribe': method({
     params: () => z.strictObject({ topics: z.array(nodeEventTopicSchema).max(8) }),
     result: () => z.object({ subscribed: z.array(nodeEventTopicSchema) }),
     role: 'client',
-    summary: 'Sends `node.event` notifications on this connection from now on; replaces an earlier subscription.',
+    summary:
+      'Sends `node.event` notifications on this connection from now on; replaces an earlier subscription.',
     errors: [],
   }),
   'rpc.discover': method({
@@ -367,7 +425,8 @@ export const RPC_METHODS = {
     params: () => z.strictObject({ ms: eventLoopStallMsSchema }),
     result: empty,
     role: 'admin',
-    summary: 'Blocks the event loop of this node once, right after the answer; only where faults are enabled.',
+    summary:
+      'Blocks the event loop of this node once, right after the answer; only where faults are enabled.',
     errors: ['FORBIDDEN'],
   }),
   ...HOLD_METHOD_SPECS,
@@ -376,21 +435,35 @@ export const RPC_METHODS = {
     result: () =>
       z.object({
         self: nodeIdSchema,
-        clusterId: z.string().optional().describe('The id of the cluster. Absent in release 0.1.0.'),
-        configuredId: z.string().optional().describe('The id in node.json, if a restore or a recovery has replaced it.'),
+        clusterId: z
+          .string()
+          .optional()
+          .describe('The id of the cluster. Absent in release 0.1.0.'),
+        configuredId: z
+          .string()
+          .optional()
+          .describe('The id in node.json, if a restore or a recovery has replaced it.'),
         members: z.array(
           z.object({
             id: nodeIdSchema,
             url: z.string(),
-            role: z.enum(['voter', 'learner', 'leaving']).optional().describe('Absent in release 0.1.0.'),
+            role: z
+              .enum(['voter', 'learner', 'leaving'])
+              .optional()
+              .describe('Absent in release 0.1.0.'),
           }),
         ),
         pollMs: z
           .number()
           .optional()
-          .describe('The least time that a client should leave between background calls. It grows with the connections.'),
+          .describe(
+            'The least time that a client should leave between background calls. It grows with the connections.',
+          ),
         limitedToken: z
-          .object({ name: z.string(), rules: z.array(z.object({ right: z.enum(['read', 'write']), prefix: z.string() })) })
+          .object({
+            name: z.string(),
+            rules: z.array(z.object({ right: z.enum(['read', 'write']), prefix: z.string() })),
+          })
           .optional()
           .describe("The caller's token, if it is a limited one."),
       }),
@@ -449,9 +522,11 @@ export const RPC_METHODS = {
   }),
   'node.trustDisk': method({
     params: noParams,
-    result: () => z.object({ lifted: z.boolean().describe('False if the node had no such verdict.') }),
+    result: () =>
+      z.object({ lifted: z.boolean().describe('False if the node had no such verdict.') }),
     role: 'admin',
-    summary: "Lifts the verdict that this node's disk is out of date, so that it votes again with the data that it has.",
+    summary:
+      "Lifts the verdict that this node's disk is out of date, so that it votes again with the data that it has.",
     errors: ['STORAGE_FULL'],
   }),
   'node.event': method({
@@ -465,7 +540,8 @@ export const RPC_METHODS = {
     params: () => z.object({ leader: nodeIdSchema, term: raftTermSchema }),
     result: null,
     role: 'server',
-    summary: 'The node has learned of a leader. It is sent once after a call of `node.role` with `notify`.',
+    summary:
+      'The node has learned of a leader. It is sent once after a call of `node.role` with `notify`.',
     errors: [],
   }),
   'node.life': method({
@@ -490,14 +566,22 @@ export const RPC_METHODS = {
 
 /** Whether a method changes keys or leases. Exactly these can be sent within a session. */
 export function isWriteMethod(name: string): boolean {
-  const params = Object.hasOwn(RPC_METHODS, name) ? RPC_METHODS[name as RpcMethodName].params : null;
+  const params = Object.hasOwn(RPC_METHODS, name)
+    ? RPC_METHODS[name as RpcMethodName].params
+    : null;
   return params instanceof z.ZodObject && 'session' in params.shape;
 }
 
 export type RpcMethodName = keyof typeof RPC_METHODS;
-/** The parameters that the handler of an RPC method receives: validated, with defaults filled in. */
+/**
+ * The parameters that the handler of an RPC method receives: validated, with defaults filled in.
+ */
 export type RpcMethodParams<M extends RpcMethodName> = z.output<(typeof RPC_METHODS)[M]['params']>;
 /** The parameters that a caller of an RPC method may send: those with a default may be omitted. */
-export type RpcMethodParamsInput<M extends RpcMethodName> = z.input<(typeof RPC_METHODS)[M]['params']>;
+export type RpcMethodParamsInput<M extends RpcMethodName> = z.input<
+  (typeof RPC_METHODS)[M]['params']
+>;
 export type RpcMethodResult<M extends RpcMethodName> =
-  Exclude<(typeof RPC_METHODS)[M]['result'], null> extends infer Result extends z.ZodType ? z.output<Result> : null;
+  Exclude<(typeof RPC_METHODS)[M]['result'], null> extends infer Result extends z.ZodType
+    ? z.output<Result>
+    : null;

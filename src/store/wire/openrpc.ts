@@ -1,12 +1,23 @@
-/** Builds the OpenRPC document (specification 1.3) of the RPC protocol from the same schemas that validate its frames. */
+/**
+ * Builds the OpenRPC document (specification 1.3) of the RPC protocol from the same schemas that
+ * validate its frames.
+ */
 import { z } from 'zod';
 import { type ErrorKind, RPC_ERRORS } from '../../base/errors.ts';
 import { RPC_METHODS, type RpcMethodSpec } from './methods.ts';
 
-/** Version of the RPC protocol, not of the program. It increases when something is added to the protocol. */
+/**
+ * Version of the RPC protocol, not of the program. It increases when something is added to the
+ * protocol.
+ */
 const RPC_PROTOCOL_VERSION = '1.0.0';
 
-export const COMMON_RPC_ERRORS: readonly ErrorKind[] = ['INVALID_PARAMS', 'OVERLOADED', 'SHUTTING_DOWN', 'INTERNAL'];
+export const COMMON_RPC_ERRORS: readonly ErrorKind[] = [
+  'INVALID_PARAMS',
+  'OVERLOADED',
+  'SHUTTING_DOWN',
+  'INTERNAL',
+];
 
 interface OpenRpcDocument {
   readonly openrpc: string;
@@ -25,25 +36,41 @@ export function getOpenRpcDocument(): OpenRpcDocument {
     info: {
       title: 'raftkv',
       version: RPC_PROTOCOL_VERSION,
-      description: 'A Raft-replicated key-value store: JSON-RPC 2.0, text frames over WebSocket, one bearer token per role.',
+      description:
+        'A Raft-replicated key-value store: JSON-RPC 2.0, text frames over WebSocket, one bearer token per role.',
     },
     methods: Object.entries(RPC_METHODS).map(([name, spec]) => describeMethod(name, spec)),
-    components: { errors: Object.fromEntries(Object.keys(RPC_ERRORS).map((kind) => [kind, describeError(kind as ErrorKind)])) },
+    components: {
+      errors: Object.fromEntries(
+        Object.keys(RPC_ERRORS).map((kind) => [kind, describeError(kind as ErrorKind)]),
+      ),
+    },
   };
   return made;
 }
 
-/** `input` is what a sender may send, `output` what a reader receives. OpenRPC 1.3 and its tools need draft 7. */
+/**
+ * `input` is what a sender may send, `output` what a reader receives. OpenRPC 1.3 and its tools
+ * need draft 7.
+ */
 export function zodToJsonSchema(
   schema: z.ZodType,
   io: 'input' | 'output',
   target: 'draft-7' | 'draft-2020-12' = 'draft-2020-12',
 ): Readonly<Record<string, unknown>> {
-  const { $schema: _, ...described } = z.toJSONSchema(schema, { target, io, unrepresentable: 'any', reused: 'inline' });
+  const { $schema: _, ...described } = z.toJSONSchema(schema, {
+    target,
+    io,
+    unrepresentable: 'any',
+    reused: 'inline',
+  });
   return described;
 }
 
-function describeMethod(name: string, { params, result, role, summary, errors }: RpcMethodSpec): object {
+function describeMethod(
+  name: string,
+  { params, result, role, summary, errors }: RpcMethodSpec,
+): object {
   const kinds = result === null ? [] : [...new Set([...errors, ...COMMON_RPC_ERRORS])];
   return {
     name,
@@ -51,17 +78,27 @@ function describeMethod(name: string, { params, result, role, summary, errors }:
     tags: [{ name: role }],
     paramStructure: 'by-name',
     params: describeParams(zodToJsonSchema(params, 'input', 'draft-7')),
-    ...(result === null ? {} : { result: { name: 'result', schema: zodToJsonSchema(result, 'output', 'draft-7') } }),
+    ...(result === null
+      ? {}
+      : { result: { name: 'result', schema: zodToJsonSchema(result, 'output', 'draft-7') } }),
     errors: kinds.map((kind) => ({ $ref: `#/components/errors/${kind}` })),
   };
 }
 
-/** One content descriptor per parameter. A union of objects has no common fields, so it becomes a single one. */
+/**
+ * One content descriptor per parameter. A union of objects has no common fields, so it becomes a
+ * single one.
+ */
 function describeParams(schema: Readonly<Record<string, unknown>>): readonly object[] {
   const properties = schema['properties'];
-  if (typeof properties !== 'object' || properties === null) return [{ name: 'params', required: true, schema }];
+  if (typeof properties !== 'object' || properties === null)
+    return [{ name: 'params', required: true, schema }];
   const required = new Set(Array.isArray(schema['required']) ? schema['required'] : []);
-  return Object.entries(properties).map(([name, member]) => ({ name, required: required.has(name), schema: member }));
+  return Object.entries(properties).map(([name, member]) => ({
+    name,
+    required: required.has(name),
+    schema: member,
+  }));
 }
 
 function describeError(kind: ErrorKind): object {

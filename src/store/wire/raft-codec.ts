@@ -1,6 +1,7 @@
 /**
- * Converts Raft messages to JSON-RPC notifications, with the names of the Raft paper, and back. The schemas in raft-methods.ts
- * check each field; decoding adds the rules between fields. The Raft core can use a decoded message without further checks.
+ * Converts Raft messages to JSON-RPC notifications, with the names of the Raft paper, and back. The
+ * schemas in raft-methods.ts check each field; decoding adds the rules between fields. The Raft
+ * core can use a decoded message without further checks.
  */
 import { assertUnreachable } from '../../base/assert.ts';
 import { asLogIndex, asMillis, asTerm, asWallClockTime, type NodeId } from '../../base/brand.ts';
@@ -20,30 +21,55 @@ export function isRaftMethodName(method: string): method is RaftMethodName {
   return Object.hasOwn(RAFT_METHOD_SPECS, method);
 }
 
-/** A short array, as peers send it. The index is left out, since it follows from the position in the message. */
+/**
+ * A short array, as peers send it. The index is left out, since it follows from the position in the
+ * message.
+ */
 export type EncodedLogEntry = RpcMethodParams<'raft.appendEntries'>['entries'][number];
 
 type Params = Readonly<Record<string, unknown>>;
 
-export function encodeRaftMessage(message: RaftMessage): { readonly method: RaftMethodName; readonly params: Params } {
+export function encodeRaftMessage(message: RaftMessage): {
+  readonly method: RaftMethodName;
+  readonly params: Params;
+} {
   const { from, to, term } = message;
   switch (message.type) {
     case 'hello':
       return { method: 'raft.hello', params: encodeHello(message) };
     case 'vote-request': {
       const { last, preVote, transfer } = message;
-      const params = { from, to, term, lastLogIndex: last.index, lastLogTerm: last.term, preVote, transfer };
+      const params = {
+        from,
+        to,
+        term,
+        lastLogIndex: last.index,
+        lastLogTerm: last.term,
+        preVote,
+        transfer,
+      };
       return { method: 'raft.requestVote', params };
     }
     case 'vote-reply': {
       const { preVote, granted, refusal } = message;
-      return { method: 'raft.requestVoteReply', params: { from, to, term, preVote, voteGranted: granted, refusal } };
+      return {
+        method: 'raft.requestVoteReply',
+        params: { from, to, term, preVote, voteGranted: granted, refusal },
+      };
     }
     case 'append-request':
       return { method: 'raft.appendEntries', params: encodeAppend(message) };
     case 'append-reply': {
       const { matched, hint, readRound } = message;
-      const params = { from, to, term, matchIndex: matched, hintIndex: hint.index, hintTerm: hint.term, readRound };
+      const params = {
+        from,
+        to,
+        term,
+        matchIndex: matched,
+        hintIndex: hint.index,
+        hintTerm: hint.term,
+        readRound,
+      };
       return { method: 'raft.appendEntriesReply', params };
     }
     case 'state-hash': {
@@ -57,14 +83,24 @@ export function encodeRaftMessage(message: RaftMessage): { readonly method: Raft
     case 'read-index-request':
       return { method: 'raft.readIndex', params: { from, to, term, read: message.read } };
     case 'read-index-reply':
-      return { method: 'raft.readIndexReply', params: { from, to, term, read: message.read, index: message.index } };
+      return {
+        method: 'raft.readIndexReply',
+        params: { from, to, term, read: message.read, index: message.index },
+      };
     case 'timeout-now':
       return { method: 'raft.timeoutNow', params: { from, to, term } };
     case 'install-snapshot':
       return { method: 'raft.installSnapshot', params: encodePiece(message) };
     case 'install-snapshot-reply': {
       const { last, next } = message;
-      const params = { from, to, term, lastIncludedIndex: last.index, lastIncludedTerm: last.term, nextOffset: next };
+      const params = {
+        from,
+        to,
+        term,
+        lastIncludedIndex: last.index,
+        lastIncludedTerm: last.term,
+        nextOffset: next,
+      };
       return { method: 'raft.installSnapshotReply', params };
     }
     default:
@@ -84,11 +120,29 @@ function encodeHello({ type: _, answers, members, ...fields }: MemberHello): Par
 
 function encodePiece({ from, to, term, snapshot, offset, data }: InstallSnapshot): Params {
   const { last, sizeBytes, hash, historyBytes }: SentSnapshot = snapshot;
-  const piece = { from, to, term, lastIncludedIndex: last.index, lastIncludedTerm: last.term, sizeBytes, hash, offset, data };
+  const piece = {
+    from,
+    to,
+    term,
+    lastIncludedIndex: last.index,
+    lastIncludedTerm: last.term,
+    sizeBytes,
+    hash,
+    offset,
+    data,
+  };
   return historyBytes === undefined ? piece : { ...piece, historyBytes };
 }
 
-function encodeAppend({ from, to, term, previous, entries, commit, readRound }: AppendRequest): Params {
+function encodeAppend({
+  from,
+  to,
+  term,
+  previous,
+  entries,
+  commit,
+  readRound,
+}: AppendRequest): Params {
   return {
     from,
     to,
@@ -112,10 +166,16 @@ export type RaftMessageDecodeResult =
   | { readonly ok: false; readonly problem: string };
 
 /**
- * Decodes and validates a Raft message from a peer: fields, ranges, sizes and the order of terms. The message must travel between
- * the two nodes of this connection: `from` is the peer, `to` this node.
+ * Decodes and validates a Raft message from a peer: fields, ranges, sizes and the order of terms.
+ * The message must travel between the two nodes of this connection: `from` is the peer, `to` this
+ * node.
  */
-export function decodeRaftMessage(method: string, params: unknown, from: NodeId, to: NodeId): RaftMessageDecodeResult {
+export function decodeRaftMessage(
+  method: string,
+  params: unknown,
+  from: NodeId,
+  to: NodeId,
+): RaftMessageDecodeResult {
   try {
     ensure(isRaftMethodName(method), 'is not a message between peers');
     const message = decode(method, params);
@@ -123,7 +183,8 @@ export function decodeRaftMessage(method: string, params: unknown, from: NodeId,
     ensure(message.to === to, '`to` is not this node');
     return { ok: true, message };
   } catch (error) {
-    if (error instanceof RpcError) return { ok: false, problem: `${method.slice(0, 32)}: ${error.message}` };
+    if (error instanceof RpcError)
+      return { ok: false, problem: `${method.slice(0, 32)}: ${error.message}` };
     throw error;
   }
 }
@@ -142,23 +203,43 @@ const DECODERS: { readonly [M in RaftMethodName]: (params: RpcMethodParams<M>) =
     ensure(lastLogTerm <= fields.term, 'the log is ahead of the term');
     return { type: 'vote-request', last: { index: lastLogIndex, term: lastLogTerm }, ...fields };
   },
-  'raft.requestVoteReply': ({ voteGranted, ...fields }) => ({ type: 'vote-reply', granted: voteGranted, ...fields }),
+  'raft.requestVoteReply': ({ voteGranted, ...fields }) => ({
+    type: 'vote-reply',
+    granted: voteGranted,
+    ...fields,
+  }),
   'raft.appendEntries': decodeAppend,
   'raft.appendEntriesReply': ({ from, to, term, matchIndex, hintIndex, hintTerm, readRound }) => {
     const hint = { index: hintIndex, term: hintTerm };
     return { type: 'append-reply', from, to, term, matched: matchIndex, hint, readRound };
   },
   'raft.stateHash': (fields) => ({ type: 'state-hash', ...fields }),
-  'raft.leasePromise': (fields) => ({ type: 'lease-promise', ...fields, boundMs: asMillis(fields.boundMs) }),
+  'raft.leasePromise': (fields) => ({
+    type: 'lease-promise',
+    ...fields,
+    boundMs: asMillis(fields.boundMs),
+  }),
   'raft.readIndex': (fields) => ({ type: 'read-index-request', ...fields }),
   'raft.readIndexReply': (fields) => ({ type: 'read-index-reply', ...fields }),
   'raft.timeoutNow': (fields) => ({ type: 'timeout-now', ...fields }),
-  'raft.installSnapshot': ({ lastIncludedIndex, lastIncludedTerm, sizeBytes, historyBytes, hash, ...fields }) => {
+  'raft.installSnapshot': ({
+    lastIncludedIndex,
+    lastIncludedTerm,
+    sizeBytes,
+    historyBytes,
+    hash,
+    ...fields
+  }) => {
     ensure(lastIncludedTerm <= fields.term, 'the snapshot is ahead of the term');
     ensure(fields.offset < sizeBytes, 'a piece begins beyond the snapshot');
     ensure((historyBytes ?? 0) < sizeBytes, 'the history leaves no room for the snapshot');
     const last = { index: lastIncludedIndex, term: lastIncludedTerm };
-    const snapshot: SentSnapshot = { last, sizeBytes, hash, ...(historyBytes !== undefined && { historyBytes }) };
+    const snapshot: SentSnapshot = {
+      last,
+      sizeBytes,
+      hash,
+      ...(historyBytes !== undefined && { historyBytes }),
+    };
     return { type: 'install-snapshot', snapshot, ...fields };
   },
   'raft.installSnapshotReply': ({ lastIncludedIndex, lastIncludedTerm, nextOffset, ...fields }) => {
@@ -167,13 +248,33 @@ const DECODERS: { readonly [M in RaftMethodName]: (params: RpcMethodParams<M>) =
   },
 };
 
-/** Decodes a Raft hello message. Unknown fields are ignored, since a peer with a later release may send more. */
+/**
+ * Decodes a Raft hello message. Unknown fields are ignored, since a peer with a later release may
+ * send more.
+ */
 function decodeHello(params: RpcMethodParams<'raft.hello'>): MemberHello {
-  const { from, to, term, incarnation, round, asks, disk, lastIndex, lastTerm, leads, features, version, isFirstStart } = params;
+  const {
+    from,
+    to,
+    term,
+    incarnation,
+    round,
+    asks,
+    disk,
+    lastIndex,
+    lastTerm,
+    leads,
+    features,
+    version,
+    isFirstStart,
+  } = params;
   const { answers, answeredRound, members, membersSince } = params;
   const configuration = members && validateConfiguration(members);
   ensure(members === null || configuration !== null, '`members` is not a valid configuration');
-  ensure((members === null) === (membersSince === 0), '`members` and `membersSince` contradict each other');
+  ensure(
+    (members === null) === (membersSince === 0),
+    '`members` and `membersSince` contradict each other',
+  );
   return {
     type: 'hello',
     from,
@@ -197,7 +298,10 @@ function decodeHello(params: RpcMethodParams<'raft.hello'>): MemberHello {
 
 function decodeAppend(params: RpcMethodParams<'raft.appendEntries'>): AppendRequest {
   const { from, to, term, prevLogIndex, prevLogTerm, leaderCommit, readRound } = params;
-  ensure(Number.isSafeInteger(prevLogIndex + params.entries.length), 'the last index must be a safe integer');
+  ensure(
+    Number.isSafeInteger(prevLogIndex + params.entries.length),
+    'the last index must be a safe integer',
+  );
   const entries = params.entries.map((entry, i) => decodeLogEntry(entry, prevLogIndex + 1 + i));
   let newest = prevLogTerm;
   for (const entry of entries) {
@@ -206,7 +310,16 @@ function decodeAppend(params: RpcMethodParams<'raft.appendEntries'>): AppendRequ
   }
   ensure(newest <= term, 'an entry is ahead of the term');
   const previous = { index: prevLogIndex, term: prevLogTerm };
-  return { type: 'append-request', from, to, term, previous, entries, commit: leaderCommit, readRound };
+  return {
+    type: 'append-request',
+    from,
+    to,
+    term,
+    previous,
+    entries,
+    commit: leaderCommit,
+    readRound,
+  };
 }
 
 function decodeLogEntry([term, time, data, kind]: EncodedLogEntry, index: number): LogEntry {

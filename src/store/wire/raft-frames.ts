@@ -1,6 +1,6 @@
 /**
- * Encodes Raft messages as the text frames of a connection between two peers, and decodes them. A frame has one JSON-RPC 2.0
- * notification, or a batch of them.
+ * Encodes Raft messages as the text frames of a connection between two peers, and decodes them. A
+ * frame has one JSON-RPC 2.0 notification, or a batch of them.
  */
 import type { NodeId } from '../../base/brand.ts';
 import { exceedsJsonBytes } from '../../base/json-size.ts';
@@ -22,7 +22,8 @@ export type RaftFrameDecodeResult =
   | { readonly ok: false; readonly problem: string };
 
 export function encodeRaftFrame(message: RaftMessage): string {
-  if (message.type === 'append-request' && message.entries.length > 0) return encodeAppendFrame(message);
+  if (message.type === 'append-request' && message.entries.length > 0)
+    return encodeAppendFrame(message);
   return JSON.stringify({ jsonrpc: '2.0', ...encodeRaftMessage(message) });
 }
 
@@ -35,7 +36,8 @@ export function decodeRaftFrame(text: string, peer: NodeId, self: NodeId): RaftF
   if (problem !== undefined) return { ok: false, problem: problem.detail };
   const messages: RaftMessage[] = [];
   for (const call of frame.calls) {
-    // Unknown notifications from a peer are ignored: it may run a later release that sends new kinds of Raft messages.
+    // Unknown notifications from a peer are ignored: it may run a later release that sends new
+    // kinds of Raft messages.
     if (call.id === undefined && !isRaftMethodName(call.method)) continue;
     const decoded = decodeNotification(call, peer, self);
     if (!decoded.ok) return decoded;
@@ -44,7 +46,11 @@ export function decodeRaftFrame(text: string, peer: NodeId, self: NodeId): RaftF
   return { ok: true, messages };
 }
 
-function decodeNotification({ id, method, params }: JsonRpcRequest, peer: NodeId, self: NodeId): RaftMessageDecodeResult {
+function decodeNotification(
+  { id, method, params }: JsonRpcRequest,
+  peer: NodeId,
+  self: NodeId,
+): RaftMessageDecodeResult {
   if (id !== undefined) return { ok: false, problem: 'peers send notifications, and no requests' };
   return decodeRaftMessage(method, params, peer, self);
 }
@@ -55,11 +61,17 @@ interface EncodedBatch {
   readonly text: string;
 }
 
-/** A leader fills one follower's window before the next. A window holds this many batches of large entries. */
+/**
+ * A leader fills one follower's window before the next. A window holds this many batches of large
+ * entries.
+ */
 const CACHED_BATCHES = LIMITS.inflightBytes / LIMITS.appendBytes;
 const recent: EncodedBatch[] = [];
 
-/** Encodes a leader's AppendEntries request. It usually sends the same entries to all followers, so their JSON text is cached. */
+/**
+ * Encodes a leader's AppendEntries request. It usually sends the same entries to all followers, so
+ * their JSON text is cached.
+ */
 function encodeAppendFrame(message: AppendRequest): string {
   const { method, params } = encodeRaftMessage({ ...message, entries: [] });
   const { entries: _, ...rest } = params;
@@ -81,9 +93,16 @@ function encodeEntries(entries: readonly LogEntry[], roomBytes: number): string 
   return text;
 }
 
-/** An entry above `appendBytes` travels alone. It becomes base64, which release 0.2.0 cannot read, only if nothing else fits. */
+/**
+ * An entry above `appendBytes` travels alone. It becomes base64, which release 0.2.0 cannot read,
+ * only if nothing else fits.
+ */
 function encodeToFit(entry: LogEntry, roomBytes: number): EncodedLogEntry {
   const { term, time, data } = entry;
-  const fits = data.length <= LIMITS.appendBytes || !exceedsJsonBytes(data, roomBytes - `[[${term},${time},""]]`.length);
-  return fits ? encodeLogEntry(entry) : [term, time, Buffer.from(data).toString('base64'), 'base64'];
+  const fits =
+    data.length <= LIMITS.appendBytes ||
+    !exceedsJsonBytes(data, roomBytes - `[[${term},${time},""]]`.length);
+  return fits
+    ? encodeLogEntry(entry)
+    : [term, time, Buffer.from(data).toString('base64'), 'base64'];
 }

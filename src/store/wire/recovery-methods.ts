@@ -1,4 +1,6 @@
-/** The RPC methods behind `recover --live` and `restore --live` (docs/decisions/0013-recovery.md). */
+/**
+ * The RPC methods behind `recover --live` and `restore --live` (docs/decisions/0013-recovery.md).
+ */
 import { z } from 'zod';
 import {
   nonNegativeIntSchema as count,
@@ -16,7 +18,9 @@ import { haltSchema, lifeSchema } from './status-schema.ts';
 export const clusterIdSchema = lazyValue(() => z.string().regex(/^[0-9a-f]{32}$/));
 const entryIdSchema = lazyValue(() => z.object({ index: logIndexSchema, term: raftTermSchema }));
 const nodeIdsSchema = lazyValue(() => z.array(nodeIdSchema).readonly());
-const memberSchema = lazyValue(() => z.object({ id: nodeIdSchema, url: z.url({ protocol: /^wss?$/ }) }));
+const memberSchema = lazyValue(() =>
+  z.object({ id: nodeIdSchema, url: z.url({ protocol: /^wss?$/ }) }),
+);
 
 export const successorSchema = lazyValue(() =>
   z.object({
@@ -24,7 +28,11 @@ export const successorSchema = lazyValue(() =>
     origin: count.describe('Its first index and revision. A later cluster has a higher origin.'),
     founder: memberSchema(),
     keys: count,
-    backupHash: z.string().max(64).optional().describe('The hash of the keys, if they came from a backup.'),
+    backupHash: z
+      .string()
+      .max(64)
+      .optional()
+      .describe('The hash of the keys, if they came from a backup.'),
   }),
 );
 
@@ -45,14 +53,22 @@ const stateSchema = lazyValue(() =>
     life: lifeSchema.optional(),
     disk: z.enum(['whole', 'damaged', 'diverged', 'empty']),
     halt: haltSchema().shape.cause.optional(),
-    isReplaced: z.boolean().optional().describe('Whether its data are from before a restore or a recovery.'),
+    isReplaced: z
+      .boolean()
+      .optional()
+      .describe('Whether its data are from before a restore or a recovery.'),
     leader: nodeIdSchema.nullable(),
     term: raftTermSchema,
     last: entryIdSchema(),
     lastTime: z.number().nullable().describe('Null if the last entry is compacted.'),
     commitIndex: logIndexSchema,
-    terms: z.array(entryIdSchema()).readonly().describe('The first entry of each recent term in the log.'),
-    lineage: lineageSchema().describe('For each recent term with committed entries: the term, two indexes and a checksum.'),
+    terms: z
+      .array(entryIdSchema())
+      .readonly()
+      .describe('The first entry of each recent term in the log.'),
+    lineage: lineageSchema().describe(
+      'For each recent term with committed entries: the term, two indexes and a checksum.',
+    ),
     keys: count,
     leases: count.optional(),
     revision: count,
@@ -66,7 +82,10 @@ const stateSchema = lazyValue(() =>
       removed: nodeIdsSchema(),
     }),
     members: z.array(memberSchema()).readonly(),
-    keptIn: z.string().optional().describe('The folder with the data from before the last recovery.'),
+    keptIn: z
+      .string()
+      .optional()
+      .describe('The folder with the data from before the last recovery.'),
   }),
 );
 
@@ -88,7 +107,8 @@ export const RECOVERY_METHOD_SPECS = {
     params: () => z.strictObject({ attempt: clusterIdSchema(), offset: count, bytes: z.base64() }),
     result: () => z.object({}),
     role: 'admin',
-    summary: 'Loads the next part of a backup into memory, where it stays until the connection closes.',
+    summary:
+      'Loads the next part of a backup into memory, where it stays until the connection closes.',
     errors: ERRORS,
   }),
   'recovery.leave': method({
@@ -106,8 +126,12 @@ export const RECOVERY_METHOD_SPECS = {
     params: () =>
       z.strictObject({
         attempt: clusterIdSchema(),
-        last: entryIdSchema().nullable().describe("The end of the node's log; null to use the uploaded backup."),
-        highest: entryIdSchema().describe('The highest index or revision, and the highest term, of all members.'),
+        last: entryIdSchema()
+          .nullable()
+          .describe("The end of the node's log; null to use the uploaded backup."),
+        highest: entryIdSchema().describe(
+          'The highest index or revision, and the highest term, of all members.',
+        ),
         now: count,
         members: z.array(memberSchema()).min(1).max(LIMITS.maxNodes),
         learners: nodeIdsSchema().describe('The members that are not promoted.'),
@@ -115,12 +139,16 @@ export const RECOVERY_METHOD_SPECS = {
       }),
     result: () => z.object({}),
     role: 'admin',
-    summary: 'Begins a new cluster on this node. The caller must have made sure that the old one cannot continue.',
+    summary:
+      'Begins a new cluster on this node. The caller must have made sure that the old one cannot continue.',
     errors: ERRORS,
   }),
 } as const;
 
 export type RecoveryMethod = keyof typeof RECOVERY_METHOD_SPECS;
 
-export const clusterIdOf = ({ configuredId, successor }: Pick<RecoveryState, 'configuredId' | 'successor'>): string =>
+export const clusterIdOf = ({
+  configuredId,
+  successor,
+}: Pick<RecoveryState, 'configuredId' | 'successor'>): string =>
   successor?.clusterId ?? configuredId;

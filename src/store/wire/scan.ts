@@ -1,11 +1,14 @@
 /**
- * Limits the nesting and token count of a received JSON text before JSON.parse. Parsing 1 MB of `{}` takes 70 ms, and 2 MB of `[`
- * takes 270 ms. A value nested thousands of levels deep cannot be serialized again.
+ * Limits the nesting and token count of a received JSON text before JSON.parse. Parsing 1 MB of
+ * `{}` takes 70 ms, and 2 MB of `[` takes 270 ms. A value nested thousands of levels deep cannot be
+ * serialized again.
  */
 
 export interface JsonComplexityLimits {
   readonly depth: number;
-  /** Maximum number of tokens in a received JSON text: brackets, braces, commas, colons and strings. */
+  /**
+   * Maximum number of tokens in a received JSON text: brackets, braces, commas, colons and strings.
+   */
   readonly tokens: number;
 }
 
@@ -18,7 +21,10 @@ const CLOSE_BRACKET = 0x5d;
 const OPEN_BRACE = 0x7b;
 const CLOSE_BRACE = 0x7d;
 
-/** Checks nesting and token count, and returns what is wrong, or null. A text that passes may still be invalid JSON. */
+/**
+ * Checks nesting and token count, and returns what is wrong, or null. A text that passes may still
+ * be invalid JSON.
+ */
 export function findJsonComplexityProblem(
   text: string,
   bounds: JsonComplexityLimits,
@@ -47,12 +53,15 @@ export function findJsonComplexityProblem(
   return depth === 0 ? null : 'unbalanced';
 }
 
-/** Uses `indexOf`, since strings are most of a frame and a loop over their characters would be slow. */
+/**
+ * Uses `indexOf`, since strings are most of a frame and a loop over their characters would be slow.
+ */
 function closingQuote(text: string, from: number): number {
   let at = text.indexOf('"', from);
   while (at > 0 && text.charCodeAt(at - 1) === BACKSLASH) {
     let backslashes = 1;
-    while (at - 1 - backslashes >= from && text.charCodeAt(at - 1 - backslashes) === BACKSLASH) backslashes += 1;
+    while (at - 1 - backslashes >= from && text.charCodeAt(at - 1 - backslashes) === BACKSLASH)
+      backslashes += 1;
     if (backslashes % 2 === 0) return at;
     at = text.indexOf('"', at + 1);
   }

@@ -1,17 +1,27 @@
-/** Numbers the writes of a client's session. It has no clock and no promises, so the simulator runs it too. */
+/**
+ * Numbers the writes of a client's session. It has no clock and no promises, so the simulator runs
+ * it too.
+ */
 import { LIMITS } from '../../base/limits.ts';
 import type { SessionRequestId } from '../kv/commands.ts';
 
 /**
- * Maximum span of the sequence numbers of a client's unfinished writes. It is half of the responses that the store keeps per
- * session, so a late duplicate of any unfinished write still finds its response.
+ * Maximum span of the sequence numbers of a client's unfinished writes. It is half of the responses
+ * that the store keeps per session, so a late duplicate of any unfinished write still finds its
+ * response.
  */
 export const WINDOW = LIMITS.sessionReplies / 2;
 
-/** Session and sequence number of a write, constant over all retries, by which the store applies it at most once. */
+/**
+ * Session and sequence number of a write, constant over all retries, by which the store applies it
+ * at most once.
+ */
 export interface WriteTicket {
   readonly request: SessionRequestId;
-  /** Called when the write has ended, whatever its outcome, and will not be sent again. The store may then forget its response. */
+  /**
+   * Called when the write has ended, whatever its outcome, and will not be sent again. The store
+   * may then forget its response.
+   */
   settle(): void;
 }
 
@@ -38,7 +48,9 @@ export class SessionNumbers {
 
   /** How many more writes may begin before the oldest unfinished one ends. */
   get room(): number {
-    return this.#session === null ? 0 : this.#window - (this.#session.last - this.#session.acknowledged);
+    return this.#session === null
+      ? 0
+      : this.#window - (this.#session.last - this.#session.acknowledged);
   }
 
   /** The first write gets the number after `last`. */
@@ -63,7 +75,8 @@ export class SessionNumbers {
       // Fast path: the oldest unfinished write nearly always ends first.
       if (sequence === session.acknowledged + 1) session.acknowledged = sequence;
       else settled.add(sequence);
-      while (settled.size > 0 && settled.delete(session.acknowledged + 1)) session.acknowledged += 1;
+      while (settled.size > 0 && settled.delete(session.acknowledged + 1))
+        session.acknowledged += 1;
       onSettled?.();
     };
     return { request: { session: id, sequence, acknowledged }, settle };

@@ -1,6 +1,7 @@
 /**
- * The schemas of the status that a node reports. They are also the source of its types and their comments: after a change, run
- * `npm run generate:status-types`. Any optional field may be absent from older nodes and recordings.
+ * The schemas of the status that a node reports. They are also the source of its types and their
+ * comments: after a change, run `npm run generate:status-types`. Any optional field may be absent
+ * from older nodes and recordings.
  */
 import { z } from 'zod';
 import {
@@ -49,7 +50,10 @@ export const lifeSchema = z.string().regex(/^[0-9a-f]{16}$/);
 export const haltSchema = lazyValue(() =>
   z.object({
     cause: z.enum(HALT_CAUSES),
-    recovery: z.enum(RECOVERY_HALTS).optional().describe('Set if a restore or a recovery has caused the `log-conflict`.'),
+    recovery: z
+      .enum(RECOVERY_HALTS)
+      .optional()
+      .describe('Set if a restore or a recovery has caused the `log-conflict`.'),
     file: shortTextSchema.optional(),
     peer: nodeIdSchema.optional(),
     address: shortTextSchema.optional(),
@@ -62,7 +66,9 @@ export const addressAnswerSchema = lazyValue(() =>
     kind: z
       .enum(['node', 'other-program', 'closed', 'mute', 'nothing'])
       .describe('`mute`: it accepts connections and says nothing. `nothing`: it accepts none.'),
-    text: shortTextSchema.describe('A clause that can follow `At HOST:PORT,`. It contains text from the other end.'),
+    text: shortTextSchema.describe(
+      'A clause that can follow `At HOST:PORT,`. It contains text from the other end.',
+    ),
     certificate: z
       .object({
         names: z.array(shortTextSchema).describe('Its DNS names.'),
@@ -77,38 +83,54 @@ const refusedCopy = lazyValue(() =>
   z.object({
     kind: z
       .enum(['second', 'older'])
-      .describe('`second`: another process of the member is connected. `older`: its disk was seen in a newer state.'),
+      .describe(
+        '`second`: another process of the member is connected. `older`: its disk was seen in a newer state.',
+      ),
     copy: processAddress(),
     member: processAddress(),
   }),
 );
 
-const loggedError = lazyValue(() => z.object({ agoMs: nonNegativeIntSchema, text: shortTextSchema }));
+const loggedError = lazyValue(() =>
+  z.object({ agoMs: nonNegativeIntSchema, text: shortTextSchema }),
+);
 
 const startProblem = lazyValue(() =>
   z.object({
     topic: z.enum(['configuration', 'certificate', 'address', 'data', 'room']),
     level: z
       .enum(['fatal', 'error', 'warning', 'note'])
-      .describe('`fatal`: the node cannot start. `error`: it may start, but cannot do its work. `note`: it may be intended.'),
+      .describe(
+        '`fatal`: the node cannot start. `error`: it may start, but cannot do its work. `note`: it may be intended.',
+      ),
     text: shortTextSchema,
     remedy: shortTextSchema.optional(),
   }),
 );
 
 const resolvedName = lazyValue(() =>
-  z.object({ host: shortTextSchema, ips: z.array(shortTextSchema), error: shortTextSchema.optional() }),
+  z.object({
+    host: shortTextSchema,
+    ips: z.array(shortTextSchema),
+    error: shortTextSchema.optional(),
+  }),
 );
 
 export const nodeCheckSchema = lazyValue(() =>
   z.object({
     problems: z.array(startProblem()),
-    names: z.array(resolvedName()).describe("The members' host names, as the node's machine resolves them."),
-    errors: z.array(loggedError()).describe('The last warnings, errors and refused handshakes of its log, oldest first.'),
+    names: z
+      .array(resolvedName())
+      .describe("The members' host names, as the node's machine resolves them."),
+    errors: z
+      .array(loggedError())
+      .describe('The last warnings, errors and refused handshakes of its log, oldest first.'),
     oldMachines: z
       .array(z.object({ id: nodeIdSchema, url: shortTextSchema }))
       .optional()
-      .describe('The halted nodes of another cluster whose handshakes it has refused in the last ten seconds.'),
+      .describe(
+        'The halted nodes of another cluster whose handshakes it has refused in the last ten seconds.',
+      ),
   }),
 );
 
@@ -119,38 +141,61 @@ const linkStatus = lazyValue(() =>
     rttMs: finiteNumberSchema.nullable(),
     queuedBytes: nonNegativeIntSchema,
     url: shortTextSchema.optional().describe('The URL of the open connection.'),
-    movesTo: shortTextSchema.optional().describe("The peer's address in the log, if the open connection goes to another one."),
-    isOutOfFiles: z.boolean().optional().describe('Only while the peer reports that it has no file descriptor left.'),
+    movesTo: shortTextSchema
+      .optional()
+      .describe("The peer's address in the log, if the open connection goes to another one."),
+    isOutOfFiles: z
+      .boolean()
+      .optional()
+      .describe('Only while the peer reports that it has no file descriptor left.'),
     refusal: shortTextSchema.optional().describe('Why the peer refuses the connection.'),
     refusalKind: shortTextSchema
       .optional()
-      .describe('Such as `other-cluster` or `certificate`. Absent if either node runs release 0.6.0 or older.'),
-    silentMs: nonNegativeIntSchema.optional().describe('Time since the peer was last heard. Idle peers ping each second.'),
-    failure: shortTextSchema.optional().describe('Why the last connection to the peer failed or ended.'),
+      .describe(
+        'Such as `other-cluster` or `certificate`. Absent if either node runs release 0.6.0 or older.',
+      ),
+    silentMs: nonNegativeIntSchema
+      .optional()
+      .describe('Time since the peer was last heard. Idle peers ping each second.'),
+    failure: shortTextSchema
+      .optional()
+      .describe('Why the last connection to the peer failed or ended.'),
     failureKind: z
       .enum(['halted', 'refused', 'other'])
       .optional()
-      .describe('`halted`: the process that answers has halted. `refused`: it has rejected the handshake for another reason.'),
+      .describe(
+        '`halted`: the process that answers has halted. `refused`: it has rejected the handshake for another reason.',
+      ),
     refusedCopy: refusedCopy()
       .optional()
-      .describe("A second or older copy of the peer that was refused in the last seconds, and where the member's disk is."),
+      .describe(
+        "A second or older copy of the peer that was refused in the last seconds, and where the member's disk is.",
+      ),
     isFull: z.boolean().optional().describe('Only while the peer reports that its disk is full.'),
     pings: z
       .object({ count: nonNegativeIntSchema, late: nonNegativeIntSchema })
       .optional()
-      .describe('The pings of the last half minute, and how many took much longer than the fastest.'),
+      .describe(
+        'The pings of the last half minute, and how many took much longer than the fastest.',
+      ),
     shortRuns: nonNegativeIntSchema
       .optional()
       .describe('How many processes of the peer in a row have ended within 30 s of connecting.'),
-    incomingIp: shortTextSchema.optional().describe("Where the peer's own connection to this node comes from, while it is open."),
+    incomingIp: shortTextSchema
+      .optional()
+      .describe("Where the peer's own connection to this node comes from, while it is open."),
     breaks: z
       .object({ count: nonNegativeIntSchema, last: loggedError() })
       .optional()
-      .describe("How often the connection to the peer's latest process broke in the last ten minutes, and why it last did."),
+      .describe(
+        "How often the connection to the peer's latest process broke in the last ten minutes, and why it last did.",
+      ),
     failedStart: loggedError()
       .optional()
       .describe('Why the peer could not start, if it has reported that since it last connected.'),
-    answer: addressAnswerSchema().optional().describe("What answers at the peer's address, while connections to it fail."),
+    answer: addressAnswerSchema()
+      .optional()
+      .describe("What answers at the peer's address, while connections to it fail."),
   }),
 );
 
@@ -163,7 +208,9 @@ const syncTimes = lazyValue(() =>
     recentMaxMs: finiteNumberSchema
       .nullable()
       .optional()
-      .describe('The longest sync that ended in the last two seconds; null if none did. Absent up to release 0.9.0.'),
+      .describe(
+        'The longest sync that ended in the last two seconds; null if none did. Absent up to release 0.9.0.',
+      ),
   }),
 );
 
@@ -171,8 +218,12 @@ const storageLimitWarning = lazyValue(() =>
   z.object({
     refusesWrites: z.boolean().describe('Deletes are still accepted.'),
     kind: z.enum(['quota', 'memory']).optional(),
-    detail: shortTextSchema.describe('Names the limit and how much of it is used, without a full stop.'),
-    historyBytes: nonNegativeIntSchema.optional().describe('An estimate of the memory of the history, if memory is short.'),
+    detail: shortTextSchema.describe(
+      'Names the limit and how much of it is used, without a full stop.',
+    ),
+    historyBytes: nonNegativeIntSchema
+      .optional()
+      .describe('An estimate of the memory of the history, if memory is short.'),
     logBytes: nonNegativeIntSchema.optional().describe('The same for the log.'),
   }),
 );
@@ -181,26 +232,43 @@ const roomFields = () => ({
   fullDisk: z
     .object({ dir: shortTextSchema })
     .optional()
-    .describe('Only while the disk has no room for new writes: the directory of the node on that disk.'),
+    .describe(
+      'Only while the disk has no room for new writes: the directory of the node on that disk.',
+    ),
   dataBytes: nonNegativeIntSchema.optional().describe('The approximate memory of keys and values.'),
   quotaBytes: nonNegativeIntSchema
     .optional()
     .describe('The limit of `dataBytes`, beyond which writes that enlarge the store are refused.'),
-  shortage: storageLimitWarning().optional().describe('Only while the data are near a quota or a limit of memory, or beyond it.'),
+  shortage: storageLimitWarning()
+    .optional()
+    .describe('Only while the data are near a quota or a limit of memory, or beyond it.'),
 });
 
 const problemFields = () => ({
-  awaitedPeers: nodeIds.optional().describe('The members whose answers a node with an empty disk waits for.'),
-  isOutOfFiles: z.boolean().optional().describe('Only while the process has no file descriptor left.'),
-  life: lifeSchema.optional().describe('Changes when the whole cluster starts again from empty disks. Absent until it is known.'),
+  awaitedPeers: nodeIds
+    .optional()
+    .describe('The members whose answers a node with an empty disk waits for.'),
+  isOutOfFiles: z
+    .boolean()
+    .optional()
+    .describe('Only while the process has no file descriptor left.'),
+  life: lifeSchema
+    .optional()
+    .describe(
+      'Changes when the whole cluster starts again from empty disks. Absent until it is known.',
+    ),
   halted: haltSchema()
     .extend({ detail: shortTextSchema })
     .optional()
-    .describe('Only while the node has stopped serving, acknowledging and voting because of its disk. `detail` has the remedy.'),
+    .describe(
+      'Only while the node has stopped serving, acknowledging and voting because of its disk. `detail` has the remedy.',
+    ),
   outdatedDisk: z
     .object({ keptIn: shortTextSchema })
     .optional()
-    .describe('Only if this process found its disk outdated and started again with an empty one: the folder of the old data.'),
+    .describe(
+      'Only if this process found its disk outdated and started again with an empty one: the folder of the old data.',
+    ),
   diskWaitMs: nonNegativeIntSchema
     .optional()
     .describe('How long a write to the log has waited for the disk. Present only from 1,000 ms.'),
@@ -210,11 +278,15 @@ const problemFields = () => ({
   isStuck: z
     .boolean()
     .optional()
-    .describe("Only while the node has been behind its leader's commit index for 5 s without advancing."),
+    .describe(
+      "Only while the node has been behind its leader's commit index for 5 s without advancing.",
+    ),
   isCatchingUp: z
     .boolean()
     .optional()
-    .describe('Only while a follower that is not stuck has not caught up since its start, or lacks what was committed 5 s ago.'),
+    .describe(
+      'Only while a follower that is not stuck has not caught up since its start, or lacks what was committed 5 s ago.',
+    ),
   snapshotFailure: z
     .object({ error: shortTextSchema, count: nonNegativeIntSchema })
     .optional()
@@ -222,9 +294,13 @@ const problemFields = () => ({
   isSnapshotOverdue: z
     .boolean()
     .optional()
-    .describe('Only if the log has grown by four times the usual amount, and no snapshot has been begun.'),
+    .describe(
+      'Only if the log has grown by four times the usual amount, and no snapshot has been begun.',
+    ),
   ...healthFields(),
-  reloadFailure: shortTextSchema.optional().describe('Why the last reload of the tokens and certificates failed.'),
+  reloadFailure: shortTextSchema
+    .optional()
+    .describe('Why the last reload of the tokens and certificates failed.'),
 });
 
 export const endedRunSchema = lazyValue(() =>
@@ -232,32 +308,45 @@ export const endedRunSchema = lazyValue(() =>
     startedAt: finiteNumberSchema,
     end: z
       .enum(['stopped', 'failed', 'killed'])
-      .describe('`failed`: a fatal error. `killed`: it left no word, as after SIGKILL or a power failure.'),
+      .describe(
+        '`failed`: a fatal error. `killed`: it left no word, as after SIGKILL or a power failure.',
+      ),
     isOutOfMemory: z
       .boolean()
       .optional()
-      .describe("The kernel killed a process of the node's cgroup for lack of memory before the next start."),
+      .describe(
+        "The kernel killed a process of the node's cgroup for lack of memory before the next start.",
+      ),
   }),
 );
 
-export const fatalErrorSchema = lazyValue(() => z.object({ time: finiteNumberSchema, error: shortTextSchema }));
+export const fatalErrorSchema = lazyValue(() =>
+  z.object({ time: finiteNumberSchema, error: shortTextSchema }),
+);
 
 const restartReport = lazyValue(() =>
   z.object({
     count: nonNegativeIntSchema,
     runs: z.array(endedRunSchema()).max(64).describe('The latest former processes, oldest first.'),
-    startedAt: finiteNumberSchema.describe('When the present process began to serve, in milliseconds since 1970.'),
+    startedAt: finiteNumberSchema.describe(
+      'When the present process began to serve, in milliseconds since 1970.',
+    ),
     lastFatal: fatalErrorSchema().optional(),
   }),
 );
 
-/** Sizes are not limited to safe integers, since some file systems report the largest number that they can. */
+/**
+ * Sizes are not limited to safe integers, since some file systems report the largest number that
+ * they can.
+ */
 const diskSpace = lazyValue(() =>
   z.object({
     dir: shortTextSchema,
     freeBytes: finiteNumberSchema,
     totalBytes: finiteNumberSchema,
-    freeInodes: finiteNumberSchema.optional().describe('Absent if the file system has no fixed number of inodes.'),
+    freeInodes: finiteNumberSchema
+      .optional()
+      .describe('Absent if the file system has no fixed number of inodes.'),
     totalInodes: finiteNumberSchema.optional(),
   }),
 );
@@ -266,7 +355,9 @@ const damagedFile = lazyValue(() => z.object({ file: shortTextSchema, detail: sh
 
 const fileCheckReport = lazyValue(() =>
   z.object({
-    checkedAt: finiteNumberSchema.optional().describe('When the last pass over the files ended. Absent during the first.'),
+    checkedAt: finiteNumberSchema
+      .optional()
+      .describe('When the last pass over the files ended. Absent during the first.'),
     damaged: z.array(damagedFile()),
   }),
 );
@@ -283,7 +374,9 @@ const tcpCounters = lazyValue(() =>
   z.object({
     sent: nonNegativeIntSchema,
     resent: nonNegativeIntSchema,
-    outOfOrder: nonNegativeIntSchema.describe('A link that is cut causes retransmissions too, but none of these.'),
+    outOfOrder: nonNegativeIntSchema.describe(
+      'A link that is cut causes retransmissions too, but none of these.',
+    ),
   }),
 );
 
@@ -291,24 +384,38 @@ const tcpCounters = lazyValue(() =>
 const healthFields = () => ({
   restarts: restartReport()
     .optional()
-    .describe('The number of former processes with this data folder, how the latest have ended, and the last fatal error.'),
+    .describe(
+      'The number of former processes with this data folder, how the latest have ended, and the last fatal error.',
+    ),
   space: diskSpace()
     .optional()
-    .describe('The file system of the data folder. Totals leave out what is reserved for the superuser, as `df` does.'),
-  fileCheck: fileCheckReport().optional().describe("The result of the background check of the node's files."),
+    .describe(
+      'The file system of the data folder. Totals leave out what is reserved for the superuser, as `df` does.',
+    ),
+  fileCheck: fileCheckReport()
+    .optional()
+    .describe("The result of the background check of the node's files."),
   groupMemory: groupMemory()
     .optional()
-    .describe('The cgroup with the lowest memory limit, if there is one, and the memory of all its processes.'),
+    .describe(
+      'The cgroup with the lowest memory limit, if there is one, and the memory of all its processes.',
+    ),
   tcp: tcpCounters()
     .optional()
-    .describe('The TCP segments that the machine has sent, repeated, and received after a gap in the last ten seconds.'),
+    .describe(
+      'The TCP segments that the machine has sent, repeated, and received after a gap in the last ten seconds.',
+    ),
   scheduling: z
     .object({ runningShare: finiteNumberSchema, waitingShare: finiteNumberSchema })
     .optional()
-    .describe('The shares of the last half minute in which the main thread ran, and waited for a processor. Only on Linux.'),
+    .describe(
+      'The shares of the last half minute in which the main thread ran, and waited for a processor. Only on Linux.',
+    ),
   stalledShare: finiteNumberSchema
     .optional()
-    .describe('The share of the last half minute in which the process would have made a ping late.'),
+    .describe(
+      'The share of the last half minute in which the process would have made a ping late.',
+    ),
 });
 
 const clocks = {
@@ -325,7 +432,9 @@ const etcdApiStatus = lazyValue(() =>
     connections: nonNegativeIntSchema,
     watches: nonNegativeIntSchema,
     calls: z.record(shortTextSchema, nonNegativeIntSchema).describe('Since the start, by method.'),
-    refusedClient: shortTextSchema.optional().describe('The address of a client whose calls HTTP/2 has refused lately.'),
+    refusedClient: shortTextSchema
+      .optional()
+      .describe('The address of a client whose calls HTTP/2 has refused lately.'),
   }),
 );
 
@@ -356,17 +465,28 @@ const limitUsage = lazyValue(() =>
 const configFields = () => ({
   connections: limitUsage()
     .optional()
-    .describe('The connections of clients and admins on both ports, their limit, and the number refused.'),
+    .describe(
+      'The connections of clients and admins on both ports, their limit, and the number refused.',
+    ),
   watches: limitUsage().optional().describe('The same for watches.'),
   overloads: z
-    .record(shortTextSchema, z.object({ refused: nonNegativeIntSchema, refusedLately: nonNegativeIntSchema }))
+    .record(
+      shortTextSchema,
+      z.object({ refused: nonNegativeIntSchema, refusedLately: nonNegativeIntSchema }),
+    )
     .optional()
-    .describe('The refusals with OVERLOADED by cause, since the start and within the last minute. Absent if there were none.'),
+    .describe(
+      'The refusals with OVERLOADED by cause, since the start and within the last minute. Absent if there were none.',
+    ),
   etcdApi: etcdApiStatus().optional().describe("Absent unless the node serves etcd's API."),
-  settings: clusterSettingsSchema().optional().describe('The settings in node.json that all members should share.'),
+  settings: clusterSettingsSchema()
+    .optional()
+    .describe('The settings in node.json that all members should share.'),
 });
 
-export const configurationSchema = lazyValue(() => z.object({ voters: nodeIds, outgoing: nodeIds, learners: nodeIds }));
+export const configurationSchema = lazyValue(() =>
+  z.object({ voters: nodeIds, outgoing: nodeIds, learners: nodeIds }),
+);
 
 const raftFields = () => ({
   role: roleField,
@@ -378,8 +498,12 @@ const raftFields = () => ({
   lastTerm: raftTermSchema,
   commitIndex: logIndexSchema,
   durableIndex: logIndexSchema,
-  repairing: z.boolean().describe('Its disk lost entries: it has no vote until a leader has restored them.'),
-  waitsFor: shortTextSchema.optional().describe('A sentence that says why the node does not participate yet.'),
+  repairing: z
+    .boolean()
+    .describe('Its disk lost entries: it has no vote until a leader has restored them.'),
+  waitsFor: shortTextSchema
+    .optional()
+    .describe('A sentence that says why the node does not participate yet.'),
   appliedIndex: logIndexSchema,
   snapshotIndex: logIndexSchema,
   compactedIndex: logIndexSchema,
@@ -388,7 +512,10 @@ const raftFields = () => ({
     .nullable()
     .describe('How long the election timer has run, and when it expires. Null for a leader.'),
   votes: z.object({ granted: nodeIds, refused: nodeIds }).nullable(),
-  peers: z.array(peerProgress()).max(64).describe('The progress of every other member if this node leads, and otherwise empty.'),
+  peers: z
+    .array(peerProgress())
+    .max(64)
+    .describe('The progress of every other member if this node leads, and otherwise empty.'),
   transferTo: nodeIdSchema.nullable(),
 });
 
@@ -397,7 +524,9 @@ export const memberStatusSchema = lazyValue(() =>
     .object({
       id: nodeIdSchema,
       cluster: shortTextSchema,
-      version: shortTextSchema.optional().describe("Release of the node's program. Absent for release 0.1.0."),
+      version: shortTextSchema
+        .optional()
+        .describe("Release of the node's program. Absent for release 0.1.0."),
       ...raftFields(),
       revision: revisionSchema,
       keys: nonNegativeIntSchema,
@@ -409,7 +538,9 @@ export const memberStatusSchema = lazyValue(() =>
       checkpoints: z
         .array(z.object({ index: logIndexSchema, hash: nonNegativeIntSchema }))
         .max(16)
-        .describe('Hashes of the state at multiples of 256 and at `appliedIndex`: equal on all members at an equal index.'),
+        .describe(
+          'Hashes of the state at multiples of 256 and at `appliedIndex`: equal on all members at an equal index.',
+        ),
       divergence: z
         .object({ index: logIndexSchema, from: nodeIds, stopped: z.boolean() })
         .optional()
@@ -417,7 +548,11 @@ export const memberStatusSchema = lazyValue(() =>
           'Its state after `index` differs from that of `from`. `stopped`: they are a majority, and this node does not serve.',
         ),
       links: z.array(linkStatus()).max(64),
-      queues: z.object({ proposals: nonNegativeIntSchema, reads: nonNegativeIntSchema, unsynced: nonNegativeIntSchema }),
+      queues: z.object({
+        proposals: nonNegativeIntSchema,
+        reads: nonNegativeIntSchema,
+        unsynced: nonNegativeIntSchema,
+      }),
       loopDelay: z.object({
         p99Ms: finiteNumberSchema,
         maxMs: finiteNumberSchema,
@@ -451,11 +586,20 @@ const loggedCommand = lazyValue(() =>
     key: shortTextSchema.optional(),
     value: shortTextSchema.optional(),
     valueBytes: nonNegativeIntSchema.optional().describe('Replaces `value` if that is not text.'),
-    expect: shortTextSchema.optional().describe('The start of the value that a `cas` expects. Absent if it expects no key.'),
+    expect: shortTextSchema
+      .optional()
+      .describe('The start of the value that a `cas` expects. Absent if it expects no key.'),
     hasLease: z.boolean().optional(),
-    firstWrite: shortTextSchema.optional().describe('The first write of a transaction, in the form of `text`.'),
-    writeCount: nonNegativeIntSchema.optional().describe('The number of writes in the branch that has `firstWrite`.'),
-    isCut: z.boolean().optional().describe('Only if `text` is incomplete. The key and the value may then be too.'),
+    firstWrite: shortTextSchema
+      .optional()
+      .describe('The first write of a transaction, in the form of `text`.'),
+    writeCount: nonNegativeIntSchema
+      .optional()
+      .describe('The number of writes in the branch that has `firstWrite`.'),
+    isCut: z
+      .boolean()
+      .optional()
+      .describe('Only if `text` is incomplete. The key and the value may then be too.'),
   }),
 );
 
@@ -466,15 +610,21 @@ export const raftLogRowSchema = lazyValue(() =>
     term: raftTermSchema,
     kind: z.enum(['noop', 'command', 'config']),
     time: wallClockTimeSchema,
-    text: shortTextSchema.describe('A short form of the command. It may be cut, and is not escaped for a terminal.'),
+    text: shortTextSchema.describe(
+      'A short form of the command. It may be cut, and is not escaped for a terminal.',
+    ),
     members: z
       .object({ voters: nodeIds, outgoing: nodeIds, learners: nodeIds })
       .optional()
-      .describe('The members that an entry of kind config defines; outgoing: the old voters of a joint configuration.'),
+      .describe(
+        'The members that an entry of kind config defines; outgoing: the old voters of a joint configuration.',
+      ),
     commands: z
       .array(loggedCommand())
       .optional()
-      .describe('The commands that `text` names, as fields. Of a large batch, these are only the first.'),
+      .describe(
+        'The commands that `text` names, as fields. Of a large batch, these are only the first.',
+      ),
     sequences: z
       .array(nonNegativeIntSchema)
       .optional()
@@ -482,11 +632,18 @@ export const raftLogRowSchema = lazyValue(() =>
     request: z
       .object({ session: nonNegativeIntSchema, sequence: nonNegativeIntSchema })
       .nullable()
-      .describe('Identifies a write within its session; a retry has the same value. Null without a session.'),
+      .describe(
+        'Identifies a write within its session; a retry has the same value. Null without a session.',
+      ),
   }),
 );
 
-const ballot = { term: raftTermSchema, preVote: z.boolean(), granted: z.boolean(), refusal: refusalField.nullable() };
+const ballot = {
+  term: raftTermSchema,
+  preVote: z.boolean(),
+  granted: z.boolean(),
+  refusal: refusalField.nullable(),
+};
 
 export const raftEventSchema = lazyValue(() =>
   z.discriminatedUnion('type', [
@@ -497,18 +654,36 @@ export const raftEventSchema = lazyValue(() =>
       leader: nodeIdSchema.nullable(),
       reason: shortTextSchema,
     }),
-    z.object({ type: z.literal('election'), term: raftTermSchema, preVote: z.boolean(), reason: shortTextSchema }),
+    z.object({
+      type: z.literal('election'),
+      term: raftTermSchema,
+      preVote: z.boolean(),
+      reason: shortTextSchema,
+    }),
     z.object({ type: z.literal('vote-cast'), to: nodeIdSchema, ...ballot }),
     z.object({ type: z.literal('vote-received'), from: nodeIdSchema, ...ballot }),
-    z.object({ type: z.literal('truncated'), from: logIndexSchema, to: logIndexSchema, leader: nodeIdSchema }),
-    z.object({ type: z.literal('repair'), since: raftTermSchema, state: z.enum(['begun', 'done']) }),
+    z.object({
+      type: z.literal('truncated'),
+      from: logIndexSchema,
+      to: logIndexSchema,
+      leader: nodeIdSchema,
+    }),
+    z.object({
+      type: z.literal('repair'),
+      since: raftTermSchema,
+      state: z.enum(['begun', 'done']),
+    }),
     z.object({
       type: z.literal('snapshot'),
       index: logIndexSchema,
       state: z.enum(['taken', 'installed', 'sending']),
       peer: nodeIdSchema.nullable(),
     }),
-    z.object({ type: z.literal('transfer'), to: nodeIdSchema, state: z.enum(['started', 'sent', 'aborted']) }),
+    z.object({
+      type: z.literal('transfer'),
+      to: nodeIdSchema,
+      state: z.enum(['started', 'sent', 'aborted']),
+    }),
   ]),
 );
 
@@ -521,7 +696,12 @@ const numbered = {
 export const nodeEventSchema = lazyValue(() =>
   z.discriminatedUnion('topic', [
     z.object({ topic: z.literal('raft'), ...numbered, event: raftEventSchema() }),
-    z.object({ topic: z.literal('status'), node: nodeIdSchema, time: wallClockTimeSchema, status: memberStatusSchema() }),
+    z.object({
+      topic: z.literal('status'),
+      node: nodeIdSchema,
+      time: wallClockTimeSchema,
+      status: memberStatusSchema(),
+    }),
     z.object({ topic: z.literal('fault'), ...numbered, text: shortTextSchema }),
   ]),
 );

@@ -52,19 +52,28 @@ export const traceRecordSchema = lazyValue(() => {
   ]);
 });
 
-export const traceRecordsSchema = lazyValue(() => z.array<z.ZodType<TraceRecord>>(traceRecordSchema()).max(LIMITS.traceRecords));
+export const traceRecordsSchema = lazyValue(() =>
+  z.array<z.ZodType<TraceRecord>>(traceRecordSchema()).max(LIMITS.traceRecords),
+);
 
 export const TRACE_METHOD_SPECS = {
   'trace.subscribe': method({
     params: () =>
       z.strictObject({
-        detail: z.enum(['elections', 'all']).describe('`all` adds the other messages, sampled under load.'),
+        detail: z
+          .enum(['elections', 'all'])
+          .describe('`all` adds the other messages, sampled under load.'),
         after: finiteNumberSchema.optional().describe('Leaves out kept records up to this time.'),
       }),
     result: () =>
-      z.object({ records: traceRecordsSchema().describe('The newest elections, in the first answer on a connection.') }),
+      z.object({
+        records: traceRecordsSchema().describe(
+          'The newest elections, in the first answer on a connection.',
+        ),
+      }),
     role: 'admin',
-    summary: 'Sends `trace.records` notifications on this connection from now on; replaces an earlier subscription.',
+    summary:
+      'Sends `trace.records` notifications on this connection from now on; replaces an earlier subscription.',
     errors: [],
   }),
   'trace.records': method({
@@ -72,11 +81,15 @@ export const TRACE_METHOD_SPECS = {
       z.object({
         node: nodeIdSchema,
         records: traceRecordsSchema(),
-        omitted: nonNegativeIntSchema.describe('Sent messages that were left out since the last notification.'),
+        omitted: nonNegativeIntSchema.describe(
+          'Sent messages that were left out since the last notification.',
+        ),
         isComplete: z
           .boolean()
           .optional()
-          .describe('False if any subscribed record was left out since then. Absent up to release 0.10.0.'),
+          .describe(
+            'False if any subscribed record was left out since then. Absent up to release 0.10.0.',
+          ),
       }),
     result: null,
     role: 'server',

@@ -1,6 +1,11 @@
 /** Schemas of the RPC methods for transactions and compaction. */
 import { z } from 'zod';
-import { kvKeySchema, nonNegativeIntSchema, positiveIntSchema, revisionSchema } from '../../base/field-schemas.ts';
+import {
+  kvKeySchema,
+  nonNegativeIntSchema,
+  positiveIntSchema,
+  revisionSchema,
+} from '../../base/field-schemas.ts';
 import { LIMITS } from '../../base/limits.ts';
 import { lazyValue } from '../../base/once.ts';
 import {
@@ -23,7 +28,9 @@ const comparedKey = {
 };
 const comparisonSchema = lazyValue(() =>
   z.discriminatedUnion('target', [
-    z.strictObject({ ...comparedKey, target: z.literal('value'), ...kvValueParamSchemas }).check(requireExactlyOneValueField),
+    z
+      .strictObject({ ...comparedKey, target: z.literal('value'), ...kvValueParamSchemas })
+      .check(requireExactlyOneValueField),
     z.strictObject({
       ...comparedKey,
       target: z.enum(['version', 'create-revision', 'mod-revision', 'lease']),
@@ -44,12 +51,17 @@ const putOperation = lazyValue(() =>
 );
 const deleteOperation = lazyValue(() =>
   z
-    .strictObject({ type: z.literal('delete'), key: kvKeySchema.optional(), ...keyRangeParamSchemas })
+    .strictObject({
+      type: z.literal('delete'),
+      key: kvKeySchema.optional(),
+      ...keyRangeParamSchemas,
+    })
     .check(rejectKeyCombinedWithRange)
     .check((context) => {
       const { type: _, ...selection } = context.value;
       if (Object.values(selection).some((bound) => bound !== undefined)) return;
-      const message = 'selects no keys: give `key`, `prefix`, `start` or `end` (an empty `prefix` means all keys)';
+      const message =
+        'selects no keys: give `key`, `prefix`, `start` or `end` (an empty `prefix` means all keys)';
       context.issues.push({ code: 'custom', input: context.value, message });
     }),
 );
@@ -69,7 +81,10 @@ const rangeOperation = lazyValue(() =>
 const operationsSchema = lazyValue(() =>
   z
     .array(z.discriminatedUnion('type', [putOperation(), deleteOperation(), rangeOperation()]))
-    .max(LIMITS.transactionOperations, `a branch has at most ${LIMITS.transactionOperations} operations`)
+    .max(
+      LIMITS.transactionOperations,
+      `a branch has at most ${LIMITS.transactionOperations} operations`,
+    )
     .default([]),
 );
 
@@ -92,7 +107,10 @@ export const TRANSACTION_METHOD_SPECS = {
       writeParamsSchema({
         compare: z
           .array(comparisonSchema())
-          .max(LIMITS.transactionComparisons, `a transaction has at most ${LIMITS.transactionComparisons} comparisons`)
+          .max(
+            LIMITS.transactionComparisons,
+            `a transaction has at most ${LIMITS.transactionComparisons} comparisons`,
+          )
           .default([])
           .describe(
             '`target` is `value`, with `value` or `base64`, or one of `version`, `create-revision`, `mod-revision` and `lease`, with a number as `operand`. ' +
@@ -106,17 +124,24 @@ export const TRANSACTION_METHOD_SPECS = {
     result: () =>
       z.object({
         succeeded: z.boolean().describe('Whether all comparisons held.'),
-        revision: revisionSchema.describe("The store's revision afterwards, which all changes of the transaction share."),
+        revision: revisionSchema.describe(
+          "The store's revision afterwards, which all changes of the transaction share.",
+        ),
         results: z
           .array(operationResultSchema())
-          .describe('One for each operation that ran; `range` sees the changes of the operations before it.'),
+          .describe(
+            'One for each operation that ran; `range` sees the changes of the operations before it.',
+          ),
       }),
     role: 'client',
     summary: 'Compares keys, then runs one of two lists of operations, atomically.',
     errors: [...WRITE_CALL_ERROR_KINDS, 'LEASE_NOT_FOUND', 'UPGRADE_NEEDED'],
   }),
   'kv.compact': method({
-    params: () => writeParamsSchema({ revision: positiveIntSchema.describe('The oldest revision that stays readable.') }),
+    params: () =>
+      writeParamsSchema({
+        revision: positiveIntSchema.describe('The oldest revision that stays readable.'),
+      }),
     result: () => z.object({ compactedBelow: revisionSchema, revision: revisionSchema }),
     role: 'client',
     summary: 'Compacts the history before a revision, on all nodes.',

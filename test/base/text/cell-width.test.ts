@@ -15,7 +15,11 @@ import {
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { anyCodePoint } from '../../support/code-points.ts';
 
-const anyText = fc.oneof(fc.string(), fc.string({ unit: 'grapheme' }), fc.string({ unit: anyCodePoint }));
+const anyText = fc.oneof(
+  fc.string(),
+  fc.string({ unit: 'grapheme' }),
+  fc.string({ unit: anyCodePoint }),
+);
 
 describe('width in cells', () => {
   it('counts wide characters twice', () => {
@@ -55,7 +59,9 @@ describe('width in cells', () => {
   it('cuts any text to the width that is asked for', () => {
     fc.assert(
       fc.property(anyText, fc.integer({ min: 0, max: 60 }), (text, width) => {
-        expect(measureTextWidth(truncateTextToWidth(sanitizeUntrustedText(text, width), width, '~'))).toBeLessThanOrEqual(width);
+        expect(
+          measureTextWidth(truncateTextToWidth(sanitizeUntrustedText(text, width), width, '~')),
+        ).toBeLessThanOrEqual(width);
       }),
     );
   });
@@ -69,7 +75,8 @@ describe('width in cells', () => {
   });
 
   it('knows its own glyphs as well as the library does', () => {
-    for (let code = 0x2500; code <= 0x25fc; code += 1) expect(stringWidth(String.fromCodePoint(code))).toBe(1);
+    for (let code = 0x2500; code <= 0x25fc; code += 1)
+      expect(stringWidth(String.fromCodePoint(code))).toBe(1);
     const glyphs = Object.values(UTF8_GLYPHS).flat().join('');
     expect(measureTextWidth(glyphs)).toBe(stringWidth(glyphs));
     expect([...glyphs]).toHaveLength(stringWidth(glyphs));
@@ -91,7 +98,8 @@ describe('width in cells', () => {
         const harmless = sanitizeUntrustedText(text, 400);
         const lines = wrapTextByGrapheme(harmless, width, 10_000);
         expect(lines.join('')).toBe(harmless);
-        for (const line of lines) expect(measureTextWidth(line)).toBeLessThanOrEqual(Math.max(width, 2));
+        for (const line of lines)
+          expect(measureTextWidth(line)).toBeLessThanOrEqual(Math.max(width, 2));
       }),
     );
   });
@@ -101,7 +109,10 @@ describe('width in cells', () => {
       '  put    set a key',
       '         to a value',
     ]);
-    expect(wrapWithHangingIndent('  put it  in words', 12, '~')).toEqual(['  put it  in', '  words']);
+    expect(wrapWithHangingIndent('  put it  in words', 12, '~')).toEqual([
+      '  put it  in',
+      '  words',
+    ]);
     expect(wrapWithHangingIndent('  an indent holds', 12, '~')).toEqual(['  an indent', '  holds']);
     expect(wrapWithHangingIndent('plain words here', 11, '~')).toEqual(['plain words', 'here']);
     expect(wrapWithHangingIndent('', 12, '~')).toEqual(['']);

@@ -67,7 +67,9 @@ describe('splitWords', () => {
   it('fails only with a usage error, whatever is typed', () => {
     fc.assert(
       fc.property(
-        fc.string({ unit: fc.constantFrom('a', ' ', '"', "'", '\\', '{', '}', '[', ']', 'x', 'u', '-', '😀') }),
+        fc.string({
+          unit: fc.constantFrom('a', ' ', '"', "'", '\\', '{', '}', '[', ']', 'x', 'u', '-', '😀'),
+        }),
         (line) => {
           try {
             const words = splitCommandLine(line);

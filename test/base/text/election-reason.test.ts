@@ -11,8 +11,13 @@ const node = asNodeId('n1');
 const peer = asNodeId('db-3_east');
 const nodes = [asNodeId('n2'), peer];
 
-/** The type demands one row for each kind. Releases have fixed these sentences, so none of them may change. */
-const RELEASED: { readonly [Kind in CoreReason['kind']]: readonly [CoreReason & { kind: Kind }, string] } = {
+/**
+ * The type demands one row for each kind. Releases have fixed these sentences, so none of them may
+ * change.
+ */
+const RELEASED: {
+  readonly [Kind in CoreReason['kind']]: readonly [CoreReason & { kind: Kind }, string];
+} = {
   requested: [{ kind: 'requested' }, 'asked to'],
   'only-voter': [{ kind: 'only-voter' }, 'alone in the cluster'],
   'no-leader': [{ kind: 'no-leader' }, 'no leader in sight'],
@@ -20,11 +25,20 @@ const RELEASED: { readonly [Kind in CoreReason['kind']]: readonly [CoreReason & 
   'vote-timeout': [{ kind: 'vote-timeout' }, 'nobody won the election'],
   'entries-missing': [{ kind: 'entries-missing' }, 'the log misses entries'],
   'disk-stalled': [{ kind: 'disk-stalled' }, 'the disk is stuck'],
-  'disk-full': [{ kind: 'disk-full' }, 'its disk has no room for the entries that it needs to lead'],
+  'disk-full': [
+    { kind: 'disk-full' },
+    'its disk has no room for the entries that it needs to lead',
+  ],
   'majority-full': [{ kind: 'majority-full' }, 'the disks of a majority are full'],
   'bound-by-lease': [{ kind: 'bound-by-lease' }, 'a lease may rest on its vote'],
-  'rival-members': [{ kind: 'rival-members' }, 'members that count other voters may elect another leader'],
-  'larger-cluster': [{ kind: 'larger-cluster' }, 'another node counts this one as a member of a larger cluster'],
+  'rival-members': [
+    { kind: 'rival-members' },
+    'members that count other voters may elect another leader',
+  ],
+  'larger-cluster': [
+    { kind: 'larger-cluster' },
+    'another node counts this one as a member of a larger cluster',
+  ],
   halted: [{ kind: 'halted' }, 'it has stopped serving'],
   diverged: [{ kind: 'diverged' }, 'its state differs from the majority'],
   'connection-closed': [{ kind: 'connection-closed', leader: node }, 'the connection to n1 closed'],
@@ -32,19 +46,37 @@ const RELEASED: { readonly [Kind in CoreReason['kind']]: readonly [CoreReason & 
   transfer: [{ kind: 'transfer', leader: node }, 'n1 hands over'],
   'rival-won': [{ kind: 'rival-won', leader: node }, 'n1 leads'],
   'leader-heard': [{ kind: 'leader-heard', leader: node, term: 12 }, 'n1 leads term 12'],
-  'leader-silent': [{ kind: 'leader-silent', leader: node, silenceMs: 700 }, 'no word from n1 for 700 ms'],
-  'majority-silent': [{ kind: 'majority-silent', silenceMs: 62.5 }, 'no majority heard for 62.5 ms'],
-  'disk-silent': [{ kind: 'disk-silent', silenceMs: 1_000 }, 'the disk has not answered for 1000 ms'],
+  'leader-silent': [
+    { kind: 'leader-silent', leader: node, silenceMs: 700 },
+    'no word from n1 for 700 ms',
+  ],
+  'majority-silent': [
+    { kind: 'majority-silent', silenceMs: 62.5 },
+    'no majority heard for 62.5 ms',
+  ],
+  'disk-silent': [
+    { kind: 'disk-silent', silenceMs: 1_000 },
+    'the disk has not answered for 1000 ms',
+  ],
   'newer-term': [{ kind: 'newer-term', peer, term: 12 }, 'db-3_east is in term 12'],
-  'newer-candidate': [{ kind: 'newer-candidate', peer, term: 12 }, 'db-3_east campaigns in term 12'],
+  'newer-candidate': [
+    { kind: 'newer-candidate', peer, term: 12 },
+    'db-3_east campaigns in term 12',
+  ],
   'pre-vote-won': [{ kind: 'pre-vote-won', voters: nodes }, 'encouraged by n2, db-3_east'],
   elected: [{ kind: 'elected', voters: [node] }, 'elected by n1'],
   refused: [{ kind: 'refused', voters: nodes }, 'refused by n2, db-3_east'],
   removed: [{ kind: 'removed', node }, 'n1 is no member any more'],
-  'awaits-addition': [{ kind: 'awaits-addition', node }, 'n1 waits until it is added to the cluster'],
+  'awaits-addition': [
+    { kind: 'awaits-addition', node },
+    'n1 waits until it is added to the cluster',
+  ],
   'awaits-leader': [{ kind: 'awaits-leader', node }, 'n1 waits for a leader'],
   'not-a-member': [{ kind: 'not-a-member', node }, 'n1 is not a member of the cluster'],
-  'asks-again': [{ kind: 'asks-again', node }, 'n1 has an empty disk and is asking the other nodes again'],
+  'asks-again': [
+    { kind: 'asks-again', node },
+    'n1 has an empty disk and is asking the other nodes again',
+  ],
   'awaits-answers': [
     { kind: 'awaits-answers', node, peers: nodes },
     'n1 has an empty disk and waits for n2, db-3_east to answer',

@@ -2,7 +2,8 @@ import { describe, expect, it } from 'vitest';
 import { bytesToText } from '../../../src/base/byte-text.ts';
 import { formatStoredValue } from '../../../src/base/text/stored-value.ts';
 
-const shown = (...bytes: readonly number[]): string => formatStoredValue(bytesToText(Uint8Array.from(bytes)));
+const shown = (...bytes: readonly number[]): string =>
+  formatStoredValue(bytesToText(Uint8Array.from(bytes)));
 const latin = (text: string): readonly number[] => [...Buffer.from(text, 'latin1')];
 
 describe('values for people', () => {

@@ -1,28 +1,59 @@
-/** Searches over shell programs. Their runs share one node in this process, and each gets a new folder `$RUN`. */
+/**
+ * Searches over shell programs. Their runs share one node in this process, and each gets a new
+ * folder `$RUN`.
+ */
 import { mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { CommandSearch, type CommandSearchOptions } from '../../../src/cli/explore/command-search.ts';
+import {
+  CommandSearch,
+  type CommandSearchOptions,
+} from '../../../src/cli/explore/command-search.ts';
 import { Trial, type TrialSetting } from '../../../src/cli/explore/trial.ts';
 import { inspectOsProcess } from '../../../src/ops/cluster/processes/process-table.ts';
 import { needs } from '../../support/programs.ts';
 import { shareOneNode } from './one-node.ts';
 
 const node = shareOneNode();
-const call = (path: string): string => `curl -sf -o /dev/null --noproxy '*' $ETCDCTL_ENDPOINTS/v3/kv/${path} -d '{"key":"aw=="}'`;
+const call = (path: string): string =>
+  `curl -sf -o /dev/null --noproxy '*' $ETCDCTL_ENDPOINTS/v3/kv/${path} -d '{"key":"aw=="}'`;
 const PUT = call('put');
 const GET = call('range');
-const NO_FLAGS = { setup: null, driver: null, check: null, prefix: null, restart: false, allowExit: null, maxRuns: null };
+const NO_FLAGS = {
+  setup: null,
+  driver: null,
+  check: null,
+  prefix: null,
+  restart: false,
+  allowExit: null,
+  maxRuns: null,
+};
 
 type Given = Partial<TrialSetting & CommandSearchOptions>;
 
 async function prepare(script: string, given: Given): Promise<CommandSearch> {
   const { served, env, ...cluster } = await node();
   const { signal } = new AbortController();
-  const setting = { ...NO_FLAGS, command: ['sh', '-c', script], nodes: 1, timeoutMs: 30_000, signal, ...given };
+  const setting = {
+    ...NO_FLAGS,
+    command: ['sh', '-c', script],
+    nodes: 1,
+    timeoutMs: 30_000,
+    signal,
+    ...given,
+  };
   const runTrial: CommandSearchOptions['runTrial'] = (faults) =>
-    new Trial(setting, faults, { ...cluster, env: { ...env, RUN: mkdtempSync(join(served.folder, 'run-')) } }).run();
-  return new CommandSearch(setting, { kinds: ['lose-request'], combinations: 0, onRun: () => {}, runTrial, ...setting });
+    new Trial(setting, faults, {
+      ...cluster,
+      env: { ...env, RUN: mkdtempSync(join(served.folder, 'run-')) },
+    }).run();
+  return new CommandSearch(setting, {
+    kinds: ['lose-request'],
+    combinations: 0,
+    onRun: () => {},
+    runTrial,
+    ...setting,
+  });
 }
 
 async function explore(script: string, given: Given = {}) {
@@ -59,9 +90,16 @@ describe('the search of a command', { ...needs('curl'), timeout: 120_000 }, () =
 
   it('crashes a program only if it may be started again', async () => {
     const mailer = `mkdir $RUN/mail && ${PUT}`;
-    expect(await explore(mailer, { kinds: ['crash-before'] })).toMatchObject({ verdict: 'unusable', runs: 1 });
+    expect(await explore(mailer, { kinds: ['crash-before'] })).toMatchObject({
+      verdict: 'unusable',
+      runs: 1,
+    });
     expect(await explore(mailer, { kinds: ['crash-before'], restart: true })).toMatchObject({
-      failure: { replay: 'crash-before at put:k#1', writes: [], steps: [{ exitCode: null }, { exitCode: 1 }] },
+      failure: {
+        replay: 'crash-before at put:k#1',
+        writes: [],
+        steps: [{ exitCode: null }, { exitCode: 1 }],
+      },
     });
   });
 
@@ -69,7 +107,10 @@ describe('the search of a command', { ...needs('curl'), timeout: 120_000 }, () =
     const service = `(trap '' TERM; exec sleep 100) & echo $!; ${GET} && touch $RUN/loaded; touch $RUN/ready; wait`;
     const driver = `${GET} || exit 9; until test -e $RUN/ready; do sleep 0.05; done; test -e $RUN/loaded`;
     const { failure } = await explore(service, { driver });
-    expect(failure).toMatchObject({ requests: { length: 1 }, failed: { step: 'driver', exitCode: 1 } });
+    expect(failure).toMatchObject({
+      requests: { length: 1 },
+      failed: { step: 'driver', exitCode: 1 },
+    });
     const child = Number.parseInt(Object(failure).steps[1].output, 10);
     expect(child).toBeGreaterThan(0);
     expect((await inspectOsProcess(child))?.state).not.toBe('running');
@@ -81,7 +122,9 @@ describe('the search of a command', { ...needs('curl'), timeout: 120_000 }, () =
     [{ allowExit: [75], restart: true }, 'passed'],
   ])('judges a service that exits: %o', async (given, verdict) => {
     const driver = 'until test -e $RUN/ready; do sleep 0.05; done';
-    expect(await explore(`${GET} || exit 75; touch $RUN/ready; sleep 100`, { driver, ...given })).toMatchObject({
+    expect(
+      await explore(`${GET} || exit 75; touch $RUN/ready; sleep 100`, { driver, ...given }),
+    ).toMatchObject({
       verdict,
       runs: 2,
     });
@@ -93,15 +136,21 @@ describe('the search of a command', { ...needs('curl'), timeout: 120_000 }, () =
 
   it('lists the places of a run that a replay does not fit', async () => {
     const search = await prepare(`${GET}; ${GET}; ${PUT}`, {});
-    const { lines } = await search.replay([{ kind: 'lose-request', target: 'put:other', number: 1 }]);
+    const { lines } = await search.replay([
+      { kind: 'lose-request', target: 'put:other', number: 1 },
+    ]);
     expect(lines.join('\n')).toContain('range:k#2\n  put:k#1');
   });
 
   it('suggests a driver for a program that does not exit', async () => {
-    expect((await explore('sleep 100', { timeoutMs: 50 })).text).toMatch(/did not finish within 50ms \(--timeout\).*--driver/);
+    expect((await explore('sleep 100', { timeoutMs: 50 })).text).toMatch(
+      /did not finish within 50ms \(--timeout\).*--driver/,
+    );
   });
 
   it('claims no coverage when it is interrupted before a fault was tried', async () => {
-    expect((await prepare('true', {})).describeInterruption().lines.join()).not.toContain('No failure');
+    expect((await prepare('true', {})).describeInterruption().lines.join()).not.toContain(
+      'No failure',
+    );
   });
 });

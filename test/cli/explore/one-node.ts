@@ -15,7 +15,15 @@ export function shareOneNode(): () => Promise<TrialCluster & { readonly served: 
   });
   return lazyValue(async () => {
     await served.start(1, { noLogin: true }, { faults: { enabled: true, planFile: 'plan.json' } });
-    admin = new ClusterClient({ endpoints: [{ id: 'n0', url: served.urlOf(0) }], token: tokenOf('admin') });
-    return { admin, served, nodes: [asNodeId('n0')], env: { ...process.env, ETCDCTL_ENDPOINTS: served.endpoints[0] } };
+    admin = new ClusterClient({
+      endpoints: [{ id: 'n0', url: served.urlOf(0) }],
+      token: tokenOf('admin'),
+    });
+    return {
+      admin,
+      served,
+      nodes: [asNodeId('n0')],
+      env: { ...process.env, ETCDCTL_ENDPOINTS: served.endpoints[0] },
+    };
   });
 }

@@ -14,7 +14,13 @@ async function inject(replay: string) {
   const { served, ...cluster } = await node();
   await cluster.admin.delete('k');
   const faults = parseFaults(replay, 'command') ?? expect.fail(replay);
-  const injector = new RequestInjector({ ...cluster, faults, prefix: null, isExempt: () => false, crash: null });
+  const injector = new RequestInjector({
+    ...cluster,
+    faults,
+    prefix: null,
+    isExempt: () => false,
+    crash: null,
+  });
   await injector.start();
   onTestFinished(() => injector.stop());
   const read = async (): Promise<string | undefined> => (await cluster.admin.get('k')).kv?.value;
@@ -54,22 +60,31 @@ it('breaks a watch after an event, and compacts the history before it resumes', 
   expect(await resumed.next().then(resumed.next)).toMatchObject({ canceled: true });
 });
 
-it.each(['disconnect', 'compact'])('%s lets no event through just before it closes a watch', async (kind) => {
-  const { admin, client, injector } = await inject(`${kind} at watch:k#1`);
-  const { release } = HoldingNode.prototype;
-  const spy = vi.spyOn(HoldingNode.prototype, 'release').mockImplementation(async function (this: HoldingNode, held, verdict) {
-    if (verdict === 'close') {
-      await admin.put('k', 'v');
-      await vi.waitUntil(() => injector.requests.some(({ place }) => place === 'watch-event:k'), { timeout: 20_000 });
-    }
-    return release.call(this, held, verdict);
-  });
-  onTestFinished(() => spy.mockRestore());
-  const watch = client.stream('Watch');
-  watch.send({ create_request: { key } });
-  expect(await watch.next()).toMatchObject({ created: true });
-  await expect(watch.next()).rejects.toThrow(/dropped|ECONNRESET/);
-});
+it.each(['disconnect', 'compact'])(
+  '%s lets no event through just before it closes a watch',
+  async (kind) => {
+    const { admin, client, injector } = await inject(`${kind} at watch:k#1`);
+    const { release } = HoldingNode.prototype;
+    const spy = vi.spyOn(HoldingNode.prototype, 'release').mockImplementation(async function (
+      this: HoldingNode,
+      held,
+      verdict,
+    ) {
+      if (verdict === 'close') {
+        await admin.put('k', 'v');
+        await vi.waitUntil(() => injector.requests.some(({ place }) => place === 'watch-event:k'), {
+          timeout: 20_000,
+        });
+      }
+      return release.call(this, held, verdict);
+    });
+    onTestFinished(() => spy.mockRestore());
+    const watch = client.stream('Watch');
+    watch.send({ create_request: { key } });
+    expect(await watch.next()).toMatchObject({ created: true });
+    await expect(watch.next()).rejects.toThrow(/dropped|ECONNRESET/);
+  },
+);
 
 it('holds a renewal past its lease, while other connections continue', async () => {
   const { client, injector, served } = await inject('pause at lease-renew#1');
@@ -78,7 +93,9 @@ it('holds a renewal past its lease, while other connections continue', async () 
   renewals.send({ ID });
   await expect.poll(() => injector.schedule.hits, { timeout: 20_000 }).toHaveLength(1);
   const renewed = renewals.next();
-  expect(await Promise.race([renewed, served.client().call('Range', { key })])).toHaveProperty('kvs');
+  expect(await Promise.race([renewed, served.client().call('Range', { key })])).toHaveProperty(
+    'kvs',
+  );
   expect(await renewed).toMatchObject({ TTL: 0 });
 });
 
@@ -95,7 +112,11 @@ it('cuts off one connection after its reply', async () => {
 
 it("sees the requests of this store's client, and lets a lost one reach its deadline", async () => {
   const { injector, served } = await inject('lose-request at get:k#1');
-  const client = new ClusterClient({ endpoints: [served.urlOf(0)], token: tokenOf('client'), defaultDeadlineMs: 30_000 });
+  const client = new ClusterClient({
+    endpoints: [served.urlOf(0)],
+    token: tokenOf('client'),
+    defaultDeadlineMs: 30_000,
+  });
   onTestFinished(() => client.close());
   await Promise.all([client.put('a/1', ''), client.put('a/2', '')]);
   await client.deleteRange({ prefix: 'a/' });
@@ -105,7 +126,11 @@ it("sees the requests of this store's client, and lets a lost one reach its dead
 
 it("compacts the history under a watch of this store's client", async () => {
   const { served } = await inject('compact at watch:k#1');
-  const client = new ClusterClient({ endpoints: [served.urlOf(0)], token: tokenOf('client'), defaultDeadlineMs: 30_000 });
+  const client = new ClusterClient({
+    endpoints: [served.urlOf(0)],
+    token: tokenOf('client'),
+    defaultDeadlineMs: 30_000,
+  });
   onTestFinished(() => client.close());
   const events = client.watch({ key: 'k' }, { signal: AbortSignal.timeout(20_000) });
   await expect(events[Symbol.asyncIterator]().next()).rejects.toMatchObject({ kind: 'COMPACTED' });

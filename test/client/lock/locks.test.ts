@@ -24,7 +24,8 @@ async function untilClaims(service: FakeService, name: string, count: number): P
       keysOnly: true,
       countOnly: true,
     }).count;
-  while (claims() !== count) await new Promise<void>((resolve) => void service.changeListeners.add(resolve));
+  while (claims() !== count)
+    await new Promise<void>((resolve) => void service.changeListeners.add(resolve));
 }
 
 describe('a lock', () => {
@@ -35,7 +36,9 @@ describe('a lock', () => {
       const result = JSON.stringify(await transaction(...args));
       return JSON.parse(result, (name, value) => (name === 'lease' ? undefined : value));
     });
-    await expect(client.lock('job', { deadlineMs: 10_000 })).rejects.toThrow('does not show its lease');
+    await expect(client.lock('job', { deadlineMs: 10_000 })).rejects.toThrow(
+      'does not show its lease',
+    );
     expect(write).toHaveBeenCalledOnce();
   });
 
@@ -92,7 +95,9 @@ describe('a lock', () => {
   it('leaves no claim behind when the wait ends by its deadline or its signal', async () => {
     const { connect, service } = await startStore();
     const first = await connect().lock('report');
-    await expect(connect().lock('report', { deadlineMs: 50 })).rejects.toThrow(/^'report' was not (free|granted) within 50 ms/);
+    await expect(connect().lock('report', { deadlineMs: 50 })).rejects.toThrow(
+      /^'report' was not (free|granted) within 50 ms/,
+    );
     const controller = new AbortController();
     const cancelled = connect().lock('report', { signal: controller.signal });
     const failure = cancelled.catch((error: unknown) => error);
@@ -107,14 +112,21 @@ describe('a lock', () => {
     const { connect } = await startStore();
     await connect().lock('report/5');
     await connect().put('report/6', 'a page');
-    await expect(connect().lock('report', { deadlineMs: 2_000 })).resolves.toMatchObject({ key: expect.any(String) });
+    await expect(connect().lock('report', { deadlineMs: 2_000 })).resolves.toMatchObject({
+      key: expect.any(String),
+    });
   });
 });
 
 describe('a lock among other keys and faults', () => {
   it('neither fails on data below its name nor changes them', async () => {
     const kv = (await startStore()).connect();
-    await kv.transaction({ success: Array.from({ length: 40 }, (_, i) => ({ put: `orders/${i.toString(16)}`, value: 'data' })) });
+    await kv.transaction({
+      success: Array.from({ length: 40 }, (_, i) => ({
+        put: `orders/${i.toString(16)}`,
+        value: 'data',
+      })),
+    });
     const { kvs } = await kv.range({});
     await (await kv.lock('orders')).release();
     expect((await kv.range({})).kvs).toEqual(kvs);
@@ -167,23 +179,32 @@ describe('a lock among other keys and faults', () => {
     expect(service.machine.leases.size).toBe(1);
   });
 
-  it.each([2 ** 31, Number.POSITIVE_INFINITY])('waits through a failed read, with a deadline of %d ms', async (deadlineMs) => {
-    const kv = (await startStore()).connect();
-    vi.spyOn(kv, 'range').mockRejectedValueOnce(new RpcError('NO_QUORUM'));
-    expect((await kv.lock('report', { deadlineMs, ttlMs: LIMITS.maxLeaseTtlMs })).signal.aborted).toBe(false);
-  });
+  it.each([2 ** 31, Number.POSITIVE_INFINITY])(
+    'waits through a failed read, with a deadline of %d ms',
+    async (deadlineMs) => {
+      const kv = (await startStore()).connect();
+      vi.spyOn(kv, 'range').mockRejectedValueOnce(new RpcError('NO_QUORUM'));
+      expect(
+        (await kv.lock('report', { deadlineMs, ttlMs: LIMITS.maxLeaseTtlMs })).signal.aborted,
+      ).toBe(false);
+    },
+  );
 });
 
 describe('a deadline', () => {
-  it.each(['release', 'revoke'])('limits a %s, also beside an earlier one that has more time', (method) =>
-    VirtualClients.run(async (kv, world) => {
-      const lock = await kv.lock('job');
-      const lease = await kv.lease({ ttlMs: 10_000 });
-      const release = method === 'release' ? lock.release.bind(lock) : lease.revoke.bind(lease);
-      world.cut();
-      const failures = await Promise.all([8_000, 1_000].map((deadlineMs) => world.failureOf(release({ deadlineMs }))));
-      expect(failures.map(({ afterMs }) => afterMs)).toEqual([8_000, 1_000]);
-    }),
+  it.each(['release', 'revoke'])(
+    'limits a %s, also beside an earlier one that has more time',
+    (method) =>
+      VirtualClients.run(async (kv, world) => {
+        const lock = await kv.lock('job');
+        const lease = await kv.lease({ ttlMs: 10_000 });
+        const release = method === 'release' ? lock.release.bind(lock) : lease.revoke.bind(lease);
+        world.cut();
+        const failures = await Promise.all(
+          [8_000, 1_000].map((deadlineMs) => world.failureOf(release({ deadlineMs }))),
+        );
+        expect(failures.map(({ afterMs }) => afterMs)).toEqual([8_000, 1_000]);
+      }),
   );
 
   it.each([
@@ -212,7 +233,9 @@ describe('an election', () => {
   it('reports an outage to its observer, and ends after the time that it allows', async () => {
     const kv = (await startStore()).connect();
     const onTrouble = vi.fn();
-    const observer = kv.election('scheduler').observe({ maxOutageMs: 400, onTrouble, signal: AbortSignal.timeout(10_000) });
+    const observer = kv
+      .election('scheduler')
+      .observe({ maxOutageMs: 400, onTrouble, signal: AbortSignal.timeout(10_000) });
     await observer.next();
     await kv.election('scheduler').campaign('a');
     vi.spyOn(kv, 'range').mockRejectedValue(new RpcError('NO_QUORUM'));
@@ -271,7 +294,9 @@ describe('work under leadership', () => {
 
   it('resigns and rejects when the work throws', async () => {
     const election = (await startStore()).connect().election('scheduler');
-    await expect(election.lead('a', () => Promise.reject(new Error('a bug')))).rejects.toThrow('a bug');
+    await expect(election.lead('a', () => Promise.reject(new Error('a bug')))).rejects.toThrow(
+      'a bug',
+    );
     expect(await election.leader()).toBeNull();
   });
 });
@@ -304,7 +329,9 @@ it('grants no lock on a response that has waited in a paused process for longer 
 it('tells a holder that its claim was deleted while its watch was broken', () =>
   VirtualClients.run(async (kv, world) => {
     const broken = Promise.withResolvers<never>();
-    vi.spyOn(kv, 'watch').mockReturnValueOnce({ [Symbol.asyncIterator]: () => ({ next: () => broken.promise }) } as never);
+    vi.spyOn(kv, 'watch').mockReturnValueOnce({
+      [Symbol.asyncIterator]: () => ({ next: () => broken.promise }),
+    } as never);
     const lock = await kv.lock('report');
     await kv.delete(lock.key);
     await world.sleep(1_000);

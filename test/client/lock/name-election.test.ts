@@ -8,7 +8,8 @@ describe('lead()', () => {
       const result = await kv.election('job').lead('a', async ({ fence }) => {
         runs += 1;
         if (runs === 1) void world.sleep(6_000).then(world.cut());
-        return (await kv.transaction({ compare: [fence], success: [{ put: 'k', value: '' }] })).succeeded;
+        return (await kv.transaction({ compare: [fence], success: [{ put: 'k', value: '' }] }))
+          .succeeded;
       });
       expect([result, runs]).toEqual([true, 2]);
     }));
@@ -25,7 +26,9 @@ describe('lead()', () => {
       const failure = world.failureOf(led);
       await started.promise;
       const other = world.connect();
-      const seen = other.election('job').lead('b', async () => (await other.get('state')).kv?.value);
+      const seen = other
+        .election('job')
+        .lead('b', async () => (await other.get('state')).kv?.value);
       await kv.end();
       expect(await seen).toBe('saved');
       expect((await failure).error).toMatchObject({ data: { reason: 'client-closed' } });
@@ -34,14 +37,21 @@ describe('lead()', () => {
   it('does not hold up end() for ever if its work waits for that', () =>
     VirtualClients.run(async (kv, world) => {
       const ended = Promise.withResolvers<unknown>();
-      await world.failureOf(kv.election('job').lead('a', async () => ended.resolve(await world.failureOf(kv.end()))));
-      expect(await ended.promise).toMatchObject({ afterMs: 5_000, error: { message: expect.stringContaining('lead()') } });
+      await world.failureOf(
+        kv.election('job').lead('a', async () => ended.resolve(await world.failureOf(kv.end()))),
+      );
+      expect(await ended.promise).toMatchObject({
+        afterMs: 5_000,
+        error: { message: expect.stringContaining('lead()') },
+      });
     }));
 });
 
 it('ends an observer whose async callback rejects', () =>
   VirtualClients.run(async (kv) => {
-    const observer = kv.election('job').observe({ onStart: () => Promise.reject(new Error('a bug')) });
+    const observer = kv
+      .election('job')
+      .observe({ onStart: () => Promise.reject(new Error('a bug')) });
     await observer.next();
     await expect(observer.next()).rejects.toThrow('a bug');
   }));

@@ -7,10 +7,14 @@ import { VirtualClients } from '../../support/virtual-clients.ts';
 it('shows no part of a revision that arrives in several notifications', async () => {
   const kv = (await startStore()).connect();
   for (let part = 0; part < 6; part += 1) {
-    await kv.transaction({ success: Array.from({ length: 128 }, (_, at) => ({ put: `a/${part}/${at}`, value: '' })) });
+    await kv.transaction({
+      success: Array.from({ length: 128 }, (_, at) => ({ put: `a/${part}/${at}`, value: '' })),
+    });
   }
   const sizes: number[] = [];
-  using mirror = await kv.mirror('a/', { onChange: (changes, { size }) => sizes.push(changes.length, size) });
+  using mirror = await kv.mirror('a/', {
+    onChange: (changes, { size }) => sizes.push(changes.length, size),
+  });
   expect(mirror.size).toBe(768);
   const { revision } = await kv.deleteRange({ prefix: 'a/' });
   await expect.poll(() => mirror.revision).toBe(revision);
@@ -21,7 +25,9 @@ it('reports the differences after a compaction', async () => {
   const kv = (await startStore()).connect();
   for (const key of ['a/kept', 'a/changed', 'a/deleted']) await kv.put(key, 'old');
   const compacted = Promise.withResolvers<never>();
-  vi.spyOn(kv, 'watch').mockReturnValueOnce({ [Symbol.asyncIterator]: () => ({ next: () => compacted.promise }) });
+  vi.spyOn(kv, 'watch').mockReturnValueOnce({
+    [Symbol.asyncIterator]: () => ({ next: () => compacted.promise }),
+  });
   const changed = Promise.withResolvers<unknown>();
   using mirror = await kv.mirror('a/', { onChange: changed.resolve });
   await kv.transaction({ success: [{ put: 'a/changed', value: 'new' }, { delete: 'a/deleted' }] });
@@ -31,7 +37,9 @@ it('reports the differences after a compaction', async () => {
     { type: 'delete', key: 'a/deleted' },
   ]);
   await kv.put('a/later', '');
-  await expect.poll(() => [...mirror].map(({ key }) => key)).toEqual(['a/changed', 'a/kept', 'a/later']);
+  await expect
+    .poll(() => [...mirror].map(({ key }) => key))
+    .toEqual(['a/changed', 'a/kept', 'a/later']);
 });
 
 it('ends with a warning when its callback throws, and without one when its client is closed', async () => {
@@ -42,7 +50,9 @@ it('ends with a warning when its callback throws, and without one when its clien
   await Promise.all([once(broken.signal, 'abort'), kv.put('a', '')]);
   kv.close();
   await once(other.signal, 'abort');
-  expect(warn.mock.calls).toMatchObject([[expect.stringContaining('a bug'), { code: 'RAFTKV_MIRROR_ENDED' }]]);
+  expect(warn.mock.calls).toMatchObject([
+    [expect.stringContaining('a bug'), { code: 'RAFTKV_MIRROR_ENDED' }],
+  ]);
   warn.mockRestore();
 });
 

@@ -33,7 +33,8 @@ class Node {
   dialRefusal: RpcError | null = null;
   readonly watches = new WatchRegistry(
     {
-      // As after a user's compaction, the node proves nothing, so the client depends on its own means.
+      // As after a user's compaction, the node proves nothing, so the client depends on its own
+      // means.
       peek: () => ({ droppedPuts: () => null }) as never,
       changes: () => this.machine.history,
       onChange: (listener) => {
@@ -54,7 +55,11 @@ class Node {
 
   applyUpTo(end: number): void {
     for (; this.#applied < end; this.#applied += 1) {
-      this.machine.apply(asLogIndex(this.#applied + 1), this.#log[this.#applied] ?? '', asWallClockTime(0));
+      this.machine.apply(
+        asLogIndex(this.#applied + 1),
+        this.#log[this.#applied] ?? '',
+        asWallClockTime(0),
+      );
     }
     for (const listener of this.#listeners) listener();
   }
@@ -92,7 +97,8 @@ class Node {
         onClose();
       },
       request: async (method: string, params: object) => {
-        // As over a socket, the node does not get a request while it is still sending the notification that caused it.
+        // As over a socket, the node does not get a request while it is still sending the
+        // notification that caused it.
         await Promise.resolve();
         if (method === 'kv.watch' && this.refusal !== null) throw this.refusal;
         if (method === 'kv.watch') watches += 1;
@@ -121,10 +127,17 @@ class Node {
 
   #answer(socket: Parameters<WatchRegistry['open']>[0], method: string, params: object): unknown {
     if (method === 'kv.watch') return this.watches.open(socket, parseRpcParams('kv.watch', params));
-    if (method === 'kv.unwatch') return { ended: this.watches.close(socket, parseRpcParams('kv.unwatch', params).watch) };
-    if (method === 'node.role') return { id: this.id, role: this.id === 'n1' ? 'leader' : 'follower', term: 1 };
-    if (this.id !== 'n1' && !isStale(params)) throw new RpcError('NOT_LEADER', { leader: 'n1', url: 'ws://127.0.0.1/n1' });
-    if (method === 'kv.get') return { kv: this.machine.get(parseRpcParams(method, params).key), revision: this.machine.revision };
+    if (method === 'kv.unwatch')
+      return { ended: this.watches.close(socket, parseRpcParams('kv.unwatch', params).watch) };
+    if (method === 'node.role')
+      return { id: this.id, role: this.id === 'n1' ? 'leader' : 'follower', term: 1 };
+    if (this.id !== 'n1' && !isStale(params))
+      throw new RpcError('NOT_LEADER', { leader: 'n1', url: 'ws://127.0.0.1/n1' });
+    if (method === 'kv.get')
+      return {
+        kv: this.machine.get(parseRpcParams(method, params).key),
+        revision: this.machine.revision,
+      };
     return { kvs: [], count: 0, more: false, revision: this.machine.revision };
   }
 }
@@ -164,7 +177,10 @@ afterEach(() => {
 });
 
 /** The next `count` events of an iteration that goes on. */
-async function take(iterator: AsyncIterator<WatchEvent>, count: number): Promise<readonly WatchEvent[]> {
+async function take(
+  iterator: AsyncIterator<WatchEvent>,
+  count: number,
+): Promise<readonly WatchEvent[]> {
   const events: WatchEvent[] = [];
   while (events.length < count) {
     const { value, done } = await iterator.next();
@@ -174,7 +190,8 @@ async function take(iterator: AsyncIterator<WatchEvent>, count: number): Promise
   return events;
 }
 
-const upTo = (first: number, last: number): number[] => Array.from({ length: last - first + 1 }, (_, i) => first + i);
+const upTo = (first: number, last: number): number[] =>
+  Array.from({ length: last - first + 1 }, (_, i) => first + i);
 
 describe('watching with a client', () => {
   it('goes on at another node when one is lost, with nothing missing and nothing twice', async () => {
@@ -207,10 +224,13 @@ describe('watching with a client', () => {
     'names the limit of watches, not that of connections on other nodes, from %s',
     async (firstNode) => {
       const world = fresh();
-      const full = (detail: string): RpcError => new RpcError('OVERLOADED', { detail, reason: 'client-limit' });
+      const full = (detail: string): RpcError =>
+        new RpcError('OVERLOADED', { detail, reason: 'client-limit' });
       world.node('n1').refusal = full('maxWatches');
       for (const id of ['n2', 'n3']) world.node(id).dialRefusal = full('maxConnections');
-      const iterator = world.client.watch({ key: 'k', fromRevision: 1 }, { firstNode })[Symbol.asyncIterator]();
+      const iterator = world.client
+        .watch({ key: 'k', fromRevision: 1 }, { firstNode })
+        [Symbol.asyncIterator]();
       await expect(iterator.next()).rejects.toThrow('maxWatches');
     },
   );
@@ -224,32 +244,51 @@ describe('watching with a client', () => {
       node.dialProblem = 'UNABLE_TO_VERIFY_LEAF_SIGNATURE';
       node.kill();
     }
-    await expect(iterator.next()).rejects.toMatchObject({ kind: 'FORBIDDEN', message: expect.stringContaining('restored') });
+    await expect(iterator.next()).rejects.toMatchObject({
+      kind: 'FORBIDDEN',
+      message: expect.stringContaining('restored'),
+    });
   });
 
-  itInFakeTime('tells all changes of one revision once, though nodes are lost in the middle of it', async () => {
-    const world = fresh();
-    const keys = Array.from({ length: 4 * LIMITS.watchEvents }, (_, i) => `k${String(i).padStart(4, '0')}`);
-    const success = keys.map((key) => ({ type: 'put' as const, key, value: '', lease: null }));
-    world.put('k');
-    world.log.push(encodeKvCommand({ type: 'transaction', compares: [], success, failure: [], request: null }));
-    for (const node of world.nodes) {
-      node.noticesUntilCrash = 2;
-      node.applyUpTo(world.log.length);
-    }
-    world.put('k', 'last');
-    const iterator = world.client.watch({ prefix: 'k', fromRevision: 1 })[Symbol.asyncIterator]();
-    const told = await take(iterator, keys.length + 2);
-    expect(told.map(({ key, revision }) => [key, revision])).toEqual([['k', 1], ...keys.map((key) => [key, 2]), ['k', 3]]);
-    expect(Math.max(...world.nodes.map(({ noticesUntilCrash }) => noticesUntilCrash))).toBeLessThanOrEqual(0);
-    await iterator.return?.();
-  });
+  itInFakeTime(
+    'tells all changes of one revision once, though nodes are lost in the middle of it',
+    async () => {
+      const world = fresh();
+      const keys = Array.from(
+        { length: 4 * LIMITS.watchEvents },
+        (_, i) => `k${String(i).padStart(4, '0')}`,
+      );
+      const success = keys.map((key) => ({ type: 'put' as const, key, value: '', lease: null }));
+      world.put('k');
+      world.log.push(
+        encodeKvCommand({ type: 'transaction', compares: [], success, failure: [], request: null }),
+      );
+      for (const node of world.nodes) {
+        node.noticesUntilCrash = 2;
+        node.applyUpTo(world.log.length);
+      }
+      world.put('k', 'last');
+      const iterator = world.client.watch({ prefix: 'k', fromRevision: 1 })[Symbol.asyncIterator]();
+      const told = await take(iterator, keys.length + 2);
+      expect(told.map(({ key, revision }) => [key, revision])).toEqual([
+        ['k', 1],
+        ...keys.map((key) => [key, 2]),
+        ['k', 3],
+      ]);
+      expect(
+        Math.max(...world.nodes.map(({ noticesUntilCrash }) => noticesUntilCrash)),
+      ).toBeLessThanOrEqual(0);
+      await iterator.return?.();
+    },
+  );
 
   it('begins after what is acknowledged, though it listens to a node that is behind', async () => {
     const world = fresh();
     for (let i = 0; i < 5; i += 1) world.put('k', String(i), [world.node('n1')]);
     const started = Promise.withResolvers<void>();
-    const iterator = world.client.watch({ key: 'k' }, { onStart: () => started.resolve() })[Symbol.asyncIterator]();
+    const iterator = world.client
+      .watch({ key: 'k' }, { onStart: () => started.resolve() })
+      [Symbol.asyncIterator]();
     const next = take(iterator, 1);
     await started.promise;
     world.put('k', 'new');
@@ -263,7 +302,8 @@ describe('watching with a client', () => {
     world.put('k');
     const [first] = await take(iterator, 1);
     const total = LIMITS.watchBacklog + 3_000;
-    for (let i = 1; i < total; i += 1) world.log.push(encodeKvCommand({ type: 'put', key: 'k', value: '', request: null }));
+    for (let i = 1; i < total; i += 1)
+      world.log.push(encodeKvCommand({ type: 'put', key: 'k', value: '', request: null }));
     for (const node of world.nodes) node.applyUpTo(total);
     while (world.watches > 0) await new Promise((resolve) => setImmediate(resolve));
     const rest = await take(iterator, total - 1);
@@ -281,7 +321,10 @@ describe('watching with a client', () => {
     await iterator.return?.();
     world.node('n3').forget();
     const late = world.client.watch({ key: 'k', fromRevision: 2 })[Symbol.asyncIterator]();
-    await expect(late.next()).rejects.toMatchObject({ kind: 'COMPACTED', data: { compactedBelow: 4 } });
+    await expect(late.next()).rejects.toMatchObject({
+      kind: 'COMPACTED',
+      data: { compactedBelow: 4 },
+    });
   });
 
   it('tells what was replaced when that is asked for, and deletions', async () => {
@@ -289,7 +332,9 @@ describe('watching with a client', () => {
     world.put('k', 'old');
     world.log.push(encodeKvCommand({ type: 'delete', key: 'k', request: null }));
     for (const node of world.nodes) node.applyUpTo(2);
-    const iterator = world.client.watch({ key: 'k', fromRevision: 1, previous: true })[Symbol.asyncIterator]();
+    const iterator = world.client
+      .watch({ key: 'k', fromRevision: 1, previous: true })
+      [Symbol.asyncIterator]();
     expect(await take(iterator, 2)).toMatchObject([
       { type: 'put', key: 'k', revision: 1, kv: { value: 'old' }, previous: null },
       { type: 'delete', key: 'k', revision: 2, kv: null, previous: { value: 'old' } },
@@ -300,7 +345,9 @@ describe('watching with a client', () => {
   it('ends when it is cancelled, and leaves no watch behind', async () => {
     const world = fresh();
     const controller = new AbortController();
-    const iterator = world.client.watch({ key: 'k', fromRevision: 1 }, { signal: controller.signal })[Symbol.asyncIterator]();
+    const iterator = world.client
+      .watch({ key: 'k', fromRevision: 1 }, { signal: controller.signal })
+      [Symbol.asyncIterator]();
     world.put('k');
     await take(iterator, 1);
     const next = iterator.next();
@@ -318,11 +365,18 @@ describe('watching with a client', () => {
 
 describe('a watch that lives long', () => {
   /** Watches that have started on n3 and were not read yet. */
-  async function startOnN3(world: World, queries: readonly WatchQuery[], options: WatchOptions = {}) {
+  async function startOnN3(
+    world: World,
+    queries: readonly WatchQuery[],
+    options: WatchOptions = {},
+  ) {
     for (const id of ['n1', 'n2']) world.node(id).refusal = new RpcError('NO_QUORUM');
     const start = (query: WatchQuery) =>
       new Promise<AsyncIterator<WatchEvent>>((resolve) => {
-        const watch = world.client.watch(query, { ...options, onStart: () => resolve(watch[Symbol.asyncIterator]()) });
+        const watch = world.client.watch(query, {
+          ...options,
+          onStart: () => resolve(watch[Symbol.asyncIterator]()),
+        });
       });
     const watches = await Promise.all(queries.map(start));
     for (const node of world.nodes) node.refusal = null;
@@ -338,19 +392,26 @@ describe('a watch that lives long', () => {
       ),
     );
 
-  itInFakeTime('after a compaction and the loss of an old node, continues only if it can have missed nothing', async () => {
-    const world = fresh();
-    world.node('n3').isOld = true;
-    for (const key of ['same', 'changed']) world.put(key);
-    const [same, ...others] = await startOnN3(world, [{ key: 'same' }, { key: 'changed' }, { prefix: 'same' }]);
-    world.put('changed', 'missed', world.nodes.slice(0, 2));
-    for (const node of world.nodes) node.forget();
-    world.node('n3').kill();
-    expect(await outcomes(others)).toEqual(['COMPACTED', 'COMPACTED']);
-    await expect.poll(() => world.watches).toBe(1);
-    world.put('same', 'new');
-    expect((await same?.next())?.value.kv.value).toBe('new');
-  });
+  itInFakeTime(
+    'after a compaction and the loss of an old node, continues only if it can have missed nothing',
+    async () => {
+      const world = fresh();
+      world.node('n3').isOld = true;
+      for (const key of ['same', 'changed']) world.put(key);
+      const [same, ...others] = await startOnN3(world, [
+        { key: 'same' },
+        { key: 'changed' },
+        { prefix: 'same' },
+      ]);
+      world.put('changed', 'missed', world.nodes.slice(0, 2));
+      for (const node of world.nodes) node.forget();
+      world.node('n3').kill();
+      expect(await outcomes(others)).toEqual(['COMPACTED', 'COMPACTED']);
+      await expect.poll(() => world.watches).toBe(1);
+      world.put('same', 'new');
+      expect((await same?.next())?.value.kv.value).toBe('new');
+    },
+  );
 
   itInFakeTime('continues from the progress that it shared with other idle watches', async () => {
     const world = fresh();
@@ -364,16 +425,21 @@ describe('a watch that lives long', () => {
     expect(await outcomes(watches)).toEqual(['new', 'new', 'new']);
   });
 
-  itInFakeTime('does not depend on the limit of a connection, and closes the connections that it added', async () => {
-    const world = fresh();
-    for (const node of world.nodes) node.isOld = true;
-    const watches = await startOnN3(world, Array(200).fill({ key: 'k' }));
-    world.node('n3').kill();
-    world.put('k', 'new');
-    expect(await outcomes(watches)).toEqual(Array(200).fill('new'));
-    for (const watch of watches) await watch.return?.();
-    expect([world.watches, ...world.nodes.map(({ connections }) => connections)]).toEqual([0, 1, 1, 0]);
-  });
+  itInFakeTime(
+    'does not depend on the limit of a connection, and closes the connections that it added',
+    async () => {
+      const world = fresh();
+      for (const node of world.nodes) node.isOld = true;
+      const watches = await startOnN3(world, Array(200).fill({ key: 'k' }));
+      world.node('n3').kill();
+      world.put('k', 'new');
+      expect(await outcomes(watches)).toEqual(Array(200).fill('new'));
+      for (const watch of watches) await watch.return?.();
+      expect([world.watches, ...world.nodes.map(({ connections }) => connections)]).toEqual([
+        0, 1, 1, 0,
+      ]);
+    },
+  );
 
   itInFakeTime('leaves a node that stays connected and applies nothing', async () => {
     const world = fresh();
@@ -382,16 +448,19 @@ describe('a watch that lives long', () => {
     expect(await outcomes(watches)).toEqual(['new']);
   });
 
-  itInFakeTime('continues although one address refuses its token, and ends when all that answer do', async () => {
-    const world = fresh();
-    const watches = await startOnN3(world, [{ key: 'k' }]);
-    world.node('n1').refusal = new RpcError('UNAUTHENTICATED');
-    world.node('n3').kill();
-    world.put('k', 'new');
-    expect(await outcomes(watches)).toEqual(['new']);
-    world.node('n2').kill();
-    expect(await outcomes(watches)).toEqual(['UNAUTHENTICATED']);
-  });
+  itInFakeTime(
+    'continues although one address refuses its token, and ends when all that answer do',
+    async () => {
+      const world = fresh();
+      const watches = await startOnN3(world, [{ key: 'k' }]);
+      world.node('n1').refusal = new RpcError('UNAUTHENTICATED');
+      world.node('n3').kill();
+      world.put('k', 'new');
+      expect(await outcomes(watches)).toEqual(['new']);
+      world.node('n2').kill();
+      expect(await outcomes(watches)).toEqual(['UNAUTHENTICATED']);
+    },
+  );
 
   it('ends after the outage that its caller allows', async () => {
     const world = fresh();

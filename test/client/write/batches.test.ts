@@ -12,10 +12,15 @@ import { inCluster } from '../../support/in-cluster.ts';
 
 const putMany = (kv: ClusterClient, count: number, value = 'v') =>
   Promise.all(Array.from({ length: count }, (_, at) => kv.put(`k${at}`, value)));
-const countEntries = (written: readonly { readonly index: number }[]): number => new Set(written.map(({ index }) => index)).size;
-const logOf = ({ replica }: SimNode) => replica?.entries(asLogIndex(replica.coreStatus().compactedIndex + 1), 1_000) ?? [];
+const countEntries = (written: readonly { readonly index: number }[]): number =>
+  new Set(written.map(({ index }) => index)).size;
+const logOf = ({ replica }: SimNode) =>
+  replica?.entries(asLogIndex(replica.coreStatus().compactedIndex + 1), 1_000) ?? [];
 const hasFormatMark = ({ disk }: SimNode): boolean => disk.files.exists(`${DATA_DIR}/format.json`);
-const put = (key: string, identity: object = {}) => ({ method: 'kv.put', params: { key, value: 'v', ...identity } });
+const put = (key: string, identity: object = {}) => ({
+  method: 'kv.put',
+  params: { key, value: 'v', ...identity },
+});
 
 describe('writes that leave a client together', () => {
   it('share a log entry, and keep their order, revisions, results and errors', () =>
@@ -41,7 +46,10 @@ describe('writes that leave a client together', () => {
         if (seen.push(`${type} ${revision}`) === 3) break;
       expect(seen).toEqual(['put 1', 'put 3', 'delete 4']);
       expect(logOf(leader).map(formatRaftLogRow).slice(2)).toMatchObject([
-        { text: expect.stringMatching(/^6 writes: put a "1", put b "x" with lease 999, /), sequences: [1, 2, 3, 4, 5, 6] },
+        {
+          text: expect.stringMatching(/^6 writes: put a "1", put b "x" with lease 999, /),
+          sequences: [1, 2, 3, 4, 5, 6],
+        },
       ]);
     }));
 
@@ -67,7 +75,10 @@ describe('writes that leave a client together', () => {
       );
       for (const heal of heals) heal();
       expect(await errors[1].retry()).toMatchObject({ revision: 2 });
-      expect(await Promise.all([errors[2].retry(), errors[0].retry()])).toMatchObject([{ revision: 3 }, { revision: 1 }]);
+      expect(await Promise.all([errors[2].retry(), errors[0].retry()])).toMatchObject([
+        { revision: 3 },
+        { revision: 1 },
+      ]);
       expect(leader.replica?.machine.revision).toBe(3);
       const counts: number[] = [];
       const counter = new WriteCounter(({ writes }) => counts.push(writes));
@@ -84,9 +95,19 @@ describe('writes that leave a client together', () => {
 
   it('lose only the reply that the fault lose-reply selects', () =>
     inCluster(async ({ kv, leader }) => {
-      const rule = { id: 'f', client: null, nodes: [leader.id], share: 1, count: null, until: null, prefix: 'b' };
+      const rule = {
+        id: 'f',
+        client: null,
+        nodes: [leader.id],
+        share: 1,
+        count: null,
+        until: null,
+        prefix: 'b',
+      };
       leader.setClientRules([{ ...rule, effect: 'lose-reply' }]);
-      const outcomes = await Promise.allSettled(['a', 'b', 'c'].map((key) => kv.put(key, 'v', { deadlineMs: 300 })));
+      const outcomes = await Promise.allSettled(
+        ['a', 'b', 'c'].map((key) => kv.put(key, 'v', { deadlineMs: 300 })),
+      );
       expect(outcomes.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled']);
     }));
 
@@ -94,8 +115,14 @@ describe('writes that leave a client together', () => {
     inCluster(
       async ({ kv }) => {
         await kv.put('large', 'x'.repeat(2_000));
-        const outcomes = await Promise.allSettled([kv.put('a', 'v', { deadlineMs: 5 }), kv.delete('large')]);
-        expect(outcomes).toMatchObject([{ reason: { kind: 'STORAGE_FULL' } }, { value: { deleted: true } }]);
+        const outcomes = await Promise.allSettled([
+          kv.put('a', 'v', { deadlineMs: 5 }),
+          kv.delete('large'),
+        ]);
+        expect(outcomes).toMatchObject([
+          { reason: { kind: 'STORAGE_FULL' } },
+          { value: { deleted: true } },
+        ]);
       },
       { quotaBytes: 1_000 },
     ));
@@ -106,8 +133,15 @@ describe('writes that leave a client together', () => {
         // The revision equals the index after these writes.
         await putMany(kv, 3);
         await pause(200);
-        expect(logOf(leader).map(({ kind }) => kind)).toEqual(['noop', 'command', 'command', 'noop']);
-        expect([...cluster.nodes.values()].map(({ replica }) => replica?.coreStatus().snapshotIndex)).toEqual([4, 4, 4]);
+        expect(logOf(leader).map(({ kind }) => kind)).toEqual([
+          'noop',
+          'command',
+          'command',
+          'noop',
+        ]);
+        expect(
+          [...cluster.nodes.values()].map(({ replica }) => replica?.coreStatus().snapshotIndex),
+        ).toEqual([4, 4, 4]);
       },
       { snapshotPolicy: { entries: 5, share: 0, first: 1 } },
     ));
@@ -116,7 +150,11 @@ describe('writes that leave a client together', () => {
 describe('kv.batch', () => {
   it('is forwarded by a follower, and answers an invalid or premature write with its own error', () =>
     inCluster(async ({ callAt, follower }) => {
-      const identity = (sequence: number, after: number[] = []) => ({ session: 2, sequence, after });
+      const identity = (sequence: number, after: number[] = []) => ({
+        session: 2,
+        sequence,
+        after,
+      });
       const writes = [
         put('a', identity(1)),
         put(''),
@@ -124,24 +162,32 @@ describe('kv.batch', () => {
         put('c', identity(4, [1])),
         put('a', identity(1)),
       ];
-      expect(parseRpcResult('kv.batch', await callAt(follower, 'kv.batch', { writes })).responses).toMatchObject([
+      expect(
+        parseRpcResult('kv.batch', await callAt(follower, 'kv.batch', { writes })).responses,
+      ).toMatchObject([
         { result: { revision: 1 } },
         { error: { data: { kind: 'INVALID_PARAMS' } } },
         { error: { data: { kind: 'OVERLOADED' } } },
         { result: { revision: 2 } },
         { result: { revision: 1 } },
       ]);
-      await expect(callAt(follower, 'kv.batch', { writes, forward: false })).rejects.toMatchObject({ kind: 'NOT_LEADER' });
+      await expect(callAt(follower, 'kv.batch', { writes, forward: false })).rejects.toMatchObject({
+        kind: 'NOT_LEADER',
+      });
     }));
 
   it('counts as one call for each write', () =>
     inCluster(async ({ callAt, kv, leader }) => {
       const counters = async () =>
-        (await kv.call('node.clients', {}, { node: leader.id })).clients[0] ?? expect.fail('no client');
+        (await kv.call('node.clients', {}, { node: leader.id })).clients[0] ??
+        expect.fail('no client');
       const before = await counters();
       await callAt(leader, 'kv.batch', { writes: [put('a'), put(''), put('b')] });
       // The question for the counters is a call too.
-      expect(await counters()).toMatchObject({ calls: before.calls + 3 + 1, errors: before.errors + 1 });
+      expect(await counters()).toMatchObject({
+        calls: before.calls + 3 + 1,
+        errors: before.errors + 1,
+      });
     }));
 });
 
@@ -165,13 +211,15 @@ describe('beside a node of release 0.4.0', () => {
       expect(countEntries(await putMany(kv, 5))).toBe(5);
     }));
 
-  it.each([{ losesDisk: true }, { losesDisk: false }])('that node gets a snapshot instead of earlier batches: %o', (how) =>
-    inCluster(async ({ kv, downgrade, follower, leader }) => {
-      if (!how.losesDisk) follower.crash();
-      expect(countEntries(await putMany(kv, 5))).toBe(1);
-      await downgrade(follower, how);
-      expect(logOf(follower).some(({ data }) => isBatch(data))).toBe(false);
-      expect(follower.replica?.machine.hash()).toBe(leader.replica?.machine.hash());
-    }),
+  it.each([{ losesDisk: true }, { losesDisk: false }])(
+    'that node gets a snapshot instead of earlier batches: %o',
+    (how) =>
+      inCluster(async ({ kv, downgrade, follower, leader }) => {
+        if (!how.losesDisk) follower.crash();
+        expect(countEntries(await putMany(kv, 5))).toBe(1);
+        await downgrade(follower, how);
+        expect(logOf(follower).some(({ data }) => isBatch(data))).toBe(false);
+        expect(follower.replica?.machine.hash()).toBe(leader.replica?.machine.hash());
+      }),
   );
 });

@@ -14,7 +14,10 @@ function connectLossy() {
     if (loss === 'reply') serve().catch(() => {});
     return new Promise(() => {});
   });
-  const lose = async (what: Loss, writes: () => readonly Promise<unknown>[]): Promise<RpcError[]> => {
+  const lose = async (
+    what: Loss,
+    writes: () => readonly Promise<unknown>[],
+  ): Promise<RpcError[]> => {
     loss = what;
     const errors = await settle(
       writes().map((write) => write.catch((error: unknown) => error)),
@@ -43,26 +46,32 @@ const WRITES: readonly [string, (kv: ClusterClient) => Promise<unknown>, object]
 ];
 
 describe.each(LOSSES)('retry() after a lost %s', (loss) => {
-  it.each(WRITES)('applies a %s once, and resolves as the call would have', async (_, write, result) => {
-    for (const laterWrites of [0, 300]) {
-      const { kv, lose, store } = connectLossy();
-      await kv.put('k', '#0');
-      const [error] = await lose(loss, () => [write(kv)]);
-      await settle(Array.from({ length: laterWrites }, (_, id) => kv.grantLease(1_000 + id)));
-      expect(await settle([error?.retry?.(), error?.retry?.()].map((retry) => Promise.resolve(retry)))).toMatchObject([
-        result,
-        result,
-      ]);
-      expect(store.machine.revision).toBe(2);
-    }
-  });
+  it.each(WRITES)(
+    'applies a %s once, and resolves as the call would have',
+    async (_, write, result) => {
+      for (const laterWrites of [0, 300]) {
+        const { kv, lose, store } = connectLossy();
+        await kv.put('k', '#0');
+        const [error] = await lose(loss, () => [write(kv)]);
+        await settle(Array.from({ length: laterWrites }, (_, id) => kv.grantLease(1_000 + id)));
+        expect(
+          await settle([error?.retry?.(), error?.retry?.()].map((retry) => Promise.resolve(retry))),
+        ).toMatchObject([result, result]);
+        expect(store.machine.revision).toBe(2);
+      }
+    },
+  );
 
   it('resolves more writes than a session has numbers', async () => {
     const { kv, lose, store } = connectLossy();
     const errors: RpcError[] = [];
     for (let round = 0; round < 4; round += 1) {
       await settle(Array.from({ length: 256 }, () => kv.delete('none', { ordered: false })));
-      errors.push(...(await lose(loss, () => Array.from({ length: 200 }, (_, id) => kv.put(`${round}/${id}`, '#0')))));
+      errors.push(
+        ...(await lose(loss, () =>
+          Array.from({ length: 200 }, (_, id) => kv.put(`${round}/${id}`, '#0')),
+        )),
+      );
     }
     await settle(errors.map(async (error) => error.retry?.()));
     expect([store.machine.size, store.machine.revision]).toEqual([800, 800]);
@@ -79,7 +88,8 @@ describe.each(LOSSES)('retry() after a lost %s', (loss) => {
     const { kv, lose } = connectLossy();
     const [error] = await lose(loss, () => [kv.put('k', '#0')]);
     await kv.put('k', '#1');
-    const expected = loss === 'reply' ? { revision: 1 } : { outcome: 'definite', data: { reason: 'superseded' } };
+    const expected =
+      loss === 'reply' ? { revision: 1 } : { outcome: 'definite', data: { reason: 'superseded' } };
     expect(await error?.retry?.().catch((thrown: unknown) => thrown)).toMatchObject(expected);
     expect((await kv.get('k')).kv?.value).toBe('#1');
   });
@@ -123,7 +133,10 @@ describe('update()', () => {
     const { kv, lose } = connectLossy();
     const [error] = await lose('request', () => [kv.update('n', (value) => `${value}+`)]);
     await kv.put('n', 'other', { ordered: false });
-    expect([await error?.retry?.(), await error?.retry?.()]).toMatchObject([{ value: 'other+' }, { value: 'other+' }]);
+    expect([await error?.retry?.(), await error?.retry?.()]).toMatchObject([
+      { value: 'other+' },
+      { value: 'other+' },
+    ]);
   });
 
   it('keeps the lease of the key, deletes for null, and writes nothing for undefined', async () => {
@@ -132,7 +145,11 @@ describe('update()', () => {
     await kv.put('k', 'a', { lease });
     await kv.update('k', () => 'b');
     expect((await kv.get('k')).kv).toMatchObject({ value: 'b', lease: lease.id });
-    expect(await kv.update('k', () => undefined)).toEqual({ value: 'b', changed: false, revision: 2 });
+    expect(await kv.update('k', () => undefined)).toEqual({
+      value: 'b',
+      changed: false,
+      revision: 2,
+    });
     expect(await kv.update('k', () => null)).toEqual({ value: null, changed: true, revision: 3 });
   });
 });
@@ -141,12 +158,18 @@ describe('end()', () => {
   it('waits for pending writes, refuses new ones, and revokes leases', async () => {
     const { kv, store } = connect(slow(100));
     await settle([kv.lease({ ttlMs: 600_000 })], 200);
-    const pending = [...Array.from({ length: 500 }, (_, id) => kv.put('k', `#${id}`)), kv.update('n', () => '#500')];
+    const pending = [
+      ...Array.from({ length: 500 }, (_, id) => kv.put('k', `#${id}`)),
+      kv.update('n', () => '#500'),
+    ];
     const ended = kv[Symbol.asyncDispose]();
     await expect(kv.put('late', '')).rejects.toMatchObject({ data: { reason: 'client-closed' } });
     await settle<unknown>([ended, ...pending]);
     expect([store.applied.length, store.machine.leases.size]).toEqual([501, 0]);
-    await expect(kv.get('k')).rejects.toMatchObject({ kind: 'NO_QUORUM', data: { reason: 'client-closed' } });
+    await expect(kv.get('k')).rejects.toMatchObject({
+      kind: 'NO_QUORUM',
+      data: { reason: 'client-closed' },
+    });
   });
 
   it('rejects if writes are still pending at its deadline', async () => {
@@ -164,5 +187,8 @@ it('gives an error the stack of its caller, and its outcome in JSON', async () =
   }
   const [error] = await settle([payOrder().catch((thrown: unknown) => thrown)]);
   expect(error instanceof RpcError && error.stack).toContain('payOrder');
-  expect(JSON.parse(JSON.stringify(error))).toMatchObject({ kind: 'UNKNOWN_OUTCOME', outcome: 'unknown' });
+  expect(JSON.parse(JSON.stringify(error))).toMatchObject({
+    kind: 'UNKNOWN_OUTCOME',
+    outcome: 'unknown',
+  });
 });

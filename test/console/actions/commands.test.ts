@@ -5,7 +5,11 @@ import type { ClusterAction, ClusterStatus } from '../../../src/ops/cluster/driv
 import { failedResult } from '../../../src/ops/commands/failure.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
 import { consoleState, press, send } from '../../support/console-state.ts';
-import { databaseOfMiB, statusesOfDatabases, statusOfFullDatabase } from '../../support/fake-databases.ts';
+import {
+  databaseOfMiB,
+  statusesOfDatabases,
+  statusOfFullDatabase,
+} from '../../support/fake-databases.ts';
 import { fakeClusterStatus, fakeEvent, withNode } from '../../support/fake-picture.ts';
 
 const defragment: ClusterAction = { type: 'defragment', nodes: ['n1', 'n2', 'n3'].map(asNodeId) };
@@ -18,7 +22,8 @@ function confirmAfterChange(action: ClusterAction, status: ClusterStatus) {
 }
 
 describe('a confirmed action', () => {
-  // The bug: the question named a revision or a size. Under load these change, so each yes only brought the question back.
+  // The bug: the question named a revision or a size. Under load these change, so each yes only
+  // brought the question back.
   it.each([defragment, { type: 'compact', revision: null } as const])(
     'runs although clients have written since: $type',
     (action) => {
@@ -52,7 +57,14 @@ it('lists a command before its effects, although it ends after them', () => {
       now: state.now + 50,
       wall: state.wall + 50,
     },
-    { type: 'finished', id, line: 'kill n2', where: 'key', result: { lines: [], json: null, exit: 0 }, change: 'kill n2' },
+    {
+      type: 'finished',
+      id,
+      line: 'kill n2',
+      where: 'key',
+      result: { lines: [], json: null, exit: 0 },
+      change: 'kill n2',
+    },
   );
   expect(ended.state.events.items.map(({ text }) => text)).toEqual(['kill n2', 'killed']);
 });
@@ -60,23 +72,27 @@ it('lists a command before its effects, although it ends after them', () => {
 it.each([
   ['unknown', 'warn'],
   ['definite', 'error'],
-] as const)('lists a failed write whose outcome is %s with the severity %s', (outcome, severity) => {
-  const result = failedResult('NO_QUORUM', outcome, 'There is no leader.', null, 4);
-  const { state } = send(consoleState(), {
-    type: 'finished',
-    id: 1,
-    line: 'put a 1',
-    where: 'shell',
-    result,
-    change: 'put a 1',
-  });
-  expect(state.events.items).toMatchObject([{ severity }]);
-});
+] as const)(
+  'lists a failed write whose outcome is %s with the severity %s',
+  (outcome, severity) => {
+    const result = failedResult('NO_QUORUM', outcome, 'There is no leader.', null, 4);
+    const { state } = send(consoleState(), {
+      type: 'finished',
+      id: 1,
+      line: 'put a 1',
+      where: 'shell',
+      result,
+      change: 'put a 1',
+    });
+    expect(state.events.items).toMatchObject([{ severity }]);
+  },
+);
 
 it('shows a fault that is slow to begin, and heals after it', async () => {
   const session = new ConsoleSession();
   const { promise, resolve } = Promise.withResolvers<void>();
-  session.cluster.onAct = ({ type }) => (type === 'heal' ? Promise.resolve() : promise).then(() => ({ text: type, fault: null }));
+  session.cluster.onAct = ({ type }) =>
+    (type === 'heal' ? Promise.resolve() : promise).then(() => ({ text: type, fault: null }));
   expect(await session.press('j', 'f', 'i')).toContain('Running: isolate n2');
   await session.press('H');
   expect(session.cluster.acted).toHaveLength(1);

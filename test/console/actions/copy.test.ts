@@ -13,7 +13,9 @@ it('copies a value to the clipboard of the terminal, from the list and from an o
   await bench.output.until(has('3/3 up'));
   await bench.type('4', has('KEYS 1 of 1'));
   await bench.type('y', has('Copied the value (14 bytes)'));
-  expect(bench.output.written).toContain(`\x1b]52;c;${Buffer.from('grüezi \x1b]0;x\x07').toString('base64')}\x07`);
+  expect(bench.output.written).toContain(
+    `\x1b]52;c;${Buffer.from('grüezi \x1b]0;x\x07').toString('base64')}\x07`,
+  );
   bench.output.written = '';
   await bench.type('\r', has('VERSIONS'));
   await bench.type('y', () => bench.output.written.includes('\x1b]52;c;'));
@@ -34,9 +36,13 @@ it('copies bytes as base64, and offers no line to edit them', async () => {
 });
 
 it('copies the address of a node and the command of a fault, and says when there is nothing', () => {
-  expect(press(consoleState(), ['j', 'y']).effects).toEqual([{ type: 'copy', text: 'ws://127.0.0.1:7002' }]);
+  expect(press(consoleState(), ['j', 'y']).effects).toEqual([
+    { type: 'copy', text: 'ws://127.0.0.1:7002' },
+  ]);
   expect(press(consoleState(), ['7', 'y']).effects).toEqual([{ type: 'copy', text: 'kill n4' }]);
-  expect(press(consoleState(undefined, fakeClusterStatus(3)), ['7', 'y']).state.flash?.text).toBe('Nothing to copy here.');
+  expect(press(consoleState(undefined, fakeClusterStatus(3)), ['7', 'y']).state.flash?.text).toBe(
+    'Nothing to copy here.',
+  );
 });
 
 it('has no control character in its sequence, whatever the text has', () => {

@@ -1,4 +1,7 @@
-/** In the fault menu, `P` cuts the power and `u` fills a disk, so nothing else on the screen may offer those keys. */
+/**
+ * In the fault menu, `P` cuts the power and `u` fills a disk, so nothing else on the screen may
+ * offer those keys.
+ */
 
 import { expect, it } from 'vitest';
 import { plainText } from '../../../src/console/drawing/rows.ts';
@@ -13,7 +16,9 @@ function listOfferedKeys(state: State): readonly string[] {
   const { rows } = renderFrame(state, UTF8_GLYPHS);
   const menuTop = rows.findIndex((row) => plainText(row).includes('FAULT ON'));
   const spans = rows.slice(0, menuTop < 0 ? undefined : menuTop).flat();
-  return spans.flatMap(({ text, style }) => (style === 'key' && /^[\w!,.:+%=-]( |,|$)/.test(text.trim()) ? [text.trim()] : []));
+  return spans.flatMap(({ text, style }) =>
+    style === 'key' && /^[\w!,.:+%=-]( |,|$)/.test(text.trim()) ? [text.trim()] : [],
+  );
 }
 
 it.each([...'12357'])('offers no key in view %s while the fault menu is open', (view) => {

@@ -44,11 +44,16 @@ describe('a value that is JSON', () => {
   });
 
   it('is indented as JSON.stringify does it', () => {
-    const values = fc.array(fc.jsonValue({ stringUnit: 'grapheme-ascii', maxDepth: 3 }), { maxLength: 4 });
+    const values = fc.array(fc.jsonValue({ stringUnit: 'grapheme-ascii', maxDepth: 3 }), {
+      maxLength: 4,
+    });
     fc.assert(
       fc.property(
         values,
-        (value) => void expect(textsOf(JSON.stringify(value), 500).join('\n')).toBe(JSON.stringify(value, null, 2)),
+        (value) =>
+          void expect(textsOf(JSON.stringify(value), 500).join('\n')).toBe(
+            JSON.stringify(value, null, 2),
+          ),
       ),
     );
   });

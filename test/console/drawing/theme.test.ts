@@ -3,7 +3,13 @@ import fc from 'fast-check';
 import stringWidth from 'string-width';
 import { describe, expect, it } from 'vitest';
 import { highlight, rowWidth, type Style, span } from '../../../src/console/drawing/rows.ts';
-import { ASCII_GLYPHS, selectTheme, type Theme, toAnsi, UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
+import {
+  ASCII_GLYPHS,
+  selectTheme,
+  type Theme,
+  toAnsi,
+  UTF8_GLYPHS,
+} from '../../../src/console/drawing/theme.ts';
 
 type Colour = readonly [number, number, number];
 
@@ -25,7 +31,8 @@ function linear(value: number): number {
   return part <= 0.04045 ? part / 12.92 : ((part + 0.055) / 1.055) ** 2.4;
 }
 
-const luminance = ([red, green, blue]: Colour): number => 0.2126 * red + 0.7152 * green + 0.0722 * blue;
+const luminance = ([red, green, blue]: Colour): number =>
+  0.2126 * red + 0.7152 * green + 0.0722 * blue;
 
 /** WCAG 2.2, from 1 to 21. */
 function contrast(one: Colour, other: Colour): number {
@@ -42,7 +49,10 @@ const backgroundOf = (sgr: string): Colour => colour(Number(/48;5;(\d+)/.exec(sg
 function minContrast({ styles, selected }: Theme, paper: readonly Colour[]): number {
   const values = Object.entries(styles).flatMap(([name, sgr]) => {
     const ink = foreground(sgr);
-    const behind = name === 'active' || name === 'band' ? [backgroundOf(sgr)] : [...paper, backgroundOf(selected)];
+    const behind =
+      name === 'active' || name === 'band'
+        ? [backgroundOf(sgr)]
+        : [...paper, backgroundOf(selected)];
     return ink === null ? [] : behind.map((each) => contrast(ink, each));
   });
   expect(values.length).toBeGreaterThan(10);
@@ -53,9 +63,12 @@ const CREAM: Colour = [linear(0xfd), linear(0xf6), linear(0xe3)];
 
 describe('a painted row', () => {
   it('is for Ink, which measures with string-width, as wide as it was laid out', () => {
-    const texts = fc.array(fc.oneof(fc.string({ unit: 'grapheme' }), fc.constantFrom('👍🏽', 'क्षेत्र', 'ที่นี่', '漢字', ' ')), {
-      maxLength: 5,
-    });
+    const texts = fc.array(
+      fc.oneof(fc.string({ unit: 'grapheme' }), fc.constantFrom('👍🏽', 'क्षेत्र', 'ที่นี่', '漢字', ' ')),
+      {
+        maxLength: 5,
+      },
+    );
     fc.assert(
       fc.property(texts, (parts) => {
         const row = [...parts.map((part) => span(part, 'good')), span('|')];
@@ -67,9 +80,14 @@ describe('a painted row', () => {
 });
 
 describe('themes for a light background', () => {
-  it.each(['light', 'auto', 'colour-blind'] as const)('%s has a contrast of at least 4.5 to 1', (name) => {
-    expect(minContrast(selectTheme(name, false, 'light'), [colour(231), CREAM])).toBeGreaterThanOrEqual(4.5);
-  });
+  it.each(['light', 'auto', 'colour-blind'] as const)(
+    '%s has a contrast of at least 4.5 to 1',
+    (name) => {
+      expect(
+        minContrast(selectTheme(name, false, 'light'), [colour(231), CREAM]),
+      ).toBeGreaterThanOrEqual(4.5);
+    },
+  );
 
   it('auto is the dark theme on a dark background', () => {
     expect(selectTheme('auto', false, 'dark')).toBe(selectTheme('dark', false, 'light'));
@@ -83,29 +101,41 @@ describe('the row under the cursor', () => {
     return painted.slice(2, painted.indexOf('m')).match(/[34]8;5;\d+|\d+/g) ?? [];
   }
 
-  /** Black and cyan are those of xterm. Any other standard colour depends too much on the terminal's palette. */
+  /**
+   * Black and cyan are those of xterm. Any other standard colour depends too much on the terminal's
+   * palette.
+   */
   function readColour(parameter = ''): Colour {
     if (parameter === '30') return [0, 0, 0];
     if (parameter === '46') return [0, linear(205), linear(205)];
-    return colour(Number(/8;5;(\d+)/.exec(parameter)?.[1] ?? expect.fail(`"${parameter}" is not a fixed colour`)));
+    return colour(
+      Number(
+        /8;5;(\d+)/.exec(parameter)?.[1] ?? expect.fail(`"${parameter}" is not a fixed colour`),
+      ),
+    );
   }
 
   describe.each(['dark', 'light'] as const)('on a %s terminal', (background) => {
-    it.each(['auto', 'dark', 'light', 'colour-blind'] as const)('has a contrast of 4.5 to 1 for every style of %s', (name) => {
-      const theme = selectTheme(name, false, background);
-      for (const style of Object.keys(theme.styles) as Style[]) {
-        const parameters = paint(style, theme);
-        const ink = readColour(parameters.findLast((each) => /^[39]\d/.test(each)));
-        const paper = readColour(parameters.findLast((each) => /^4\d/.test(each)));
-        expect(contrast(ink, paper), style).toBeGreaterThanOrEqual(4.5);
-      }
-    });
+    it.each(['auto', 'dark', 'light', 'colour-blind'] as const)(
+      'has a contrast of 4.5 to 1 for every style of %s',
+      (name) => {
+        const theme = selectTheme(name, false, background);
+        for (const style of Object.keys(theme.styles) as Style[]) {
+          const parameters = paint(style, theme);
+          const ink = readColour(parameters.findLast((each) => /^[39]\d/.test(each)));
+          const paper = readColour(parameters.findLast((each) => /^4\d/.test(each)));
+          expect(contrast(ink, paper), style).toBeGreaterThanOrEqual(4.5);
+        }
+      },
+    );
   });
 
   it.each(['16', 'mono'] as const)('changes no colour in %s', (name) => {
     const theme = selectTheme(name, false);
     for (const [style, own] of Object.entries(theme.styles))
-      expect(paint(style as Style, theme).filter(({ length }) => length > 1)).toEqual(own.match(/\d\d/g) ?? []);
+      expect(paint(style as Style, theme).filter(({ length }) => length > 1)).toEqual(
+        own.match(/\d\d/g) ?? [],
+      );
   });
 });
 
@@ -125,28 +155,42 @@ const COLOUR_VISION = {
 
 /** CIE L*a*b*. */
 function lab(seen: Colour): Colour {
-  const [red, green, blue] = seen.map((part) => Math.max(0, Math.min(1, part))) as unknown as Colour;
-  const root = (value: number): number => (value > 0.008856 ? Math.cbrt(value) : 7.787 * value + 16 / 116);
+  const [red, green, blue] = seen.map((part) =>
+    Math.max(0, Math.min(1, part)),
+  ) as unknown as Colour;
+  const root = (value: number): number =>
+    value > 0.008856 ? Math.cbrt(value) : 7.787 * value + 16 / 116;
   const x = root((0.4124 * red + 0.3576 * green + 0.1805 * blue) / 0.9505);
   const y = root(luminance([red, green, blue]));
   const z = root((0.0193 * red + 0.1192 * green + 0.9505 * blue) / 1.089);
   return [116 * y - 16, 500 * (x - y), 200 * (y - z)];
 }
 
-describe.each(['dark', 'light'] as const)('the palette for colour-blind eyes on a %s background', (background) => {
-  it.each(Object.entries(COLOUR_VISION))('keeps good, warning and bad apart with %s', (_, matrix) => {
-    const { good, warn, bad } = selectTheme('colour-blind', false, background).styles;
-    const seen = [good, warn, bad].map((sgr) => {
-      const [red, green, blue] = foreground(sgr) ?? [0, 0, 0];
-      return lab(matrix.map((row) => row[0] * red + row[1] * green + row[2] * blue) as unknown as Colour);
-    });
-    for (const [i, one] of seen.entries())
-      for (const other of seen.slice(i + 1))
-        expect(Math.hypot(...one.map((part, k) => part - (other[k] ?? 0)))).toBeGreaterThan(25);
-  });
-});
+describe.each(['dark', 'light'] as const)(
+  'the palette for colour-blind eyes on a %s background',
+  (background) => {
+    it.each(Object.entries(COLOUR_VISION))(
+      'keeps good, warning and bad apart with %s',
+      (_, matrix) => {
+        const { good, warn, bad } = selectTheme('colour-blind', false, background).styles;
+        const seen = [good, warn, bad].map((sgr) => {
+          const [red, green, blue] = foreground(sgr) ?? [0, 0, 0];
+          return lab(
+            matrix.map((row) => row[0] * red + row[1] * green + row[2] * blue) as unknown as Colour,
+          );
+        });
+        for (const [i, one] of seen.entries())
+          for (const other of seen.slice(i + 1))
+            expect(Math.hypot(...one.map((part, k) => part - (other[k] ?? 0)))).toBeGreaterThan(25);
+      },
+    );
+  },
+);
 
-it.each([UTF8_GLYPHS, ASCII_GLYPHS])('draws each role and state of a node with a glyph of its own', (glyphs) => {
-  const { leader, follower, candidate, learner, down, paused, unknown } = glyphs;
-  expect(new Set([leader, follower, candidate, learner, down, paused, unknown]).size).toBe(7);
-});
+it.each([UTF8_GLYPHS, ASCII_GLYPHS])(
+  'draws each role and state of a node with a glyph of its own',
+  (glyphs) => {
+    const { leader, follower, candidate, learner, down, paused, unknown } = glyphs;
+    expect(new Set([leader, follower, candidate, learner, down, paused, unknown]).size).toBe(7);
+  },
+);

@@ -12,21 +12,37 @@ it.each([
 ])('lists %s among the events as %s', async (line, text) => {
   const session = new ConsoleSession();
   await session.press(':', line, 'enter');
-  expect(session.state.events.items.filter(({ kind }) => kind === 'command')).toMatchObject([{ text }]);
+  expect(session.state.events.items.filter(({ kind }) => kind === 'command')).toMatchObject([
+    { text },
+  ]);
 });
 
-// The bug: the wall was drawn before the nodes had their rules, and a write that was typed then reached the isolated node.
+// The bug: the wall was drawn before the nodes had their rules, and a write that was typed then
+// reached the isolated node.
 it.each(['put color blue', 'at n1 put color blue', 'del color', 'lease grant 10s'])(
   'sends %s only after the fault that was asked for before it',
   async (line) => {
     const session = new ConsoleSession();
     const injected = Promise.withResolvers<ClusterActionResult>();
-    const finished = () => session.state.events.items.filter(({ kind }) => kind === 'command').map(({ text }) => text);
+    const finished = () =>
+      session.state.events.items.filter(({ kind }) => kind === 'command').map(({ text }) => text);
     session.cluster.onAct = () => injected.promise;
-    await session.press(':', 'put color red', 'enter', ':', 'isolate n2', 'enter', ':', line, 'enter');
+    await session.press(
+      ':',
+      'put color red',
+      'enter',
+      ':',
+      'isolate n2',
+      'enter',
+      ':',
+      line,
+      'enter',
+    );
     expect(finished()).toEqual(['put color red']);
     injected.resolve({ text: 'isolate n2', fault: 1 });
-    await expect.poll(finished).toEqual(['put color red', 'isolate n2', expect.stringContaining(line)]);
+    await expect
+      .poll(finished)
+      .toEqual(['put color red', 'isolate n2', expect.stringContaining(line)]);
   },
 );
 
@@ -34,7 +50,9 @@ it('sends a write after a fault that has failed', async () => {
   const session = new ConsoleSession();
   const injected = Promise.withResolvers<ClusterActionResult>();
   session.cluster.onAct = () => injected.promise;
-  expect(await session.press(':', 'isolate n2', 'enter', ':', 'put color blue', 'enter')).not.toContain('OK');
+  expect(
+    await session.press(':', 'isolate n2', 'enter', ':', 'put color blue', 'enter'),
+  ).not.toContain('OK');
   injected.reject(new Error('The ledger cannot be written.'));
   await expect.poll(async () => (await session.driver.kv.get('color')).kv?.value).toBe('blue');
 });
@@ -57,7 +75,9 @@ describe('a command that waits for a fault', () => {
   ])('names the wait %s until it ends', async (_, keys, rows) => {
     const { session, finishFault } = await openWithSlowFault({ size: { columns: 80, rows } });
     expect(await session.press(...keys)).not.toContain('waiting for');
-    expect(await session.expireTimers()).toContain('waiting for the fault isolate n2, Ctrl-C stops it');
+    expect(await session.expireTimers()).toContain(
+      'waiting for the fault isolate n2, Ctrl-C stops it',
+    );
     finishFault();
     await expect.poll(() => session.text).not.toContain('waiting for');
   });

@@ -51,11 +51,20 @@ function bench(status = fakeClusterStatus(3)) {
   const draw = (state: State): Screen => {
     drawn += 1;
     if (state.status !== status) statuses += 1;
-    const shown = [state.status.term, state.status.nodes[0]?.status?.commitIndex, state.events.items.length, state.flash];
+    const shown = [
+      state.status.term,
+      state.status.nodes[0]?.status?.commitIndex,
+      state.events.items.length,
+      state.flash,
+    ];
     return { ...NO_PARTS, body: [JSON.stringify(shown)], cursor: null };
   };
   const tasks: Task[] = [];
-  const store = new Store(consoleState(undefined, status), draw, (effect) => effect.type === 'task' && tasks.push(effect));
+  const store = new Store(
+    consoleState(undefined, status),
+    draw,
+    (effect) => effect.type === 'task' && tasks.push(effect),
+  );
   let painted = 0;
   store.subscribe(() => {
     painted += 1;
@@ -108,7 +117,12 @@ describe('the feed', () => {
     const before = counts().drawn;
     let status = driver.status();
     const waver = (ms: number): void => {
-      status = withNode(status, 'n2', { seenAt: clockwork.now() }, { uptimeMs: asMillis(ms), memoryBytes: 60_000_000 + ms });
+      status = withNode(
+        status,
+        'n2',
+        { seenAt: clockwork.now() },
+        { uptimeMs: asMillis(ms), memoryBytes: 60_000_000 + ms },
+      );
       driver.setClusterStatus(status);
       clockwork.pass(100);
     };
@@ -125,7 +139,9 @@ describe('the feed', () => {
     const repeat = (seconds: number): void => {
       for (let i = 0; i < seconds; i += 1) {
         const seen = { seenAt: clockwork.now() };
-        driver.setClusterStatus(['n1', 'n2', 'n3'].reduce((status, id) => withNode(status, id, seen), driver.status()));
+        driver.setClusterStatus(
+          ['n1', 'n2', 'n3'].reduce((status, id) => withNode(status, id, seen), driver.status()),
+        );
         clockwork.pass(1_000);
       }
     };
@@ -134,7 +150,12 @@ describe('the feed', () => {
     repeat(10);
     expect(counts().drawn - before).toBe(2);
     expect(store.state.status).toBe(driver.status());
-    store.dispatch({ type: 'key', key: { type: 'text', text: '6' }, now: clockwork.now(), wall: clockwork.wall() });
+    store.dispatch({
+      type: 'key',
+      key: { type: 'text', text: '6' },
+      now: clockwork.now(),
+      wall: clockwork.wall(),
+    });
     const shown = counts().drawn;
     repeat(5);
     expect(counts().drawn - shown).toBe(5);
@@ -149,7 +170,12 @@ describe('the feed', () => {
         index = asLogIndex(index + 100);
         const grown = { lastIndex: index, commitIndex: index, revision: asRevision(index) };
         const seen = { seenAt: clockwork.now() };
-        driver.setClusterStatus(['n1', 'n2', 'n3'].reduce((status, id) => withNode(status, id, seen, grown), driver.status()));
+        driver.setClusterStatus(
+          ['n1', 'n2', 'n3'].reduce(
+            (status, id) => withNode(status, id, seen, grown),
+            driver.status(),
+          ),
+        );
         clockwork.pass(100);
         for (const task of tasks.splice(0).filter(({ name }) => name === 'recent-keys'))
           store.take({

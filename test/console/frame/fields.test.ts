@@ -1,4 +1,6 @@
-/** What every field does: Ctrl-U clears it, and the terminal's cursor stands where text is typed. */
+/**
+ * What every field does: Ctrl-U clears it, and the terminal's cursor stands where text is typed.
+ */
 import { describe, expect, it } from 'vitest';
 import { measureTextWidth } from '../../../src/base/text/cell-width.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
@@ -44,17 +46,34 @@ describe.each([
   ])('works in %s', async (_, keys) => expectField(await open(keys)));
 
   it('works in a typed confirmation', () => {
-    const asked = { question: 'restore', detail: 'deletes all keys', expected: '测试', yes: { type: 'redraw' } } as const;
+    const asked = {
+      question: 'restore',
+      detail: 'deletes all keys',
+      expected: '测试',
+      yes: { type: 'redraw' },
+    } as const;
     expectField(show(consoleState(size), 'confirm', asked));
   });
 
   it('has no cursor while a question gets the keys', async () => {
-    const shell = show(await open(['8']), 'confirm', { question: 'quit', detail: '', expected: null, yes: { type: 'redraw' } });
-    for (const state of [shell, await open(['4', 'e', 'X', 'ctrl-x'])]) expect(renderFrame(state, UTF8_GLYPHS).cursor).toBeNull();
+    const shell = show(await open(['8']), 'confirm', {
+      question: 'quit',
+      detail: '',
+      expected: null,
+      yes: { type: 'redraw' },
+    });
+    for (const state of [shell, await open(['4', 'e', 'X', 'ctrl-x'])])
+      expect(renderFrame(state, UTF8_GLYPHS).cursor).toBeNull();
   });
 });
 
 it('clears the query of a search in the history', () => {
-  const state = press({ ...consoleState(), history: ['put a 1', 'get b'] }, [':', 'ctrl-r', 'get', 'ctrl-u', 'put']).state;
+  const state = press({ ...consoleState(), history: ['put a 1', 'get b'] }, [
+    ':',
+    'ctrl-r',
+    'get',
+    'ctrl-u',
+    'put',
+  ]).state;
   expect(screenText(state)).toContain('(search) put: put a 1');
 });

@@ -1,4 +1,7 @@
-/** Plays the keys that the footer offers in both modes. The mode that requires the colon never guesses, so it is the oracle. */
+/**
+ * Plays the keys that the footer offers in both modes. The mode that requires the colon never
+ * guesses, so it is the oracle.
+ */
 
 import { expect, it } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
@@ -32,7 +35,8 @@ const SETTLE_MS = 6_000;
 
 setUpVirtualTime();
 
-const pick = <T>(random: RandomSource, items: readonly T[]): T => items[random.integer(0, items.length)] as T;
+const pick = <T>(random: RandomSource, items: readonly T[]): T =>
+  items[random.integer(0, items.length)] as T;
 
 function listOfferedKeys(state: State): readonly string[] {
   if (isInField(state)) return ['enter', 'escape', state.view === 'keys' ? 'v' : '1'];
@@ -40,19 +44,31 @@ function listOfferedKeys(state: State): readonly string[] {
     style === 'key' ? text.trim().split(' ') : [],
   );
   const names = labels.flatMap((label) => {
-    if (label === 'letter') return buildFaultMenu(state, selectedNodes(state), undefined).map(({ key }) => key);
-    return { arrows: 'down', Esc: 'escape' }[label] ?? (label.length === 1 ? label : label.toLowerCase());
+    if (label === 'letter')
+      return buildFaultMenu(state, selectedNodes(state), undefined).map(({ key }) => key);
+    return (
+      { arrows: 'down', Esc: 'escape' }[label] ?? (label.length === 1 ? label : label.toLowerCase())
+    );
   });
-  const answers = state.overlay !== null && overlayOf(state)?.isQuestion?.(state.overlay) ? ['y', 'y', 'n'] : [];
+  const answers =
+    state.overlay !== null && overlayOf(state)?.isQuestion?.(state.overlay) ? ['y', 'y', 'n'] : [];
   // The moves work even where the footer has no room for them.
-  const others = state.overlay === null ? ['j', 'k'].filter((text) => isMoveKey(state, { type: 'text', text })) : ['escape'];
-  const all = [...new Set([...names, ...others]), ...answers].filter((name) => keys(name).length === 1);
-  // Only letters can be taken for text, so they come more often, except for those that leave or pause the console.
+  const others =
+    state.overlay === null
+      ? ['j', 'k'].filter((text) => isMoveKey(state, { type: 'text', text }))
+      : ['escape'];
+  const all = [...new Set([...names, ...others]), ...answers].filter(
+    (name) => keys(name).length === 1,
+  );
+  // Only letters can be taken for text, so they come more often, except for those that leave or
+  // pause the console.
   return all.flatMap((name) => (/^(?![dpq])[a-z]$/i.test(name) ? [name, name, name, name] : name));
 }
 
 const listSlips = (state: State): readonly string[] =>
-  [...'abcdefghijklmnopqrstuvwxyz'].filter((text) => routeKey(state, { type: 'text', text }) === null);
+  [...'abcdefghijklmnopqrstuvwxyz'].filter(
+    (text) => routeKey(state, { type: 'text', text }) === null,
+  );
 
 interface Stroke {
   readonly gapMs: number;
@@ -71,7 +87,8 @@ async function improvise(player: ShortcutPlayer, random: RandomSource): Promise<
     const offered = listOfferedKeys(player.state);
     const last = strokes.at(-1)?.name;
     const slips = random.next() < slipShare ? listSlips(player.state) : [];
-    const repeats = last !== undefined && random.next() < 0.2 && (slipShare > 0 || offered.includes(last));
+    const repeats =
+      last !== undefined && random.next() < 0.2 && (slipShare > 0 || offered.includes(last));
     const name = repeats ? last : pick(random, slips.length > 0 ? slips : offered);
     strokes.push({ gapMs, name, isSlip: !offered.includes(name) });
     await player.press(0, name);
@@ -80,7 +97,10 @@ async function improvise(player: ShortcutPlayer, random: RandomSource): Promise<
 }
 
 function subtract(all: readonly string[], taken: readonly string[]): readonly string[] {
-  return taken.reduce((rest, each) => (rest.includes(each) ? rest.toSpliced(rest.indexOf(each), 1) : rest), all);
+  return taken.reduce(
+    (rest, each) => (rest.includes(each) ? rest.toSpliced(rest.indexOf(each), 1) : rest),
+    all,
+  );
 }
 
 const asksAboutField = ({ overlay }: State): boolean =>
@@ -100,7 +120,11 @@ async function compare(seed: number): Promise<Comparison> {
   const answerMs = pick(random, ANSWER_MS);
   const faults = FAULTS.slice(random.integer(0, 3));
   const open = (isColonRequired: boolean): Promise<ShortcutPlayer> =>
-    ShortcutPlayer.open({ view, isColonRequired, size: { columns: 120, rows: 40 } }, answerMs, faults);
+    ShortcutPlayer.open(
+      { view, isColonRequired, size: { columns: 120, rows: 40 } },
+      answerMs,
+      faults,
+    );
   const oracle = await open(true);
   const strokes = await improvise(oracle, random);
   await oracle.pass(SETTLE_MS);
@@ -122,7 +146,8 @@ async function compare(seed: number): Promise<Comparison> {
   const more = subtract(player.changes, oracle.changes);
   const less = subtract(oracle.changes, player.changes);
   const isTakenForText =
-    promptOf(player.state) !== promptOf(oracle.state) || player.state.history.length > oracle.state.history.length;
+    promptOf(player.state) !== promptOf(oracle.state) ||
+    player.state.history.length > oracle.state.history.length;
   const pressed = strokes.map(({ gapMs, name }) => `${gapMs} ${name}`).join(', ');
   return {
     label: `seed ${seed}, ${view}, answers in ${answerMs} ms: ${pressed}; more: ${more}; less: ${less}; prompt: ${promptOf(player.state)}`,

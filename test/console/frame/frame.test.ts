@@ -1,11 +1,20 @@
-/** The frame fits every terminal: never a row too many, never a cell too wide, never a byte that a terminal obeys. */
+/**
+ * The frame fits every terminal: never a row too many, never a cell too wide, never a byte that a
+ * terminal obeys.
+ */
 
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../src/base/brand.ts';
 import type { Size } from '../../../src/console/drawing/layout.ts';
 import { plainText, rowWidth } from '../../../src/console/drawing/rows.ts';
-import { ASCII_GLYPHS, type Glyphs, selectTheme, toAnsi, UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
+import {
+  ASCII_GLYPHS,
+  type Glyphs,
+  selectTheme,
+  toAnsi,
+  UTF8_GLYPHS,
+} from '../../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../../src/console/frame/frame.ts';
 import { VIEWS } from '../../../src/console/panes/all.ts';
 import { type KeyList, keyList } from '../../../src/console/panes/keys/pages.ts';
@@ -27,8 +36,14 @@ import {
 import { HOSTILE, SCENE_TERMS, sceneStatus } from '../../support/fake-scene.ts';
 import { searchSize } from '../../support/search-size.ts';
 
-const sizes = fc.record({ columns: fc.integer({ min: 40, max: 220 }), rows: fc.integer({ min: 10, max: 70 }) });
-const anySize = fc.record({ columns: fc.integer({ min: 1, max: 220 }), rows: fc.integer({ min: 1, max: 70 }) });
+const sizes = fc.record({
+  columns: fc.integer({ min: 40, max: 220 }),
+  rows: fc.integer({ min: 10, max: 70 }),
+});
+const anySize = fc.record({
+  columns: fc.integer({ min: 1, max: 220 }),
+  rows: fc.integer({ min: 1, max: 70 }),
+});
 const view = fc.constantFrom(...VIEWS.map(({ key }) => key));
 /** What may lie over a view. */
 const overlay = fc.constantFrom<readonly string[]>(
@@ -43,14 +58,28 @@ const overlay = fc.constantFrom<readonly string[]>(
   ['a', 'f', 'k'],
 );
 
-const kv = (key: string, value: string, i: number) => ({ key, value, createRevision: 1, modRevision: i, version: 1 });
+const kv = (key: string, value: string, i: number) => ({
+  key,
+  value,
+  createRevision: 1,
+  modRevision: i,
+  version: 1,
+});
 
 function filled(state: State, texts: readonly string[]): State {
   const rows = texts.map((text, i) => kv(text, texts[texts.length - 1 - i] ?? '', i));
   const events = texts.map((text, i) =>
     fakeEvent(i + 1, text, { severity: (['info', 'warn', 'error'] as const)[i % 3] ?? 'info' }),
   );
-  const data = { type: 'data', status: state.status, ownsNodes: true, events, dropped: 0, now: 1, wall: FAKE_NOW } as const;
+  const data = {
+    type: 'data',
+    status: state.status,
+    ownsNodes: true,
+    events,
+    dropped: 0,
+    now: 1,
+    wall: FAKE_NOW,
+  } as const;
   const transcript = texts.map((line, id) => ({
     id,
     prompt: `${line}> `,
@@ -62,7 +91,9 @@ function filled(state: State, texts: readonly string[]): State {
     { ...next, transcript, history: texts },
     { rows: rows as unknown as KeyList['rows'], total: 1000, loadedAt: 0 },
   );
-  return logEntries.set(listed, { loaded: new Map([[asNodeId('n1'), fakeRows(SCENE_TERMS).slice(1200)]]) });
+  return logEntries.set(listed, {
+    loaded: new Map([[asNodeId('n1'), fakeRows(SCENE_TERMS).slice(1200)]]),
+  });
 }
 
 function check(state: State, glyphs: Glyphs = UTF8_GLYPHS): readonly string[] {
@@ -82,7 +113,10 @@ function hostileStatus(texts: readonly string[]): ClusterStatus {
   return {
     ...base,
     name: text,
-    nodes: [...base.nodes, fakeNode(text, fakeStatus(text, { leader: asNodeId(text) }), { url: text, state: 'paused' })],
+    nodes: [
+      ...base.nodes,
+      fakeNode(text, fakeStatus(text, { leader: asNodeId(text) }), { url: text, state: 'paused' }),
+    ],
     faults: [...base.faults, fakeFault(9, text, { owner: text, nodes: [asNodeId(text)] })],
   };
 }
@@ -107,10 +141,19 @@ describe('the frame', { timeout: 30_000 }, () => {
 
   it('fits clusters of one to nine nodes, with and without a leader', () => {
     fc.assert(
-      fc.property(sizes, view, fc.integer({ min: 1, max: 9 }), fc.boolean(), (size, key, count, led) => {
-        const status = { ...fakeClusterStatus(count, [1, 1, 2]), ...(led ? {} : { leader: null }) };
-        check(press(consoleState(size, status), [key]).state, ASCII_GLYPHS);
-      }),
+      fc.property(
+        sizes,
+        view,
+        fc.integer({ min: 1, max: 9 }),
+        fc.boolean(),
+        (size, key, count, led) => {
+          const status = {
+            ...fakeClusterStatus(count, [1, 1, 2]),
+            ...(led ? {} : { leader: null }),
+          };
+          check(press(consoleState(size, status), [key]).state, ASCII_GLYPHS);
+        },
+      ),
       { numRuns: searchSize(200) },
     );
   });
@@ -150,11 +193,16 @@ describe('the frame', { timeout: 30_000 }, () => {
       'ctrl-w',
     );
     fc.assert(
-      fc.property(sizes, sizes, fc.array(fc.oneof(key, view), { maxLength: 30 }), (before, after: Size, pressed) => {
-        const { state } = press(filled(consoleState(before), HOSTILE), pressed);
-        check(state);
-        check(send(state, { type: 'resize', size: after }).state);
-      }),
+      fc.property(
+        sizes,
+        sizes,
+        fc.array(fc.oneof(key, view), { maxLength: 30 }),
+        (before, after: Size, pressed) => {
+          const { state } = press(filled(consoleState(before), HOSTILE), pressed);
+          check(state);
+          check(send(state, { type: 'resize', size: after }).state);
+        },
+      ),
       { numRuns: searchSize(200) },
     );
   });
@@ -166,7 +214,10 @@ describe('the frame', { timeout: 30_000 }, () => {
         sizes,
         view,
         overlay,
-        fc.array(fc.oneof(fc.constantFrom(...HOSTILE), fc.string({ unit: anyCodePoint })), { minLength: 1, maxLength: 8 }),
+        fc.array(fc.oneof(fc.constantFrom(...HOSTILE), fc.string({ unit: anyCodePoint })), {
+          minLength: 1,
+          maxLength: 8,
+        }),
         (size, key, over, texts) => {
           const state = filled(consoleState(size, hostileStatus(texts)), texts);
           for (const line of check(press(state, [key, ...over]).state))
@@ -179,7 +230,10 @@ describe('the frame', { timeout: 30_000 }, () => {
 
   it('paints with SGR sequences and nothing else', () => {
     for (const { key } of VIEWS) {
-      const { rows } = renderFrame(press(filled(consoleState(), HOSTILE), [key]).state, UTF8_GLYPHS);
+      const { rows } = renderFrame(
+        press(filled(consoleState(), HOSTILE), [key]).state,
+        UTF8_GLYPHS,
+      );
       for (const row of rows) {
         for (const theme of [selectTheme('dark', false), selectTheme('dark', true)]) {
           // biome-ignore lint/suspicious/noControlCharactersInRegex: the only sequence that may appear
@@ -205,7 +259,8 @@ it('cuts no digit of a place in a long log', () => {
 });
 
 it('offers in a console that only looks what works there, and the key that changes that', () => {
-  const footer = (state: State): string => plainText(renderFrame(state, UTF8_GLYPHS).rows.at(-1) ?? []);
+  const footer = (state: State): string =>
+    plainText(renderFrame(state, UTF8_GLYPHS).rows.at(-1) ?? []);
   const broken = { ...consoleState(), writable: false };
   expect(footer(broken)).toContain('W allow changes');
   expect(footer(broken)).not.toMatch(/fault|undo|heal|restart/);
@@ -218,7 +273,10 @@ it('offers in a console that only looks what works there, and the key that chang
 it('shows the age of the status of a running node, once its answer is later than the driver asks', () => {
   const shown = (polling: ClusterStatus['polling'], ageMs: number): string => {
     const status = { ...fakeClusterStatus(3), ...(polling === undefined ? {} : { polling }) };
-    const state = { ...consoleState({ columns: 200, rows: 60 }, status), now: (status.nodes[0]?.seenAt ?? 0) + ageMs };
+    const state = {
+      ...consoleState({ columns: 200, rows: 60 }, status),
+      now: (status.nodes[0]?.seenAt ?? 0) + ageMs,
+    };
     return renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
   };
   const polled = { requestsPerSecond: 1, isSlowedDown: false };

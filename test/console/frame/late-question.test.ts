@@ -3,7 +3,12 @@ import { ConsoleBench, has } from '../../support/console-bench.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 
 it('asks before it restarts a node that could not be saved, and restarts it only after a yes', async () => {
-  const saveLastCopies = async () => ({ saved: [], notes: [], failures: ['n3 could not be saved'], finish: async () => [] });
+  const saveLastCopies = async () => ({
+    saved: [],
+    notes: [],
+    failures: ['n3 could not be saved'],
+    finish: async () => [],
+  });
   const driver = Object.assign(new FakeDriver(), { saveLastCopies, isOwner: false });
   const bench = new ConsoleBench(driver, 120, 40);
   await bench.output.until(has('5/5 up'));

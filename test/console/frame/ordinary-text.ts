@@ -1,4 +1,7 @@
-/** Text that people type into the wrong window: English words, lines for other programs, and mistyped commands. */
+/**
+ * Text that people type into the wrong window: English words, lines for other programs, and
+ * mistyped commands.
+ */
 
 import { COMMAND_WORDS } from '../../../src/ops/shell/command-words.ts';
 
@@ -25,10 +28,50 @@ up upon upset us usual value very view voice wait walk wall want warm was water 
 who will with word work world would wrong yard year yellow yes yet you young your zero zoo Hello Thanks What Right Every Hmm`;
 
 const LINES = [
-  ...['npm test', 'npm run build', 'npx vitest run', 'nano notes.txt', 'git status', 'git push', 'cd ..', 'pwd', 'tmux attach'],
-  ...['docker ps', 'kubectl get pods', 'echo hi', 'sudo reboot', 'curl localhost', 'man raft', 'vim a.txt', 'yarn add x', 'htop'],
-  ...['hello world', 'a dog', 'all set now', 'up to you', 'no way', "don't do that", 'he said so', 'half time', 'what is this'],
-  ...['pur color red', 'dle foo', 'egt color', 'gte color', 'exti', 'exxit', 'fualt kill n2', 'fult kill n2', 'finf keys'],
+  ...[
+    'npm test',
+    'npm run build',
+    'npx vitest run',
+    'nano notes.txt',
+    'git status',
+    'git push',
+    'cd ..',
+    'pwd',
+    'tmux attach',
+  ],
+  ...[
+    'docker ps',
+    'kubectl get pods',
+    'echo hi',
+    'sudo reboot',
+    'curl localhost',
+    'man raft',
+    'vim a.txt',
+    'yarn add x',
+    'htop',
+  ],
+  ...[
+    'hello world',
+    'a dog',
+    'all set now',
+    'up to you',
+    'no way',
+    "don't do that",
+    'he said so',
+    'half time',
+    'what is this',
+  ],
+  ...[
+    'pur color red',
+    'dle foo',
+    'egt color',
+    'gte color',
+    'exti',
+    'exxit',
+    'fualt kill n2',
+    'fult kill n2',
+    'finf keys',
+  ],
   ...['upt x 1', 'ptu x 1', 'xyzzy d', 'raftkv-tui put a 1'],
 ];
 

@@ -41,16 +41,26 @@ export class ShortcutPlayer {
       await this.#awaitAnswer();
       const before = new Map(this.#store.rows);
       const result = await backend.call(...args);
-      for (const key of before.keys()) if (!this.#store.rows.has(key)) this.#changes.push(`deleted ${key}`);
-      for (const [key, kv] of this.#store.rows) if (kv !== before.get(key)) this.#changes.push(`wrote ${key}=${kv.value}`);
+      for (const key of before.keys())
+        if (!this.#store.rows.has(key)) this.#changes.push(`deleted ${key}`);
+      for (const [key, kv] of this.#store.rows)
+        if (kv !== before.get(key)) this.#changes.push(`wrote ${key}=${kv.value}`);
       return result;
     };
     const kv = new KvClient({ ...backend, call });
-    this.session = new ConsoleSession(start, { ...this.#cluster, kv, act: (action) => this.#act(action) });
+    this.session = new ConsoleSession(start, {
+      ...this.#cluster,
+      kv,
+      act: (action) => this.#act(action),
+    });
   }
 
   /** The store has the keys a to f, and the cluster the faults that `lines` inject. */
-  static async open(start: Partial<State>, answerMs = 0, lines: readonly string[] = []): Promise<ShortcutPlayer> {
+  static async open(
+    start: Partial<State>,
+    answerMs = 0,
+    lines: readonly string[] = [],
+  ): Promise<ShortcutPlayer> {
     vi.clearAllTimers();
     const player = new ShortcutPlayer(start);
     for (const key of 'abcdef') player.#store.put({ key, value: 'red' });
@@ -76,7 +86,9 @@ export class ShortcutPlayer {
 
   get changes(): readonly string[] {
     const quit = this.session.effects.find((effect) => effect.type === 'quit');
-    return quit === undefined ? this.#changes : [...this.#changes, quit.detach ? 'detached' : 'quit'];
+    return quit === undefined
+      ? this.#changes
+      : [...this.#changes, quit.detach ? 'detached' : 'quit'];
   }
 
   /** Lets `gapMs` pass before each key. */
@@ -101,8 +113,10 @@ export class ShortcutPlayer {
 
   async #settle(): Promise<void> {
     await new Promise((resolve) => setImmediate(resolve));
-    const wasRunning = this.#changes.findLast((each) => each.startsWith('traffic')) === 'traffic on';
-    if (this.state.traffic.isRunning !== wasRunning) this.#changes.push(wasRunning ? 'traffic off' : 'traffic on');
+    const wasRunning =
+      this.#changes.findLast((each) => each.startsWith('traffic')) === 'traffic on';
+    if (this.state.traffic.isRunning !== wasRunning)
+      this.#changes.push(wasRunning ? 'traffic off' : 'traffic on');
   }
 
   #stamp(): { readonly now: number; readonly wall: number } {
@@ -131,7 +145,8 @@ export class ShortcutPlayer {
     const before = this.#cluster.status().faults;
     const result = this.#cluster.act(action);
     const healed = before.filter((fault) => !this.#cluster.status().faults.includes(fault));
-    if (action.type === 'heal' || action.type === 'undo') this.#changes.push(...healed.map(({ command }) => `healed ${command}`));
+    if (action.type === 'heal' || action.type === 'undo')
+      this.#changes.push(...healed.map(({ command }) => `healed ${command}`));
     else this.#changes.push((await result).text);
     setTimeout(() => this.#report(), FRAME_MS);
     return result;

@@ -10,7 +10,8 @@ import { fakeClusterStatus } from '../../support/fake-picture.ts';
 
 const TINY = { columns: 30, rows: 6 };
 const tiny = (): State => consoleState(TINY, fakeClusterStatus(3));
-const shown = (state: State): string => renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join(' ').trim();
+const shown = (state: State): string =>
+  renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join(' ').trim();
 
 describe('a terminal smaller than 40x10', () => {
   it('takes no key but those that leave', () => {
@@ -42,7 +43,10 @@ describe('a terminal smaller than 40x10', () => {
 
   it('shows a question that was asked before the terminal became small, and closes all else that is hidden', () => {
     const before = consoleState({ columns: 80, rows: 24 }, fakeClusterStatus(3));
-    const question = send(press(before, ['a', 'f', 'k']).state, { type: 'resize', size: TINY }).state;
+    const question = send(press(before, ['a', 'f', 'k']).state, {
+      type: 'resize',
+      size: TINY,
+    }).state;
     expect(shown(question)).toMatch(/^y\/N kill/);
     expect(press(question, ['n']).state.overlay).toBeNull();
     const menu = send(press(before, ['f']).state, { type: 'resize', size: TINY }).state;

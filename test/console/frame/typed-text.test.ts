@@ -17,7 +17,9 @@ const COMMANDS = [
   ...[...new Set([...COMMAND_WORDS, 'quit', 'exit'])]
     .filter((name) => !name.startsWith('-'))
     .map((name) => {
-      const example = findCommand(name, COMMAND_REGISTRY)?.examples.find((each) => each.includes(' '));
+      const example = findCommand(name, COMMAND_REGISTRY)?.examples.find((each) =>
+        each.includes(' '),
+      );
       return `${name} ${example?.replace(/^\S+ /, '').slice(0, 6) ?? 'a red'}`;
     }),
   'PUT color red',
@@ -47,47 +49,62 @@ async function open(view: string, hasKeys = true): Promise<ConsoleSession> {
 }
 
 const isHarm = (effect: Effect): boolean =>
-  effect.type === 'run-line' ? /^traffic /.test(effect.line) : ['act', 'quit', 'open-gate'].includes(effect.type);
+  effect.type === 'run-line'
+    ? /^traffic /.test(effect.line)
+    : ['act', 'quit', 'open-gate'].includes(effect.type);
 
 describe.each(['in one chunk', 'unevenly'])('text that arrives %s', (pace) => {
   const createGaps = (seed: number): (() => number) | null => {
     const random = createSeededRandom(seed);
     return pace === 'unevenly' ? () => 40 + 560 * random.next() : null;
   };
-  /** A quick run takes a part of the lines, and the largest for Cluster and Keys, which have the most shortcuts. */
+  /**
+   * A quick run takes a part of the lines, and the largest for Cluster and Keys, which have the
+   * most shortcuts.
+   */
   const sample = (lines: readonly string[], view: string): readonly string[] => {
     const step = searchSize(1, view === 'overview' || view === 'keys' ? 4 : 27);
     return lines.filter((_, i) => (i + VIEWS.findIndex(({ id }) => id === view)) % step === 0);
   };
 
-  it.each(VIEWS)('reaches the prompt in $title if it is a command, and changes nothing else', async ({ id }) => {
-    const session = await open(id);
-    const gaps = createGaps(1);
-    const { now, wall, transcript, theme } = session.state;
-    const before = session.text;
-    for (const line of sample(COMMANDS, id)) {
-      await session.type([line], gaps);
-      expect([promptOf(session.state), session.effects.splice(0).filter(isHarm)], line).toEqual([line, []]);
-      expect(session.state, line).toMatchObject({ transcript, theme, moment: null });
-      await session.type(['escape'], null);
-      await settle(session);
-      expect(screenText({ ...session.state, now, wall }), line).toBe(before);
-    }
-  });
+  it.each(VIEWS)(
+    'reaches the prompt in $title if it is a command, and changes nothing else',
+    async ({ id }) => {
+      const session = await open(id);
+      const gaps = createGaps(1);
+      const { now, wall, transcript, theme } = session.state;
+      const before = session.text;
+      for (const line of sample(COMMANDS, id)) {
+        await session.type([line], gaps);
+        expect([promptOf(session.state), session.effects.splice(0).filter(isHarm)], line).toEqual([
+          line,
+          [],
+        ]);
+        expect(session.state, line).toMatchObject({ transcript, theme, moment: null });
+        await session.type(['escape'], null);
+        await settle(session);
+        expect(screenText({ ...session.state, now, wall }), line).toBe(before);
+      }
+    },
+  );
 
-  it.each(VIEWS)('writes no key in $title, and does no other harm unless it spells shortcuts', async ({ id }) => {
-    const gaps = createGaps(2);
-    const harmful = [] as string[];
-    expect(ORDINARY_TEXT.length).toBeGreaterThanOrEqual(500);
-    for (const line of sample(ORDINARY_TEXT, id)) {
-      // In an empty store, `t` starts the traffic without a question.
-      const session = await open(id, id === 'keys' || line.length % 2 === 1);
-      const stored = new Map(session.store.rows);
-      await session.type([...line, 'enter'], gaps);
-      expect(new Map(session.store.rows), line).toEqual(stored);
-      if (session.effects.some(isHarm) || session.cluster.acted.length > 1) harmful.push(line);
-      if (session.state.traffic.isRunning) await session.type(['escape', ':traffic off', 'enter'], null);
-    }
-    expect(harmful.filter((line) => !SHORTCUT_SEQUENCES.includes(line))).toEqual([]);
-  });
+  it.each(VIEWS)(
+    'writes no key in $title, and does no other harm unless it spells shortcuts',
+    async ({ id }) => {
+      const gaps = createGaps(2);
+      const harmful = [] as string[];
+      expect(ORDINARY_TEXT.length).toBeGreaterThanOrEqual(500);
+      for (const line of sample(ORDINARY_TEXT, id)) {
+        // In an empty store, `t` starts the traffic without a question.
+        const session = await open(id, id === 'keys' || line.length % 2 === 1);
+        const stored = new Map(session.store.rows);
+        await session.type([...line, 'enter'], gaps);
+        expect(new Map(session.store.rows), line).toEqual(stored);
+        if (session.effects.some(isHarm) || session.cluster.acted.length > 1) harmful.push(line);
+        if (session.state.traffic.isRunning)
+          await session.type(['escape', ':traffic off', 'enter'], null);
+      }
+      expect(harmful.filter((line) => !SHORTCUT_SEQUENCES.includes(line))).toEqual([]);
+    },
+  );
 });

@@ -1,4 +1,7 @@
-/** Commands that are typed without their colon, and the sequences of shortcuts that must not be mistaken for one. */
+/**
+ * Commands that are typed without their colon, and the sequences of shortcuts that must not be
+ * mistaken for one.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
@@ -8,7 +11,15 @@ import { DEFAULT_KEYMAP } from '../../../src/console/panes/all.ts';
 import { show } from '../../../src/console/state/pane.ts';
 import type { State } from '../../../src/console/state/state.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
-import { consoleState, keys, type Played, press, promptOf, screenText, send } from '../../support/console-state.ts';
+import {
+  consoleState,
+  keys,
+  type Played,
+  press,
+  promptOf,
+  screenText,
+  send,
+} from '../../support/console-state.ts';
 
 const SPEEDS = [0, 40, 120, 300];
 
@@ -46,26 +57,40 @@ describe('a command without its colon', () => {
     ).toMatch(/ u $/);
   });
 
-  it.each(['overview', 'keys'])('runs at its Enter in %s, so that the next line does not join it', async (view) => {
-    const session = await open(view);
-    await session.type(['heal', 'enter', 'set color blue', 'enter'], null);
-    expect(session.state.transcript.map(({ line }) => line)).toEqual(['heal', 'set color blue']);
-  });
+  it.each(['overview', 'keys'])(
+    'runs at its Enter in %s, so that the next line does not join it',
+    async (view) => {
+      const session = await open(view);
+      await session.type(['heal', 'enter', 'set color blue', 'enter'], null);
+      expect(session.state.transcript.map(({ line }) => line)).toEqual(['heal', 'set color blue']);
+    },
+  );
 
   it('leaves a paused view paused', async () => {
     const session = await open('overview');
     await session.press('p');
     const { moment } = session.state;
     await session.press('put x');
-    expect([moment === null, session.state.moment, promptOf(session.state)]).toEqual([false, moment, 'put x']);
+    expect([moment === null, session.state.moment, promptOf(session.state)]).toEqual([
+      false,
+      moment,
+      'put x',
+    ]);
   });
 
   it('reaches the prompt from an open page, after a move and after a shortcut', async () => {
-    const page = show(consoleState(), 'output', { title: 'status', lines: ['a', 'b', 'c'], prose: false });
+    const page = show(consoleState(), 'output', {
+      title: 'status',
+      lines: ['a', 'b', 'c'],
+      prose: false,
+    });
     const typed = type(page, ['put x 1']);
     expect([promptOf(typed.state), typed.effects.filter(isFinal)]).toEqual(['put x 1', []]);
     const moved = type(consoleState(), ['ll', 'set x 1']).state;
-    expect([promptOf(moved), moved.nodeCursor]).toEqual(['set x 1', press(consoleState(), ['ll']).state.nodeCursor]);
+    expect([promptOf(moved), moved.nodeCursor]).toEqual([
+      'set x 1',
+      press(consoleState(), ['ll']).state.nodeCursor,
+    ]);
     const session = new ConsoleSession();
     await session.pressApart(TYPING_PAUSE_MS + 50, ['u', 'del x']);
     expect(promptOf(session.state)).toBe('del x');
@@ -79,16 +104,23 @@ describe('a command without its colon', () => {
     expect(type(start, ['kill n1']).effects.filter(({ type }) => type !== 'preview')).toEqual([]);
   });
 
-  it.each(['pur color red', 'dle foo', 'jug', 'ghost', 'a dog', 'What is this', 'fualt kill n2', 'foo', 'type'])(
-    'reaches the prompt with all its letters if it is none: %s',
-    async (line) => {
-      const session = await open('overview');
-      await session.press(':isolate n5', 'enter');
-      await session.pressApart(250, [line, 'enter']);
-      expect(session.state.transcript.map((entry) => entry.line)).toEqual(['isolate n5', line]);
-      expect(session.state).toMatchObject({ marked: [], moment: null, writable: true });
-    },
-  );
+  it.each([
+    'pur color red',
+    'dle foo',
+    'jug',
+    'ghost',
+    'a dog',
+    'What is this',
+    'fualt kill n2',
+    'foo',
+    'type',
+  ])('reaches the prompt with all its letters if it is none: %s', async (line) => {
+    const session = await open('overview');
+    await session.press(':isolate n5', 'enter');
+    await session.pressApart(250, [line, 'enter']);
+    expect(session.state.transcript.map((entry) => entry.line)).toEqual(['isolate n5', line]);
+    expect(session.state).toMatchObject({ marked: [], moment: null, writable: true });
+  });
 
   it('is forgotten at Esc', async () => {
     const session = await open('overview');
@@ -173,41 +205,67 @@ describe.each(SPEEDS)('shortcuts that are %i ms apart', (gapMs) => {
   ])('in %s, %j also spells a command, and only opens the prompt', async (view, names, line) => {
     const session = await open(view);
     await session.pressApart(gapMs, names);
-    expect([promptOf(session.state), session.state.transcript, session.cluster.acted]).toEqual([line, [], []]);
+    expect([promptOf(session.state), session.state.transcript, session.cluster.acted]).toEqual([
+      line,
+      [],
+      [],
+    ]);
   });
 });
 
-it.each([0, 10])('leaves the question of t open if y follows within %i ms, like pasted text', async (gapMs) => {
-  const session = await open('overview');
-  await session.pressApart(gapMs, ['t', 'y']);
-  expect([session.state.overlay?.type, session.state.traffic.isRunning]).toEqual(['confirm', false]);
-});
-
-it.each([40, 120, 220, 300, 450, 700])('takes y as the answer %i ms after t or q', async (gapMs) => {
-  const session = await open('overview');
-  await session.pressApart(gapMs, ['t', 'y']);
-  expect(session.state.traffic.isRunning).toBe(true);
-  await session.press('t');
-  expect(session.state.traffic.isRunning).toBe(false);
-  expect(type(consoleState(), ['qy'], () => gapMs).effects).toEqual([{ type: 'quit', detach: false }]);
-});
-
-it.each([['l'], ['l', 'l'], ['l', 'h'], ['G', 'k'], ['G', 'g'], ['a', 'l'], ['u', 'l'], ['m', 'l']])(
-  'moves the cursor at once: %s %s',
-  (...names) => {
-    const moves = names.filter((name) => /[ghkl]/i.test(name));
-    expect(type(consoleState(), names).state.nodeCursor).toBe(press(consoleState(), moves, 1_000).state.nodeCursor);
+it.each([0, 10])(
+  'leaves the question of t open if y follows within %i ms, like pasted text',
+  async (gapMs) => {
+    const session = await open('overview');
+    await session.pressApart(gapMs, ['t', 'y']);
+    expect([session.state.overlay?.type, session.state.traffic.isRunning]).toEqual([
+      'confirm',
+      false,
+    ]);
   },
 );
 
+it.each([40, 120, 220, 300, 450, 700])(
+  'takes y as the answer %i ms after t or q',
+  async (gapMs) => {
+    const session = await open('overview');
+    await session.pressApart(gapMs, ['t', 'y']);
+    expect(session.state.traffic.isRunning).toBe(true);
+    await session.press('t');
+    expect(session.state.traffic.isRunning).toBe(false);
+    expect(type(consoleState(), ['qy'], () => gapMs).effects).toEqual([
+      { type: 'quit', detach: false },
+    ]);
+  },
+);
+
+it.each([
+  ['l'],
+  ['l', 'l'],
+  ['l', 'h'],
+  ['G', 'k'],
+  ['G', 'g'],
+  ['a', 'l'],
+  ['u', 'l'],
+  ['m', 'l'],
+])('moves the cursor at once: %s %s', (...names) => {
+  const moves = names.filter((name) => /[ghkl]/i.test(name));
+  expect(type(consoleState(), names).state.nodeCursor).toBe(
+    press(consoleState(), moves, 1_000).state.nodeCursor,
+  );
+});
+
 it('shows the result of f, m, q and w at once, and sends f k at once', () => {
   const after = (letters: string): Played => type(new ConsoleSession().state, [letters]);
-  expect([after('f').state.overlay?.type, after('m').state.view, after('q').state.overlay?.type]).toEqual([
-    'menu',
-    'messages',
-    'confirm',
+  expect([
+    after('f').state.overlay?.type,
+    after('m').state.view,
+    after('q').state.overlay?.type,
+  ]).toEqual(['menu', 'messages', 'confirm']);
+  expect([...after('w').effects, ...after('fk').effects]).toMatchObject([
+    { line: 'why n1' },
+    { line: 'kill n1' },
   ]);
-  expect([...after('w').effects, ...after('fk').effects]).toMatchObject([{ line: 'why n1' }, { line: 'kill n1' }]);
   expect(after('fi')).toMatchObject({ effects: [], state: { overlay: null } });
 });
 
@@ -264,13 +322,16 @@ describe.each([
     return [session, () => session.cluster.acted.length > 0 || !session.store.rows.has('color')];
   }
 
-  it.each(['get key', 'status', 'why', 'type', 'keys'])('is cancelled by the line %s', async (line) => {
-    const [session, isAccepted] = await ask();
-    await session.pressApart(120, [line, 'enter']);
-    expect(isAccepted()).toBe(false);
-    expect(session.state.transcript.at(-1)?.line).toBe(line);
-    expect(session.state.transcript.filter(({ result }) => result === null)).toEqual([]);
-  });
+  it.each(['get key', 'status', 'why', 'type', 'keys'])(
+    'is cancelled by the line %s',
+    async (line) => {
+      const [session, isAccepted] = await ask();
+      await session.pressApart(120, [line, 'enter']);
+      expect(isAccepted()).toBe(false);
+      expect(session.state.transcript.at(-1)?.line).toBe(line);
+      expect(session.state.transcript.filter(({ result }) => result === null)).toEqual([]);
+    },
+  );
 
   it.each(['y', 'ty', 'jjy', 'xxxy'])('is accepted by %s', async (letters) => {
     const [session, isAccepted] = await ask();
@@ -281,8 +342,13 @@ describe.each([
 
 it('keeps the function of an Alt key, and the case of a letter after Esc', () => {
   expect(promptOf(press(consoleState(), [':get x', 'alt-b', 'y']).state)).toBe('get yx');
-  expect(press(consoleState(), [':get', 'alt-C']).state).toMatchObject({ overlay: null, view: 'clients' });
-  const keymap = DEFAULT_KEYMAP.map((each) => (each.action === 'view-log' ? { ...each, keys: ['alt-m'] } : each));
+  expect(press(consoleState(), [':get', 'alt-C']).state).toMatchObject({
+    overlay: null,
+    view: 'clients',
+  });
+  const keymap = DEFAULT_KEYMAP.map((each) =>
+    each.action === 'view-log' ? { ...each, keys: ['alt-m'] } : each,
+  );
   expect(press({ ...consoleState(), keymap }, ['alt-m']).state.view).toBe('log');
 });
 
@@ -290,6 +356,10 @@ it('takes the habits of other programs: F1, :q!, :wq and a colon in the shell', 
   const f1 = { type: 'key', key: { type: 'key', name: 'f1' }, now: 0, wall: 0 } as const;
   expect(send(consoleState(), f1).state.overlay?.type).toBe('help');
   for (const line of [':q!', ':wq'])
-    expect(press(consoleState(), [line, 'enter']).state.overlay).toMatchObject({ question: 'quit' });
-  expect(press(consoleState(), ['8:get host', 'enter']).effects.at(-1)).toMatchObject({ line: 'get host' });
+    expect(press(consoleState(), [line, 'enter']).state.overlay).toMatchObject({
+      question: 'quit',
+    });
+  expect(press(consoleState(), ['8:get host', 'enter']).effects.at(-1)).toMatchObject({
+    line: 'get host',
+  });
 });

@@ -18,7 +18,11 @@ import { sceneStatus } from '../../support/fake-scene.ts';
 
 const healthy = (): State => consoleState({ columns: 80, rows: 24 }, fakeClusterStatus(5));
 const types = (effects: readonly Effect[]): string[] => effects.map(({ type }) => type);
-const done = (lines: readonly string[], exit: CommandResult['exit'] = 0): CommandResult => ({ lines, json: null, exit });
+const done = (lines: readonly string[], exit: CommandResult['exit'] = 0): CommandResult => ({
+  lines,
+  json: null,
+  exit,
+});
 
 describe('moving', () => {
   it('goes between the views by number, by Tab and back', () => {
@@ -36,7 +40,14 @@ describe('moving', () => {
 
   it('keeps the cursor on its node when the picture changes, and finds another when the node is gone', () => {
     const at = press(healthy(), ['j', 'j']).state;
-    const data = { type: 'data', ownsNodes: true, events: [], dropped: 0, now: 1, wall: FAKE_NOW } as const;
+    const data = {
+      type: 'data',
+      ownsNodes: true,
+      events: [],
+      dropped: 0,
+      now: 1,
+      wall: FAKE_NOW,
+    } as const;
     expect(send(at, { ...data, status: sceneStatus() }).state.nodeCursor).toBe('n3');
     expect(send(at, { ...data, status: fakeClusterStatus(2) }).state.nodeCursor).toBe('n1');
   });
@@ -69,25 +80,45 @@ describe('restarting', () => {
       question: 'restart n1',
       detail: expect.stringContaining('a new leader'),
     });
-    expect(press(leader.state, ['y']).effects).toEqual([expect.objectContaining({ type: 'act', line: 'restart n1' })]);
-    expect(press(healthy(), ['j', 'R']).effects).toEqual([expect.objectContaining({ type: 'act', line: 'restart n2' })]);
+    expect(press(leader.state, ['y']).effects).toEqual([
+      expect.objectContaining({ type: 'act', line: 'restart n1' }),
+    ]);
+    expect(press(healthy(), ['j', 'R']).effects).toEqual([
+      expect.objectContaining({ type: 'act', line: 'restart n2' }),
+    ]);
   });
 });
 
 describe('answers of commands', () => {
   const answer = (result: Omit<CommandResult, 'json'>): State =>
-    send(healthy(), { type: 'finished', id: 99, line: 'x', result: { json: null, ...result }, where: 'command', change: null })
-      .state;
+    send(healthy(), {
+      type: 'finished',
+      id: 99,
+      line: 'x',
+      result: { json: null, ...result },
+      where: 'command',
+      change: null,
+    }).state;
   const long = `(error) ${'very '.repeat(20)}long`;
 
   it('flash when they fit on the line, and open over the view when they do not', () => {
     expect(answer({ lines: ['(error) no'], exit: 4, prose: true }).overlay).toBeNull();
-    expect(answer({ lines: [long], exit: 4, prose: true }).overlay).toMatchObject({ lines: [long], prose: true });
+    expect(answer({ lines: [long], exit: 4, prose: true }).overlay).toMatchObject({
+      lines: [long],
+      prose: true,
+    });
   });
 
   it('do not come between the keys of one who goes on', () => {
     const done = { lines: [`paused n2 ${'and more '.repeat(20)}`], json: null, exit: 0 } as const;
-    const state = send(healthy(), { type: 'finished', id: 99, line: 'x', result: done, where: 'key', change: null }).state;
+    const state = send(healthy(), {
+      type: 'finished',
+      id: 99,
+      line: 'x',
+      result: done,
+      where: 'key',
+      change: null,
+    }).state;
     expect(state.overlay).toBeNull();
     expect(state.flash?.text).toContain('paused n2');
   });
@@ -104,18 +135,27 @@ describe('answers of commands', () => {
       consequence,
       where: 'shell',
     }).state;
-    expect(press(asked, ['y']).effects).toEqual([expect.objectContaining({ type: 'act', where: 'shell' })]);
+    expect(press(asked, ['y']).effects).toEqual([
+      expect.objectContaining({ type: 'act', where: 'shell' }),
+    ]);
   });
 
   it('flash while the command goes on, and stand in the shell', () => {
     const running = press(healthy(), [':', 'watch a', 'enter']);
     const [run] = running.effects.filter(({ type }) => type === 'run-line');
     const id = run !== undefined && 'id' in run ? Number(run.id) : -1;
-    const told = send(running.state, { type: 'output', id, lines: ['rev 7  put a 1', 'rev 8  put a 2'] }).state;
+    const told = send(running.state, {
+      type: 'output',
+      id,
+      lines: ['rev 7  put a 1', 'rev 8  put a 2'],
+    }).state;
     expect(told.flash?.text).toBe('rev 8  put a 2');
     expect(told.transcript.at(-1)?.soFar).toEqual(['rev 7  put a 1', 'rev 8  put a 2']);
     expect(
-      send({ ...running.state, view: 'shell', flash: null }, { type: 'output', id, lines: ['rev 7'] }).state.flash,
+      send(
+        { ...running.state, view: 'shell', flash: null },
+        { type: 'output', id, lines: ['rev 7'] },
+      ).state.flash,
     ).toBeNull();
   });
 
@@ -137,7 +177,11 @@ describe('faults from keys', () => {
   it('does at once what loses nothing', () => {
     const { state, effects } = press(healthy(), ['j', 'f', 'k']);
     expect(effects).toEqual([
-      expect.objectContaining({ type: 'act', line: 'kill n2', action: { type: 'kill', nodes: ['n2'], forMs: null } }),
+      expect.objectContaining({
+        type: 'act',
+        line: 'kill n2',
+        action: { type: 'kill', nodes: ['n2'], forMs: null },
+      }),
     ]);
     expect(state.overlay).toBeNull();
   });
@@ -152,12 +196,15 @@ describe('faults from keys', () => {
     const action = { type: 'kill', nodes: [asNodeId('n2')], forMs: null } as const;
     const consequence = { level: 1, text: 'writes stop' } as const;
     const asked = (line: string): unknown =>
-      send(consoleState(), { type: 'ask', id: 1, line, action, consequence, where: 'shell' }).state.overlay;
+      send(consoleState(), { type: 'ask', id: 1, line, action, consequence, where: 'shell' }).state
+        .overlay;
     expect(asked('kill leader')).toMatchObject({ question: 'kill leader (n2)' });
     expect(asked('kill')).toMatchObject({ question: 'kill (n2)' });
     expect(asked('kill n2')).toMatchObject({ question: 'kill n2' });
     expect(withTargets('kill minority', action, 'writes go on')).toBe('n2: writes go on');
-    expect(withTargets('kill leader', action, 'n2 leads: writes stop')).toBe('n2 leads: writes stop');
+    expect(withTargets('kill leader', action, 'n2 leads: writes stop')).toBe(
+      'n2 leads: writes stop',
+    );
   });
 
   it('asks before writes would stop, with no as the default', () => {
@@ -206,14 +253,24 @@ describe('faults from keys', () => {
     }).state;
     const { state, effects } = press(changed, ['y']);
     expect(effects).toEqual([]);
-    expect(state.overlay).toMatchObject({ type: 'confirm', detail: '2 of 5 remain, no quorum: writes stop' });
+    expect(state.overlay).toMatchObject({
+      type: 'confirm',
+      detail: '2 of 5 remain, no quorum: writes stop',
+    });
   });
 
   it('has the name of the cluster typed before all nodes stop', () => {
     const action = { type: 'stop' } as const;
     const consequence = predictActionConsequence(fakeClusterStatus(5), action);
     expect(consequence.level).toBe(2);
-    const asked = send(healthy(), { type: 'ask', id: 1, line: 'stop', action, consequence, where: 'command' }).state;
+    const asked = send(healthy(), {
+      type: 'ask',
+      id: 1,
+      line: 'stop',
+      action,
+      consequence,
+      where: 'command',
+    }).state;
     expect(asked.overlay).toMatchObject({ type: 'confirm', expected: 'demo' });
     expect(press(asked, ['y', 'enter']).effects).toEqual([]);
     expect(press(asked, ['d', 'e', 'm', 'enter']).state.overlay).toBeNull();
@@ -222,11 +279,16 @@ describe('faults from keys', () => {
 
   it('opens the prompt for faults that have numbers', () => {
     const { state } = press(healthy(), ['j', 'f', 'l']);
-    expect(state.overlay).toMatchObject({ type: 'command', prompt: { line: { text: 'link n2 n1 --delay 80ms..120ms --both' } } });
+    expect(state.overlay).toMatchObject({
+      type: 'command',
+      prompt: { line: { text: 'link n2 n1 --delay 80ms..120ms --both' } },
+    });
   });
 
   it('undoes and heals, and says so when there is nothing to heal', () => {
-    expect(press(consoleState(), ['u']).effects).toEqual([expect.objectContaining({ type: 'act', line: 'undo' })]);
+    expect(press(consoleState(), ['u']).effects).toEqual([
+      expect.objectContaining({ type: 'act', line: 'undo' }),
+    ]);
     expect(press(consoleState(), ['H']).effects).toEqual([
       expect.objectContaining({ line: 'heal', action: { type: 'heal', fault: null } }),
     ]);
@@ -234,7 +296,9 @@ describe('faults from keys', () => {
   });
 
   it('cuts the link under the cursor in one direction and heals it with the same key', () => {
-    expect(press(healthy(), ['3', 'space']).effects).toEqual([expect.objectContaining({ type: 'act', line: 'cut n1 n2' })]);
+    expect(press(healthy(), ['3', 'space']).effects).toEqual([
+      expect.objectContaining({ type: 'act', line: 'cut n1 n2' }),
+    ]);
     const impaired = press(consoleState(), ['3', 'j', 'j', 'space']);
     expect(impaired.effects).toEqual([expect.objectContaining({ line: 'heal 2' })]);
   });
@@ -243,7 +307,8 @@ describe('faults from keys', () => {
     const divergence = { index: asLogIndex(5), from: [asNodeId('n1')], stopped: true };
     const status = withNode(fakeClusterStatus(3), 'n2', {}, { divergence });
     const on = (node: string) =>
-      press({ ...consoleState(undefined, status), nodeCursor: asNodeId(node) }, ['f', 'f']).state.overlay;
+      press({ ...consoleState(undefined, status), nodeCursor: asNodeId(node) }, ['f', 'f']).state
+        .overlay;
     expect(on('n2')).toMatchObject({ type: 'command', prompt: { line: { text: 'refill n2' } } });
     expect(on('n3')).toBeNull();
   });
@@ -275,7 +340,12 @@ describe('commands', () => {
   });
 
   it('never runs what was pasted', () => {
-    const paste = { type: 'key', key: { type: 'paste', text: 'kill n1\nkill n2\n' }, now: 1, wall: FAKE_NOW } as const;
+    const paste = {
+      type: 'key',
+      key: { type: 'paste', text: 'kill n1\nkill n2\n' },
+      now: 1,
+      wall: FAKE_NOW,
+    } as const;
     const { state, effects } = send(press(healthy(), ['8']).state, paste);
     expect(types(effects)).toEqual([]);
     expect(shell.get(state).prompt.line.text).toBe('kill n1\nkill n2');
@@ -332,15 +402,23 @@ describe('commands', () => {
     const typed = press(healthy(), [':', 'ki']).state;
     const completion = { from: 0, to: 2, candidates: [{ text: 'kill', summary: '' }] };
     const put = send(typed, { type: 'completed', line: 'ki', completion }).state;
-    expect(put.overlay).toMatchObject({ type: 'command', prompt: { line: { text: 'kill ', cursor: 5 } } });
-    const late = send(press(typed, ['x']).state, { type: 'completed', line: 'ki', completion }).state;
+    expect(put.overlay).toMatchObject({
+      type: 'command',
+      prompt: { line: { text: 'kill ', cursor: 5 } },
+    });
+    const late = send(press(typed, ['x']).state, {
+      type: 'completed',
+      line: 'ki',
+      completion,
+    }).state;
     expect(late.overlay).toMatchObject({ prompt: { line: { text: 'kix' } } });
   });
 });
 
 describe('the palette', () => {
   it('finds commands and keys by a few of their letters, the best match first', () => {
-    const found = (letters: string): string | undefined => listHelp(healthy(), letters, true)[0]?.left;
+    const found = (letters: string): string | undefined =>
+      listHelp(healthy(), letters, true)[0]?.left;
     expect(found('transf')).toBe(':transfer NODE');
     expect(found('prt')).toBe(':partition GROUPS...');
     expect(found('why')).toBe(':why [ABOUT]');
@@ -350,7 +428,10 @@ describe('the palette', () => {
   it('takes letters at once, runs on Enter and closes on Esc', () => {
     const open = press(healthy(), ['ctrl-p', 's', 't', 'a', 't', 'u']).state;
     expect(open.overlay).toMatchObject({ type: 'help', palette: true, filter: 'statu' });
-    expect(press(open, ['enter']).state.overlay).toMatchObject({ type: 'command', prompt: { line: { text: 'status' } } });
+    expect(press(open, ['enter']).state.overlay).toMatchObject({
+      type: 'command',
+      prompt: { line: { text: 'status' } },
+    });
     expect(press(open, ['escape']).state.overlay).toBeNull();
   });
 });
@@ -373,7 +454,8 @@ describe('themes', () => {
   });
 
   it('use only the colours of every terminal in 16, and none in mono', () => {
-    const used = (theme: 'mono' | '16'): string => Object.values(selectTheme(theme, false).styles).join(';');
+    const used = (theme: 'mono' | '16'): string =>
+      Object.values(selectTheme(theme, false).styles).join(';');
     expect(used('16')).not.toMatch(/38;|48;/);
     expect(used('mono')).not.toMatch(/3\d|4\d|9\d/);
   });
@@ -401,9 +483,14 @@ describe('leaving', () => {
   });
 
   it('asks before q stops the nodes, and not where they stay', () => {
-    expect(press(healthy(), ['q']).state.overlay).toMatchObject({ type: 'confirm', question: 'quit' });
+    expect(press(healthy(), ['q']).state.overlay).toMatchObject({
+      type: 'confirm',
+      question: 'quit',
+    });
     expect(press(healthy(), ['q', 'y']).effects).toEqual([{ type: 'quit', detach: false }]);
-    expect(press({ ...healthy(), ownsNodes: false }, ['q']).effects).toEqual([{ type: 'quit', detach: false }]);
+    expect(press({ ...healthy(), ownsNodes: false }, ['q']).effects).toEqual([
+      { type: 'quit', detach: false },
+    ]);
   });
 
   it('d leaves the nodes running', () => {
@@ -416,7 +503,15 @@ describe('events', () => {
     const events = Array.from({ length: count }, (_, i) =>
       fakeEvent(from + i, `event ${from + i}`, { time: asWallClockTime(FAKE_NOW) }),
     );
-    return send(state, { type: 'data', status: state.status, ownsNodes: true, events, dropped: 0, now: 1, wall: FAKE_NOW }).state;
+    return send(state, {
+      type: 'data',
+      status: state.status,
+      ownsNodes: true,
+      events,
+      dropped: 0,
+      now: 1,
+      wall: FAKE_NOW,
+    }).state;
   };
 
   it('stays on its event while new ones come in', () => {
@@ -434,13 +529,27 @@ describe('events', () => {
     send(state, { type: 'finished', id: 99, line, result, where: 'key', change: line }).state;
 
   it('keeps what a key did as the command that does it, and a fault only once', () => {
-    const ledger = fakeEvent(5, 'link n1 n2 --drop 1', { node: null, kind: 'fault', severity: 'warn', fault: 3 });
+    const ledger = fakeEvent(5, 'link n1 n2 --drop 1', {
+      node: null,
+      kind: 'fault',
+      severity: 'warn',
+      fault: 3,
+    });
     const cut = { lines: ['changed the link'], json: { done: '', fault: 3 }, exit: 0 } as const;
-    const data = { type: 'data', ownsNodes: true, dropped: 0, now: 1, wall: FAKE_NOW, status: fakeClusterStatus(5) } as const;
+    const data = {
+      type: 'data',
+      ownsNodes: true,
+      dropped: 0,
+      now: 1,
+      wall: FAKE_NOW,
+      status: fakeClusterStatus(5),
+    } as const;
     const before = send(finished(healthy(), 'cut n1 n2', cut), { ...data, events: [ledger] }).state;
     const after = finished(send(healthy(), { ...data, events: [ledger] }).state, 'cut n1 n2', cut);
     for (const { events } of [before, after])
-      expect(events.items.map(({ kind, text }) => `${kind} ${text}`)).toEqual(['command cut n1 n2']);
+      expect(events.items.map(({ kind, text }) => `${kind} ${text}`)).toEqual([
+        'command cut n1 n2',
+      ]);
     const restarted = finished(before, 'restart n2', done(['restarted n2']));
     expect(restarted.events.items.map(({ text }) => text)).toEqual(['cut n1 n2', 'restart n2']);
     expect(new Set(restarted.events.items.map(({ seq }) => seq)).size).toBe(2);
@@ -448,7 +557,10 @@ describe('events', () => {
 
   it('says what a command met when it failed', () => {
     const failed = finished(healthy(), 'transfer n2', done(['(error) n2 does not run'], 1));
-    expect(failed.events.items[0]).toMatchObject({ severity: 'error', text: 'transfer n2: (error) n2 does not run' });
+    expect(failed.events.items[0]).toMatchObject({
+      severity: 'error',
+      text: 'transfer n2: (error) n2 does not run',
+    });
   });
 
   it('asks why about the node, the entry or the event under the cursor', () => {
@@ -456,12 +568,21 @@ describe('events', () => {
       press(state, names).effects.find(({ type }) => type === 'run-line');
     expect(lineOf(['j', 'w'])).toMatchObject({ line: 'why n2', where: 'key' });
     expect(lineOf(['2', 'h', 'w'], consoleState())).toMatchObject({ line: 'why 1285' });
-    expect(press(told(healthy(), 1, 3), ['5', 'w']).state.overlay).toEqual({ type: 'event', seq: 3 });
+    expect(press(told(healthy(), 1, 3), ['5', 'w']).state.overlay).toEqual({
+      type: 'event',
+      seq: 3,
+    });
     expect(types(press(healthy(), ['w']).effects)).not.toContain('remember');
   });
 
   it('filters while one types, and Esc brings everything back', () => {
-    const typed = press(told(press(healthy(), ['5']).state, 1, 20), ['/', 'event', 'space', '1', '2']).state;
+    const typed = press(told(press(healthy(), ['5']).state, 1, 20), [
+      '/',
+      'event',
+      'space',
+      '1',
+      '2',
+    ]).state;
     expect(typed.filters['events']).toBe('event 12');
     expect(press(typed, ['enter']).state.overlay).toBeNull();
     expect(press(typed, ['escape']).state.filters['events']).toBe('');
@@ -470,7 +591,10 @@ describe('events', () => {
 });
 
 it('does not claim to allow changes in a recording', () => {
-  const { state } = send({ ...consoleState(), replay: true, writable: false }, { type: 'writable', on: true });
+  const { state } = send(
+    { ...consoleState(), replay: true, writable: false },
+    { type: 'writable', on: true },
+  );
   expect(state.writable).toBe(false);
   expect(screenText(state)).not.toContain('Changes are allowed');
 });

@@ -10,16 +10,27 @@ const healthy = (): State => ({
 });
 
 function wheel(state: State, direction: 'up' | 'down', notches = 1): State {
-  const key = { type: 'key', key: { type: 'key', name: `wheel-${direction}` }, now: 1_000, wall: FAKE_NOW } as const;
+  const key = {
+    type: 'key',
+    key: { type: 'key', name: `wheel-${direction}` },
+    now: 1_000,
+    wall: FAKE_NOW,
+  } as const;
   return send(state, ...Array.from({ length: notches }, () => key)).state;
 }
 
 describe('the mouse wheel', () => {
   it('never fills a prompt with an old command', () => {
     const command = press(healthy(), [':', 'get b']).state;
-    expect(wheel(command, 'up')).toMatchObject({ overlay: { prompt: { line: { text: 'get b' } } } });
-    expect(shell.get(wheel(press(healthy(), ['8', 'get b']).state, 'up')).prompt.line.text).toBe('get b');
-    expect(press(command, ['up']).state).toMatchObject({ overlay: { prompt: { line: { text: 'kill n1' } } } });
+    expect(wheel(command, 'up')).toMatchObject({
+      overlay: { prompt: { line: { text: 'get b' } } },
+    });
+    expect(shell.get(wheel(press(healthy(), ['8', 'get b']).state, 'up')).prompt.line.text).toBe(
+      'get b',
+    );
+    expect(press(command, ['up']).state).toMatchObject({
+      overlay: { prompt: { line: { text: 'kill n1' } } },
+    });
   });
 
   it('scrolls the answers in the shell', () => {
@@ -43,7 +54,9 @@ describe('the mouse wheel', () => {
     }).state;
     expect(screenText(wheel(press(filled, ['5']).state, 'up', 2))).toMatch(/▸.* event 43 /);
     expect(wheel(healthy(), 'down').nodeCursor).toBe('n2');
-    expect(wheel(press(healthy(), ['?']).state, 'down', 2)).toMatchObject({ overlay: { cursor: 6 } });
+    expect(wheel(press(healthy(), ['?']).state, 'down', 2)).toMatchObject({
+      overlay: { cursor: 6 },
+    });
     const question = press(healthy(), ['q']).state;
     expect(wheel(question, 'down').overlay).toEqual(question.overlay);
   });

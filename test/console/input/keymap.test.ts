@@ -67,7 +67,9 @@ describe('the key map', () => {
     expect(
       dead
         .map(({ action }) => action)
-        .filter((action) => !['edit-key', 'delete-key', 'page-down', 'view-overview'].includes(action)),
+        .filter(
+          (action) => !['edit-key', 'delete-key', 'page-down', 'view-overview'].includes(action),
+        ),
     ).toEqual([]);
   });
 

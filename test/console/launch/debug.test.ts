@@ -1,4 +1,6 @@
-/** The debugger by keys alone, at 80x24. Each run is saved, and its file replays to the same hash. */
+/**
+ * The debugger by keys alone, at 80x24. Each run is saved, and its file replays to the same hash.
+ */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,10 +21,22 @@ import { RUNS_FULL_SEARCHES } from '../../support/search-size.ts';
 
 const stepOf = (text: string): string => /step [\d,/]+/.exec(text)?.[0] ?? '';
 
-async function open(cluster: string | Timeline, columns = 80, rows = 24, options: Partial<ConsoleOptions> = {}) {
-  const session = new DebugSession(typeof cluster === 'string' ? await Timeline.open(`cluster ${cluster}`) : cluster);
-  const clockwork = Object.assign(new StandingClock(), { wall: () => session.timeline.run.env.now });
-  const bench = new ConsoleBench(new DebugDriver(session), columns, rows, { timers: clockwork, ...options });
+async function open(
+  cluster: string | Timeline,
+  columns = 80,
+  rows = 24,
+  options: Partial<ConsoleOptions> = {},
+) {
+  const session = new DebugSession(
+    typeof cluster === 'string' ? await Timeline.open(`cluster ${cluster}`) : cluster,
+  );
+  const clockwork = Object.assign(new StandingClock(), {
+    wall: () => session.timeline.run.env.now,
+  });
+  const bench = new ConsoleBench(new DebugDriver(session), columns, rows, {
+    timers: clockwork,
+    ...options,
+  });
   const folder = mkdtempSync(join(tmpdir(), 'raftkv-debug-'));
   onTestFinished(async ({ task }) => {
     if (task.result?.state === 'fail') console.error(bench.output.text);
@@ -35,7 +49,8 @@ async function open(cluster: string | Timeline, columns = 80, rows = 24, options
   });
   await bench.output.until(has('step 0', 'PAUSED'));
   const count = session.status().logs.size;
-  const type = (keys: string, ...parts: readonly string[]): Promise<string> => bench.type(keys, has(...parts));
+  const type = (keys: string, ...parts: readonly string[]): Promise<string> =>
+    bench.type(keys, has(...parts));
   /** Keys that make a move. */
   const move = (keys: string): Promise<string> => {
     const before = stepOf(bench.output.text);
@@ -54,9 +69,15 @@ async function open(cluster: string | Timeline, columns = 80, rows = 24, options
     move,
     filter,
     until: (condition: string) =>
-      bench.type(`U${condition}\r`, (text) => new RegExp(`(After .*|Already true): ${condition}\\.`).test(text)),
+      bench.type(`U${condition}\r`, (text) =>
+        new RegExp(`(After .*|Already true): ${condition}\\.`).test(text),
+      ),
     on: (node: number, keys: string) =>
-      move('l'.repeat((node - Number(/▸n(\d) [a-zA-Z]/.exec(bench.output.text)?.[1] ?? 1) + count) % count) + keys),
+      move(
+        'l'.repeat(
+          (node - Number(/▸n(\d) [a-zA-Z]/.exec(bench.output.text)?.[1] ?? 1) + count) % count,
+        ) + keys,
+      ),
     /** Steps to the first such message in flight, and presses a key on it. */
     flight: async (words: string, key: string) => {
       await filter(words);
@@ -67,7 +88,9 @@ async function open(cluster: string | Timeline, columns = 80, rows = 24, options
       const file = join(folder, 'run.txt');
       await bench.type(`:save-run ${file}\r`, has('Saved '));
       const script = parseScenarioScript(file, readFileSync(file, 'utf8'));
-      const { failure, outputs } = await runScenarioScript(script, (shape) => VirtualEnvironment.open(shape));
+      const { failure, outputs } = await runScenarioScript(script, (shape) =>
+        VirtualEnvironment.open(shape),
+      );
       expect(failure).toBeNull();
       expect(outputs.at(-1)).toEqual([session.timeline.run.env.hash()]);
     },
@@ -76,7 +99,10 @@ async function open(cluster: string | Timeline, columns = 80, rows = 24, options
 
 describe('the debugger', () => {
   it('shows the title of a scenario', async () => {
-    const script = parseScenarioScript('lost.txt', '# A leader is lost.\ncluster 3 led by n1\nsay It begins.\nkill n1\n');
+    const script = parseScenarioScript(
+      'lost.txt',
+      '# A leader is lost.\ncluster 3 led by n1\nsay It begins.\nkill n1\n',
+    );
     const { bench, move } = await open(await loadScenario(script));
     expect(bench.output.text).toContain('A leader is lost.');
     expect(await move('n')).toMatch(/n1 LEADER.*It begins/s);
@@ -87,12 +113,23 @@ describe('the debugger', () => {
     await on(2, 'fk');
     await on(1, 't');
     await on(3, 't');
-    for (const words of ['n1>n3 pre-vote', 'n3>n1 pre-vote', 'n3>n1 pre-vote-reply', 'n1>n3 pre-vote-reply'])
+    for (const words of [
+      'n1>n3 pre-vote',
+      'n3>n1 pre-vote',
+      'n3>n1 pre-vote-reply',
+      'n1>n3 pre-vote-reply',
+    ])
       await flight(words, 'D');
     for (const words of ['n3>n1 vote', 'n1>n3 vote']) await flight(`${words} !reply`, 'D');
     expectScreen(await filter('!n2 election'), 'debug-split-vote-80x24');
     await filter('refused');
-    await type('\r\r', 'RequestVote from n', 'in term 2 it has voted for n', 'candidateId', 'lastLogIndex');
+    await type(
+      '\r\r',
+      'RequestVote from n',
+      'in term 2 it has voted for n',
+      'candidateId',
+      'lastLogIndex',
+    );
     await type('\x1b', 'WHAT HAPPENED', 'Esc nodes');
     await move('>');
     expect(await until('a leader')).toMatch(/● n[13] leads term 3/);
@@ -114,51 +151,54 @@ describe('the debugger', () => {
     await replay();
   });
 
-  it.runIf(RUNS_FULL_SEARCHES)('plays figure 8: an entry on a majority is not committed, and is lost', async () => {
-    const { on, move, flight, until, filter, replay } = await open('5 led by n1');
-    // (a) n1 brings its entry to n2 alone.
-    await move(':at n1 put x a\r');
-    for (const to of ['n3', 'n4', 'n5']) await flight(`n1>${to} append`, 'x');
-    await until('n2 has 1 entry');
-    // (b) n5 is elected, and its own entry reaches no other node.
-    await move(':cut n1 n2\r');
-    // n2 has the longest log, and would win as soon as its own timer fires.
-    for (const to of ['n3', 'n4']) await move(`:cut n2 ${to}\r`);
-    await on(1, 'fk');
-    await until('n3,n4,n5 are leaderless');
-    await on(5, 't');
-    await until('n5 is leader');
-    for (const to of ['n2', 'n3', 'n4']) await flight(`n5>${to} append`, 'x');
-    for (const to of ['n2', 'n3', 'n4']) await flight(`n5>${to} heartbeat`, 'x');
-    await on(2, 't');
-    for (const fault of [2, 3]) await move(`:heal ${fault}\r`);
-    await on(5, 'fk');
-    // (c) n1 returns, learns the term, is elected, and brings its old entry to a majority.
-    await move(':heal 1\r');
-    await on(1, 'R');
-    await until('n1 is leaderless');
-    await on(1, 't');
-    for (let i = 0; i < 3; i += 1) await flight('>n1 pre-vote-reply', 'D');
-    await on(1, 't');
-    await until('n1 is leader');
-    for (const to of ['n2', 'n4']) await flight(`n1>${to} append`, 'x');
-    await move(':cut n1 n4\r');
-    await until('n3 has 2 entries');
-    await flight('n2>n1 append-reply', 'D');
-    await flight('n1>n2 append', 'x');
-    expect(await filter('no commit !commits')).toContain('n1 commits nothing');
-    // (d) n5 returns, is elected, and replaces that entry.
-    await on(1, 'fk');
-    await on(5, 'R');
-    await until('n5 is leaderless');
-    await on(5, 't');
-    for (let i = 0; i < 3; i += 1) await flight('>n5 pre-vote-reply', 'D');
-    await on(5, 't');
-    await until('n2,n3,n4,n5 agree');
-    await until('x is absent on n2,n3,n4,n5');
-    expectScreen(await filter('replaced'), 'debug-figure-8-80x24');
-    await replay();
-  });
+  it.runIf(RUNS_FULL_SEARCHES)(
+    'plays figure 8: an entry on a majority is not committed, and is lost',
+    async () => {
+      const { on, move, flight, until, filter, replay } = await open('5 led by n1');
+      // (a) n1 brings its entry to n2 alone.
+      await move(':at n1 put x a\r');
+      for (const to of ['n3', 'n4', 'n5']) await flight(`n1>${to} append`, 'x');
+      await until('n2 has 1 entry');
+      // (b) n5 is elected, and its own entry reaches no other node.
+      await move(':cut n1 n2\r');
+      // n2 has the longest log, and would win as soon as its own timer fires.
+      for (const to of ['n3', 'n4']) await move(`:cut n2 ${to}\r`);
+      await on(1, 'fk');
+      await until('n3,n4,n5 are leaderless');
+      await on(5, 't');
+      await until('n5 is leader');
+      for (const to of ['n2', 'n3', 'n4']) await flight(`n5>${to} append`, 'x');
+      for (const to of ['n2', 'n3', 'n4']) await flight(`n5>${to} heartbeat`, 'x');
+      await on(2, 't');
+      for (const fault of [2, 3]) await move(`:heal ${fault}\r`);
+      await on(5, 'fk');
+      // (c) n1 returns, learns the term, is elected, and brings its old entry to a majority.
+      await move(':heal 1\r');
+      await on(1, 'R');
+      await until('n1 is leaderless');
+      await on(1, 't');
+      for (let i = 0; i < 3; i += 1) await flight('>n1 pre-vote-reply', 'D');
+      await on(1, 't');
+      await until('n1 is leader');
+      for (const to of ['n2', 'n4']) await flight(`n1>${to} append`, 'x');
+      await move(':cut n1 n4\r');
+      await until('n3 has 2 entries');
+      await flight('n2>n1 append-reply', 'D');
+      await flight('n1>n2 append', 'x');
+      expect(await filter('no commit !commits')).toContain('n1 commits nothing');
+      // (d) n5 returns, is elected, and replaces that entry.
+      await on(1, 'fk');
+      await on(5, 'R');
+      await until('n5 is leaderless');
+      await on(5, 't');
+      for (let i = 0; i < 3; i += 1) await flight('>n5 pre-vote-reply', 'D');
+      await on(5, 't');
+      await until('n2,n3,n4,n5 agree');
+      await until('x is absent on n2,n3,n4,n5');
+      expectScreen(await filter('replaced'), 'debug-figure-8-80x24');
+      await replay();
+    },
+  );
 
   it('steps back, and takes another way', async () => {
     const { on, move, type, until, flight, filter } = await open('3 led by n1');
@@ -196,20 +236,26 @@ describe('the debugger', () => {
   });
 
   it('explains the logs instead of reporting problems during an exercise', async () => {
-    const { move } = await open(await loadScenario(readScenarioScript('try-split-vote', null).script));
+    const { move } = await open(
+      await loadScenario(readScenarioScript('try-split-vote', null).script),
+    );
     const text = await move('K');
     expect(text).toContain('as far as the node knows');
     expect(text).not.toContain('problem');
   });
 
   it('drops the end of a long reason instead of cutting it', async () => {
-    const { move, on } = await open(await loadScenario(readScenarioScript('try-split-vote', null).script));
+    const { move, on } = await open(
+      await loadScenario(readScenarioScript('try-split-vote', null).script),
+    );
     await move('K');
     expect(await on(2, 't')).toMatch(/n2 pre-candidate T1: no heartbeat from n1 *│/);
   });
 
   it('cuts no line of figure 8, and does not mark case (e) as a mistake in the solved exercise', async () => {
-    const { move, on } = await open(await loadScenario(readScenarioScript('try-figure-8', null).script));
+    const { move, on } = await open(
+      await loadScenario(readScenarioScript('try-figure-8', null).script),
+    );
     for (const [key = '', node] of 'w1 r2 K1 e5 w5 K5 K1 e1 r3 K1 K5 e5 r2 r3'.split(' '))
       expect(await on(Number(node), key)).not.toContain('…');
     for (let back = 0; back < 5; back += 1) await move('z');
@@ -265,7 +311,10 @@ describe('the debugger', () => {
   });
 
   it('draws the cards at 120x40, in plain characters', async () => {
-    const { move, bench } = await open('5 without sessions', 120, 40, { ascii: true, noColor: true });
+    const { move, bench } = await open('5 without sessions', 120, 40, {
+      ascii: true,
+      noColor: true,
+    });
     await move(':cut n2 n5 --both\r');
     const text = await move('llt');
     expectScreen(text, 'debug-cards-ascii-120x40');

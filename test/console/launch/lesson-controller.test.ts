@@ -7,7 +7,9 @@ import { fakeClusterStatus } from '../../support/fake-picture.ts';
 
 it('refuses a lesson on a cluster that does not show its log, and offers one that does', async () => {
   const { logRows: _, ...driver } = new FakeDriver({ ...fakeClusterStatus(5), dir: null });
-  await expect(new ConsoleLessonController({} as never, driver).preview('lesson', '1')).rejects.toMatchObject({
+  await expect(
+    new ConsoleLessonController({} as never, driver).preview('lesson', '1'),
+  ).rejects.toMatchObject({
     message: 'a lesson reads the Raft log, which this cluster does not show',
     next: expect.stringContaining('raftkv-tui learn'),
   });
@@ -24,5 +26,7 @@ it('refuses a cluster of another size before it asks, also while another lesson 
   );
   await controller.open('skip-list');
   onTestFinished(() => controller.leave());
-  await expect(controller.preview('lesson', 'fencing-token')).rejects.toThrow('needs 3 voting nodes, this cluster has 1');
+  await expect(controller.preview('lesson', 'fencing-token')).rejects.toThrow(
+    'needs 3 voting nodes, this cluster has 1',
+  );
 });

@@ -8,7 +8,11 @@ afterEach(() => void vi.useRealTimers());
 
 function openBeforeAnyAnswer(dir: string | null) {
   const cluster = fakeClusterStatus(3);
-  const driver = new FakeDriver({ ...cluster, dir, nodes: cluster.nodes.map((node) => ({ ...node, status: null })) });
+  const driver = new FakeDriver({
+    ...cluster,
+    dir,
+    nodes: cluster.nodes.map((node) => ({ ...node, status: null })),
+  });
   const opened = vi.fn();
   void waitForInitialClusterStatus(driver).then(opened);
   return { opened, answer: () => driver.setClusterStatus(cluster) };

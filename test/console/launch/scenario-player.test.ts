@@ -15,10 +15,22 @@ describe(':scenario', () => {
   });
 
   it.each([
-    ['a cluster on other machines', { ...fakeClusterStatus(5), dir: null }, 'needs a cluster on this machine'],
+    [
+      'a cluster on other machines',
+      { ...fakeClusterStatus(5), dir: null },
+      'needs a cluster on this machine',
+    ],
     ['another size', fakeClusterStatus(3), 'the scenario needs 5 voting nodes, this cluster has 3'],
-    ['an active fault', { ...fakeClusterStatus(5), faults: [fakeFault(1, 'cut n1 n2')] }, 'a fault is active'],
-    ['a node that is down', withNode(fakeClusterStatus(5), 'n2', { state: 'down' }), 'some nodes are not running'],
+    [
+      'an active fault',
+      { ...fakeClusterStatus(5), faults: [fakeFault(1, 'cut n1 n2')] },
+      'a fault is active',
+    ],
+    [
+      'a node that is down',
+      withNode(fakeClusterStatus(5), 'n2', { state: 'down' }),
+      'some nodes are not running',
+    ],
   ])('refuses %s, and says what to do', async (_, status, problem) => {
     await expect(playerOn(status).play('leader-killed')).rejects.toMatchObject({
       message: expect.stringContaining(problem),
@@ -29,9 +41,17 @@ describe(':scenario', () => {
   // The bug: on etcd, a scenario moved the leader and then failed with HTTP 404.
   it('refuses a cluster that does not show its log, before it changes anything', async () => {
     const { logRows: _, ...driver } = new FakeDriver(fakeClusterStatus(5));
-    await expect(new ConsoleScenarioPlayer(driver).play('leader-killed')).rejects.toThrow('which this cluster does not show');
-    await expect(new ConsoleScenarioPlayer(driver).preview('leader-killed')).rejects.toThrow('does not show');
-    const adopted = adoptClusterForScenario(driver, { nodes: 5, snapshotEntries: null }, new AbortController().signal);
+    await expect(new ConsoleScenarioPlayer(driver).play('leader-killed')).rejects.toThrow(
+      'which this cluster does not show',
+    );
+    await expect(new ConsoleScenarioPlayer(driver).preview('leader-killed')).rejects.toThrow(
+      'does not show',
+    );
+    const adopted = adoptClusterForScenario(
+      driver,
+      { nodes: 5, snapshotEntries: null },
+      new AbortController().signal,
+    );
     await expect(adopted).rejects.toThrow('does not show');
     expect(driver.acted).toEqual([]);
   });

@@ -52,7 +52,10 @@ describe('scenario', () => {
         name: 'story',
         nodes: 3,
         ok: false,
-        failure: { line: 5, seen: ['expected  OK', 'expected  "2"', 'actual    OK', 'actual    "1"'] },
+        failure: {
+          line: 5,
+          seen: ['expected  OK', 'expected  "2"', 'actual    OK', 'actual    "1"'],
+        },
       },
     ]);
   });
@@ -65,7 +68,9 @@ describe('scenario', () => {
     );
     const broken = file('# T', 'cluster 3', 'put x 1', 'expect x = 2 on all');
     expect((await cli(['scenario', broken, '--update'])).exit).toBe(5);
-    expect(readFileSync(broken, 'utf8')).toBe(['# T', 'cluster 3', 'put x 1', 'expect x = 2 on all', ''].join('\n'));
+    expect(readFileSync(broken, 'utf8')).toBe(
+      ['# T', 'cluster 3', 'put x 1', 'expect x = 2 on all', ''].join('\n'),
+    );
   });
 
   it('tells a scenario of more nodes where it is asked to', async () => {
@@ -100,11 +105,21 @@ describe('the narrator', () => {
     const seen: string[] = [];
     const narrator = new Narrator(1_000, new AbortController().signal);
     const stop = narrator.narration((text) => shown.push(text));
-    const end = narrator.eventsOf(fakeCluster())(({ seq, text }) => void seen.push(`${seq} ${text}`));
+    const end = narrator.eventsOf(fakeCluster())(
+      ({ seq, text }) => void seen.push(`${seq} ${text}`),
+    );
     const before = seen.length;
     const text = 'say The leader dies, and nobody knows it yet.';
-    await narrator.audience.onSentence?.({ line: 1, text, statement: { type: 'say', text: text.slice(4), asks: false } });
-    await narrator.audience.onSentence?.({ line: 2, text: 'wait 2s', statement: { type: 'pass', ms: 2_000 } });
+    await narrator.audience.onSentence?.({
+      line: 1,
+      text,
+      statement: { type: 'say', text: text.slice(4), asks: false },
+    });
+    await narrator.audience.onSentence?.({
+      line: 2,
+      text: 'wait 2s',
+      statement: { type: 'pass', ms: 2_000 },
+    });
     await narrator.audience.onOutput?.(['OK']);
     narrator.end(null);
     expect(shown).toEqual([

@@ -17,7 +17,10 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-function listening(driver: FakeDriver): { readonly said: string[]; readonly speaker: ScreenReaderAnnouncer } {
+function listening(driver: FakeDriver): {
+  readonly said: string[];
+  readonly speaker: ScreenReaderAnnouncer;
+} {
   const said: string[] = [];
   const speaker = new ScreenReaderAnnouncer(driver, (text) => said.push(text));
   speaker.start();
@@ -53,11 +56,15 @@ describe('the spoken console', () => {
     wall += 1_000;
     const fault = fakeFault(1, 'kill n1', { since: wall - 50 });
     spoken.status({ ...withNode(before, 'n1', { state: 'down' }), leader: null, faults: [fault] });
-    expect(said).toEqual([expect.stringMatching(/^Expected of kill n1: n1 drops out, a new leader .*within 0.5 s/)]);
+    expect(said).toEqual([
+      expect.stringMatching(/^Expected of kill n1: n1 drops out, a new leader .*within 0.5 s/),
+    ]);
     wall += 4_000;
     vi.advanceTimersByTime(1_000);
     expect(said.slice(1)).toEqual([
-      expect.stringMatching(/^Outcome not as predicted: no leader within the predicted time, writes stopped \(kill n1\).*\.$/),
+      expect.stringMatching(
+        /^Outcome not as predicted: no leader within the predicted time, writes stopped \(kill n1\).*\.$/,
+      ),
     ]);
     vi.advanceTimersByTime(60_000);
     expect(said).toHaveLength(2);
@@ -74,20 +81,40 @@ describe('the spoken console', () => {
     speaker.start();
     vi.advanceTimersByTime(5_000);
     const at = Date.now();
-    const told = (ms: number, node: string, event: Partial<ClusterEvent> & { readonly text: string }): void =>
-      driver.emit({ time: asWallClockTime(at + ms), node: asNodeId(node), ...event });
+    const told = (
+      ms: number,
+      node: string,
+      event: Partial<ClusterEvent> & { readonly text: string },
+    ): void => driver.emit({ time: asWallClockTime(at + ms), node: asNodeId(node), ...event });
     told(4, 'n1', { kind: 'process', severity: 'warn', text: 'killed (pid 1)' });
     for (const node of ['n2', 'n3']) {
-      const asks = { type: 'election', term: asTerm(2), preVote: true, reason: 'n1 seems to be gone' } as const;
+      const asks = {
+        type: 'election',
+        term: asTerm(2),
+        preVote: true,
+        reason: 'n1 seems to be gone',
+      } as const;
       told(10, node, { kind: 'election', text: 'asks for pre-votes for term 2', raft: asks });
       told(20, node, { kind: 'vote', text: 'pre-vote for term 2: granted by n3' });
       told(30, node, { kind: 'role', text: 'has no leader yet in term 2' });
     }
-    const leads = { type: 'role', role: 'leader', term: asTerm(2), leader: asNodeId('n2'), reason: '' } as const;
+    const leads = {
+      type: 'role',
+      role: 'leader',
+      term: asTerm(2),
+      leader: asNodeId('n2'),
+      reason: '',
+    } as const;
     told(96, 'n2', { kind: 'role', text: 'won term 2 with 2 of 3 in 12 ms', raft: leads });
     vi.advanceTimersByTime(400);
     const fault = fakeFault(1, 'kill n1', { since: at });
-    driver.emit({ time: asWallClockTime(at), kind: 'fault', severity: 'warn', text: 'kill n1', fault: 1 });
+    driver.emit({
+      time: asWallClockTime(at),
+      kind: 'fault',
+      severity: 'warn',
+      text: 'kill n1',
+      fault: 1,
+    });
     const down = withNode(start, 'n1', { state: 'down' });
     const after = withNode(
       withNode(down, 'n3', {}, { leader: asNodeId('n2') }),
@@ -111,9 +138,26 @@ describe('the spoken console', () => {
     const { said, speaker } = listening(driver);
     const time = asWallClockTime(FAKE_NOW);
     const asks = { type: 'election', term: asTerm(2), preVote: true, reason: '' } as const;
-    driver.emit({ time, node: asNodeId('n3'), kind: 'election', text: 'asks for pre-votes for term 2', raft: asks });
-    driver.emit({ time, node: asNodeId('n3'), kind: 'vote', text: 'pre-vote for term 2: refused by n1' });
-    driver.emit({ time, node: asNodeId('n2'), kind: 'process', severity: 'error', text: 'ended (pid 7)' });
+    driver.emit({
+      time,
+      node: asNodeId('n3'),
+      kind: 'election',
+      text: 'asks for pre-votes for term 2',
+      raft: asks,
+    });
+    driver.emit({
+      time,
+      node: asNodeId('n3'),
+      kind: 'vote',
+      text: 'pre-vote for term 2: refused by n1',
+    });
+    driver.emit({
+      time,
+      node: asNodeId('n2'),
+      kind: 'process',
+      severity: 'error',
+      text: 'ended (pid 7)',
+    });
     vi.advanceTimersByTime(2_000);
     expect(said.slice(1)).toEqual(['12:04:31, n2 ended (pid 7).']);
     speaker.stop();

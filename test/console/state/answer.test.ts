@@ -21,7 +21,9 @@ async function ask(cluster: SimulatedConsole, line: string, waitMs = 200): Promi
 
 it('keeps an answer beside the problems of the cluster, until Esc or the end of its fault', async () => {
   const cluster = await open();
-  expect(await ask(cluster, 'get color', 4_500)).toMatch(/8 Shell.* › get color "red" .* All nodes follow n1/);
+  expect(await ask(cluster, 'get color', 4_500)).toMatch(
+    /8 Shell.* › get color "red" .* All nodes follow n1/,
+  );
   await cluster.env.run(
     cluster.driver.act({
       type: 'isolate',
@@ -41,8 +43,12 @@ it('keeps an answer beside the problems of the cluster, until Esc or the end of 
 
 it('asks one side of a partition, and explains its answers', async () => {
   const cluster = await open();
-  expect(await ask(cluster, 'at n2 put color pink')).toContain('Refused: n2 is not the leader. Nothing was written. write at n1');
-  expect(await ask(cluster, 'at n2 get color --consistency stale')).toContain('"red" n2 is up to date');
+  expect(await ask(cluster, 'at n2 put color pink')).toContain(
+    'Refused: n2 is not the leader. Nothing was written. write at n1',
+  );
+  expect(await ask(cluster, 'at n2 get color --consistency stale')).toContain(
+    '"red" n2 is up to date',
+  );
   await ask(cluster, 'partition n1,n2 / n3,n4,n5', 100);
   expect(await ask(cluster, 'at n1 put color grey --deadline 2s', 2_500)).toContain(
     '(unknown) n1 reaches 2 of 5 nodes, and a write needs 3. The write may still be committed, or be discarded; read the key',
@@ -51,14 +57,20 @@ it('asks one side of a partition, and explains its answers', async () => {
   expect(await ask(cluster, 'at n2 put color green')).toContain(
     'Refused: n2 reaches 2 of 5 nodes, and a write needs 3. Nothing was written.',
   );
-  expect(await ask(cluster, 'at n2 get color')).toMatch(/this read needs 3\. --consistency stale reads/);
-  expect(await ask(cluster, 'at n2 get color --consistency stale')).toMatch(/"red" stale: n2 is \d entries behind/);
+  expect(await ask(cluster, 'at n2 get color')).toMatch(
+    /this read needs 3\. --consistency stale reads/,
+  );
+  expect(await ask(cluster, 'at n2 get color --consistency stale')).toMatch(
+    /"red" stale: n2 is \d entries behind/,
+  );
   expect(await ask(cluster, 'at n2 kill n1')).toContain('kill cannot be sent to one node');
   await cluster.press('W');
   expect(await ask(cluster, 'at n3 put color green')).toContain('Read-only');
   expect(await ask(cluster, 'at n3 get color --consistency stale')).toContain('"blue"');
   await expect(
-    cluster.session.driver.kvAt?.(cluster.driver.status().leader ?? expect.fail('no leader')).put('a', 'b'),
+    cluster.session.driver
+      .kvAt?.(cluster.driver.status().leader ?? expect.fail('no leader'))
+      .put('a', 'b'),
   ).rejects.toThrow('Read-only');
 });
 
@@ -66,7 +78,9 @@ it('makes a log conflict with the line that a refusal names, and offers to play 
   const cluster = await open();
   const line = 'at leader --isolate put x lost';
   await ask(cluster, 'isolate n5', 1_500);
-  expect(await ask(cluster, 'at n5 put x lost')).toContain(`to cause a log conflict: heal, then ${line}`);
+  expect(await ask(cluster, 'at n5 put x lost')).toContain(
+    `to cause a log conflict: heal, then ${line}`,
+  );
   await ask(cluster, 'heal', 1_000);
   await cluster.press('W');
   expect(await ask(cluster, line)).toContain('Read-only');
@@ -74,7 +88,9 @@ it('makes a log conflict with the line that a refusal names, and offers to play 
   await ask(cluster, 'at leader --isolate put');
   expect(cluster.driver.status().faults).toEqual([]);
   await cluster.press('escape');
-  expect(await ask(cluster, `${line} --deadline 2s`, 2_500)).toMatch(/\(unknown\) n1 reaches 1 of 5 nodes/);
+  expect(await ask(cluster, `${line} --deadline 2s`, 2_500)).toMatch(
+    /\(unknown\) n1 reaches 1 of 5 nodes/,
+  );
   expect(await cluster.press('escape')).toMatch(/x=lost.*P play election.*H heal all/s);
   await ask(cluster, 'heal', 1_500);
   expect(await ask(cluster, 'get x')).toContain('(nil)');

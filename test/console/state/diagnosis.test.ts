@@ -3,7 +3,14 @@ import { asLogIndex, asNodeId } from '../../../src/base/brand.ts';
 import { healthOf } from '../../../src/console/state/diagnosis.ts';
 import { roleName } from '../../../src/console/widgets/nodes.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
-import { fakeClusterStatus, fakeFault, fakeIds, fakeLog, fakePeer, withNode } from '../../support/fake-picture.ts';
+import {
+  fakeClusterStatus,
+  fakeFault,
+  fakeIds,
+  fakeLog,
+  fakePeer,
+  withNode,
+} from '../../support/fake-picture.ts';
 import { sceneStatus } from '../../support/fake-scene.ts';
 import { examine } from '../../support/findings.ts';
 
@@ -14,7 +21,10 @@ function summarize(status: ClusterStatus) {
 
 const down = (status: ClusterStatus, ...ids: string[]): ClusterStatus =>
   ids.reduce(
-    (changed, id) => ({ ...withNode(changed, id, { state: 'down' }), leader: changed.leader === id ? null : changed.leader }),
+    (changed, id) => ({
+      ...withNode(changed, id, { state: 'down' }),
+      leader: changed.leader === id ? null : changed.leader,
+    }),
     status,
   );
 
@@ -57,7 +67,10 @@ describe('the diagnosis on the status line', () => {
   });
 
   it('names the candidates', () => {
-    const status = { ...withNode(fakeClusterStatus(5), 'n2', {}, { role: 'candidate' }), leader: null };
+    const status = {
+      ...withNode(fakeClusterStatus(5), 'n2', {}, { role: 'candidate' }),
+      leader: null,
+    };
     expect(summarize(status)).toEqual({
       severity: 'error',
       text: 'No leader. Election in progress: n2 for T1. Next: why leader',
@@ -87,7 +100,9 @@ describe('the diagnosis on the status line', () => {
       {},
       { divergence: { ...divergence, from: [asNodeId('n1')], stopped: false } },
     );
-    expect(summarize(undecided).text).toBe('The data of n2 differs from that of n1, and no majority agrees. Next: refill n2');
+    expect(summarize(undecided).text).toBe(
+      'The data of n2 differs from that of n1, and no majority agrees. Next: refill n2',
+    );
   });
 
   it('reports entries that will be truncated', () => {
@@ -107,7 +122,10 @@ describe('the diagnosis on the status line', () => {
     expect(summarize(two).text).toBe(
       'n2 and n3 are repairing their logs: no votes until n1 has restored the lost entries. If n1, n4 or n5 fails, writes stop.',
     );
-    const three = { ...withNode(two, 'n1', {}, { role: 'follower', repairing: true }), leader: null };
+    const three = {
+      ...withNode(two, 'n1', {}, { role: 'follower', repairing: true }),
+      leader: null,
+    };
     expect(summarize(three)).toEqual({
       severity: 'error',
       text: expect.stringMatching(
@@ -118,11 +136,15 @@ describe('the diagnosis on the status line', () => {
 
   it('says that no log is undamaged if all are under repair', () => {
     const alone = withNode(fakeClusterStatus(1), 'n1', {}, { role: 'follower', repairing: true });
-    expect(summarize({ ...alone, leader: null }).text).toContain('n1 lost entries, and no voter has an undamaged log.');
+    expect(summarize({ ...alone, leader: null }).text).toContain(
+      'n1 lost entries, and no voter has an undamaged log.',
+    );
   });
 
   it('describes a cluster of one node', () => {
-    expect(summarize(fakeClusterStatus(1)).text).toBe('A single node: while it is down, there are no reads and no writes.');
+    expect(summarize(fakeClusterStatus(1)).text).toBe(
+      'A single node: while it is down, there are no reads and no writes.',
+    );
   });
 
   it('names the lagging node and its fault', () => {
@@ -131,8 +153,13 @@ describe('the diagnosis on the status line', () => {
     const configuration = { voters: fakeIds(5), outgoing: [], learners: [] };
     const led = withNode(fakeClusterStatus(3, terms), 'n1', {}, { configuration, peers });
     const status = withNode(led, 'n3', {}, { durableIndex: asLogIndex(100) });
-    const nearby = { ...status, nodes: [...status.nodes, ...fakeClusterStatus(5, terms).nodes.slice(3)] };
-    expect(summarize(nearby).text).toBe('n3 is 300 entries behind. Writes survive 2 more failures.');
+    const nearby = {
+      ...status,
+      nodes: [...status.nodes, ...fakeClusterStatus(5, terms).nodes.slice(3)],
+    };
+    expect(summarize(nearby).text).toBe(
+      'n3 is 300 entries behind. Writes survive 2 more failures.',
+    );
     const faults = [fakeFault(4, 'disk n3 --slow 300ms', { kind: 'disk' })];
     expect(summarize({ ...nearby, faults }).text).toBe(
       'n3 is 300 entries behind (fault 4: disk n3 --slow 300ms). Writes survive 2 more failures.',
@@ -153,11 +180,18 @@ describe('the diagnosis on the status line', () => {
 
   it('names stopped nodes and the cause', () => {
     const lost = down(fakeClusterStatus(5), 'n2');
-    expect(summarize({ ...lost, faults: [fakeFault(24, 'kill n2', { kind: 'kill', nodes: [asNodeId('n2')] })] })).toEqual({
+    expect(
+      summarize({
+        ...lost,
+        faults: [fakeFault(24, 'kill n2', { kind: 'kill', nodes: [asNodeId('n2')] })],
+      }),
+    ).toEqual({
       severity: 'warn',
       text: 'n2 is down (fault 24: kill n2). Writes survive 1 more failure.',
     });
-    expect(summarize(withNode(fakeClusterStatus(5), 'n3', {}, null)).text).toContain('n3 is starting.');
+    expect(summarize(withNode(fakeClusterStatus(5), 'n3', {}, null)).text).toContain(
+      'n3 is starting.',
+    );
   });
 
   it('reports a cluster that does not run', () => {

@@ -6,9 +6,18 @@ import { consoleState, press, screenText } from '../../support/console-state.ts'
 import { FAKE_NOW, fakeEvent } from '../../support/fake-picture.ts';
 
 let seq = 0;
-const at = (ms: number, node: string, text: string, changes: Partial<ClusterEvent> = {}): ClusterEvent => {
+const at = (
+  ms: number,
+  node: string,
+  text: string,
+  changes: Partial<ClusterEvent> = {},
+): ClusterEvent => {
   seq += 1;
-  return fakeEvent(seq, text, { time: asWallClockTime(FAKE_NOW + ms), node: asNodeId(node), ...changes });
+  return fakeEvent(seq, text, {
+    time: asWallClockTime(FAKE_NOW + ms),
+    node: asNodeId(node),
+    ...changes,
+  });
 };
 const asks = (ms: number, node: string, of = 3): ClusterEvent =>
   at(ms, node, 'asks', { raft: { type: 'election', term: asTerm(of), preVote: true, reason: '' } });
@@ -28,16 +37,24 @@ const attempt = (ms: number, node: string): ClusterEvent[] => [
   refuses(ms + 3, node, 'n2'),
   refuses(ms + 5, node, 'n4'),
 ];
-const texts = (events: readonly ClusterEvent[]): string[] => collapsePreVotes(events).map(({ node, text }) => `${node} ${text}`);
+const texts = (events: readonly ClusterEvent[]): string[] =>
+  collapsePreVotes(events).map(({ node, text }) => `${node} ${text}`);
 
 describe('repeated pre-votes', () => {
   it('become one row with their number and who refused', () => {
     const events = Array.from({ length: 14 }, (_, i) => attempt(i * 700, 'n3')).flat();
-    expect(texts(events)).toEqual(['n3 asked for pre-votes 14 times (term 3); refused by n2 and n4']);
+    expect(texts(events)).toEqual([
+      'n3 asked for pre-votes 14 times (term 3); refused by n2 and n4',
+    ]);
   });
 
   it('stay apart by node, where each was last', () => {
-    const events = [...attempt(0, 'n3'), ...attempt(100, 'n5'), ...attempt(700, 'n3'), ...attempt(800, 'n5')];
+    const events = [
+      ...attempt(0, 'n3'),
+      ...attempt(100, 'n5'),
+      ...attempt(700, 'n3'),
+      ...attempt(800, 'n5'),
+    ];
     expect(texts(events)).toEqual([
       'n3 asked for pre-votes 2 times (term 3); refused by n2 and n4',
       'n5 asked for pre-votes 2 times (term 3); refused by n2 and n4',
@@ -45,7 +62,12 @@ describe('repeated pre-votes', () => {
   });
 
   it('end at anything else, so that what caused what keeps its order', () => {
-    const events = [...attempt(0, 'n3'), at(10, 'n1', 'cut', { kind: 'fault' }), ...attempt(700, 'n3'), ...attempt(1_400, 'n3')];
+    const events = [
+      ...attempt(0, 'n3'),
+      at(10, 'n1', 'cut', { kind: 'fault' }),
+      ...attempt(700, 'n3'),
+      ...attempt(1_400, 'n3'),
+    ];
     expect(texts(events)).toEqual([
       'n3 asked for pre-votes (term 3); refused by n2 and n4',
       'n1 cut',
@@ -75,27 +97,55 @@ describe('repeated pre-votes', () => {
 
 const vote = (ms: number, node: string, from: string, preVote = false): ClusterEvent =>
   at(ms, node, `granted by ${from}`, {
-    raft: { type: 'vote-received', from: asNodeId(from), term: asTerm(3), preVote, granted: true, refusal: null },
+    raft: {
+      type: 'vote-received',
+      from: asNodeId(from),
+      term: asTerm(3),
+      preVote,
+      granted: true,
+      refusal: null,
+    },
   });
 const stands = (ms: number, node: string): ClusterEvent =>
-  at(ms, node, 'stands', { raft: { type: 'election', term: asTerm(3), preVote: false, reason: '' } });
+  at(ms, node, 'stands', {
+    raft: { type: 'election', term: asTerm(3), preVote: false, reason: '' },
+  });
 const becomes = (ms: number, node: string, role: 'leader' | 'follower'): ClusterEvent =>
-  at(ms, node, role, { raft: { type: 'role', role, term: asTerm(3), leader: asNodeId('n3'), reason: '' } });
-const rows = (events: readonly ClusterEvent[]): string[] => foldEvents(events).map(({ node, text }) => `${node} ${text}`);
+  at(ms, node, role, {
+    raft: { type: 'role', role, term: asTerm(3), leader: asNodeId('n3'), reason: '' },
+  });
+const rows = (events: readonly ClusterEvent[]): string[] =>
+  foldEvents(events).map(({ node, text }) => `${node} ${text}`);
 
 describe('an election', () => {
-  const begun = [asks(0, 'n3'), vote(2, 'n3', 'n2', true), stands(3, 'n3'), stands(4, 'n5'), vote(6, 'n3', 'n2')];
-  const won = [...begun, vote(7, 'n3', 'n4'), becomes(7, 'n3', 'leader'), becomes(9, 'n2', 'follower')];
+  const begun = [
+    asks(0, 'n3'),
+    vote(2, 'n3', 'n2', true),
+    stands(3, 'n3'),
+    stands(4, 'n5'),
+    vote(6, 'n3', 'n2'),
+  ];
+  const won = [
+    ...begun,
+    vote(7, 'n3', 'n4'),
+    becomes(7, 'n3', 'leader'),
+    becomes(9, 'n2', 'follower'),
+  ];
 
   it('is one row that opens to its votes', () => {
     expect(rows(won)).toEqual(['n3 leader, against n5']);
     const state = consoleState();
-    const opened = press({ ...state, events: { ...state.events, items: won } }, ['5', 'enter']).state;
+    const opened = press({ ...state, events: { ...state.events, items: won } }, [
+      '5',
+      'enter',
+    ]).state;
     expect(screenText(opened)).toMatch(/VOTES(.|\n)*n3 +granted by n4/);
   });
 
   it('includes the loss of the leader before it', () => {
-    const lost = at(-50, 'n2', 'lost', { raft: { type: 'role', role: 'follower', term: asTerm(2), leader: null, reason: '' } });
+    const lost = at(-50, 'n2', 'lost', {
+      raft: { type: 'role', role: 'follower', term: asTerm(2), leader: null, reason: '' },
+    });
     expect(rows([lost, ...won])).toEqual(['n3 leader, against n5']);
   });
 
@@ -105,12 +155,17 @@ describe('an election', () => {
   });
 
   it('is called lost only once the next one has begun', () => {
-    const next = at(900, 'n1', 'starts', { raft: { type: 'election', term: asTerm(4), preVote: false, reason: '' } });
+    const next = at(900, 'n1', 'starts', {
+      raft: { type: 'election', term: asTerm(4), preVote: false, reason: '' },
+    });
     expect(rows([...begun, next])[0]).toBe('n5 did not win term 3; neither did n3');
   });
 
   it('leaves out a node that returns later, and the pre-votes of a minority', () => {
-    const minority = [2_000, 2_700].flatMap((ms) => [asks(ms, 'n1'), vote(ms + 1, 'n1', 'n5', true)]);
+    const minority = [2_000, 2_700].flatMap((ms) => [
+      asks(ms, 'n1'),
+      vote(ms + 1, 'n1', 'n5', true),
+    ]);
     expect(rows([...won, ...minority, becomes(9_000, 'n1', 'follower')]).slice(1)).toEqual([
       'n1 asked for pre-votes 2 times (term 3); granted by n5',
       'n1 follower',

@@ -6,7 +6,8 @@ import type { State } from '../../../src/console/state/state.ts';
 import { consoleState, press, screenText, send } from '../../support/console-state.ts';
 import { fakeChecks } from '../../support/fake-checks.ts';
 
-const screen = (state: State): string => renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
+const screen = (state: State): string =>
+  renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
 const rowsWith = (state: State, pattern: RegExp): number =>
   screen(state)
     .split('\n')
@@ -36,7 +37,12 @@ describe('/', () => {
   });
 
   it('filters invariants', () => {
-    const { state } = press({ ...consoleState(), checks: fakeChecks() }, ['9', '/', 'vote', 'enter']);
+    const { state } = press({ ...consoleState(), checks: fakeChecks() }, [
+      '9',
+      '/',
+      'vote',
+      'enter',
+    ]);
     expect(screen(state)).toContain('one vote');
     expect(screen(state)).not.toContain('log matching');
   });
@@ -55,7 +61,10 @@ describe('/', () => {
     const nodes = state.status.nodes.map((node) =>
       node.status === null
         ? node
-        : { ...node, status: { ...node.status, role: node.id === 'n2' ? 'leader' : 'follower' } as const },
+        : {
+            ...node,
+            status: { ...node.status, role: node.id === 'n2' ? 'leader' : 'follower' } as const,
+          },
     );
     const data = {
       type: 'data',

@@ -70,7 +70,11 @@ it('prints the sentences for a screen reader, even if they are asked for before 
   const spoken = new SpokenJourney(driver, clock, (text) => said.push(text));
   const put = async (): Promise<void> => {
     const observed = spoken.observeCommand();
-    const result = { lines: [], json: await env.run(observed.driver.kv.put('x', '1')), exit: 0 } as const;
+    const result = {
+      lines: [],
+      json: await env.run(observed.driver.kv.put('x', '1')),
+      exit: 0,
+    } as const;
     observed.onResult(fixedResult(result), result);
   };
   await put();

@@ -21,7 +21,14 @@ import type { State } from '../../../src/console/state/state.ts';
 import { diffRows } from '../../../src/console/widgets/key-parts.ts';
 import type { KeyValue } from '../../../src/store/kv/commands.ts';
 import type { KeyVersion } from '../../../src/store/kv/history.ts';
-import { consoleState, finish, lastTask, type Played, press, send } from '../../support/console-state.ts';
+import {
+  consoleState,
+  finish,
+  lastTask,
+  type Played,
+  press,
+  send,
+} from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
@@ -50,7 +57,10 @@ function detailOf(
   at: number,
   answers: Readonly<Record<string, ReplicaAnswer>>,
 ): KeyDetail {
-  const history = versions === null ? null : { versions, more: false, compactedBelow: asRevision(0), revision: asRevision(at) };
+  const history =
+    versions === null
+      ? null
+      : { versions, more: false, compactedBelow: asRevision(0), revision: asRevision(at) };
   return {
     key: 'k',
     at: null,
@@ -84,7 +94,10 @@ describe('what each node has', () => {
       n6: 'differs',
       n7: 'same',
     });
-    expect(compareReplicas(detail)[1]).toMatchObject({ text: 'rev 4  v4  has applied up to rev 6', other: { value: 'a' } });
+    expect(compareReplicas(detail)[1]).toMatchObject({
+      text: 'rev 4  v4  has applied up to rev 6',
+      other: { value: 'a' },
+    });
   });
 
   it('is held against a deletion too', () => {
@@ -109,10 +122,22 @@ describe('what each node has', () => {
 describe('asking for a key', () => {
   it('names the sessions that usage knows', async () => {
     const driver = new FakeDriver(fakeClusterStatus(3));
-    driver.kv.versions.set('k', [{ ...put('1', 1), origin: { index: asLogIndex(1), time: asWallClockTime(0), session: 7 } }]);
-    const rows = [{ prefix: 'k', keys: 1, bytes: 1, writes: 1, writers: [{ session: 7, name: 'web', writes: 1 }] }];
+    driver.kv.versions.set('k', [
+      { ...put('1', 1), origin: { index: asLogIndex(1), time: asWallClockTime(0), session: 7 } },
+    ]);
+    const rows = [
+      {
+        prefix: 'k',
+        keys: 1,
+        bytes: 1,
+        writes: 1,
+        writers: [{ session: 7, name: 'web', writes: 1 }],
+      },
+    ];
     const usage = async () => ({ keys: 1, rows, recentWrites: 1, since: 0 });
-    expect((await readDetail({ ...driver, usage }, 'k', null)).writers).toEqual(new Map([[7, 'web']]));
+    expect((await readDetail({ ...driver, usage }, 'k', null)).writers).toEqual(
+      new Map([[7, 'web']]),
+    );
   });
 
   it('asks each running node alone, and the cluster for the history', async () => {
@@ -123,7 +148,9 @@ describe('asking for a key', () => {
     const get = driver.kv.get.bind(driver.kv);
     driver.kv.get = (key: string, options?: ReadOptions) => {
       asked.push(options ?? {});
-      return options?.node === asNodeId('n2') ? Promise.reject(new RpcError('NO_QUORUM')) : get(key);
+      return options?.node === asNodeId('n2')
+        ? Promise.reject(new RpcError('NO_QUORUM'))
+        : get(key);
     };
     const { history, problem, answers } = await readDetail(driver, 'k', null);
     expect(asked.map(({ node, consistency }) => [node, consistency])).toEqual([
@@ -178,9 +205,17 @@ describe('asking for a key', () => {
   it('happens when it is opened, again after writes, and one question at a time', () => {
     const asked = opened();
     expect(keyDetail.get(asked.state)).toMatchObject({ key: 'k', loading: expect.any(Number) });
-    expect(lastTask(send(asked.state, { type: 'clock', now: asked.state.now + 5_000, wall: 0 }).effects, 'key')).toBeUndefined();
+    expect(
+      lastTask(
+        send(asked.state, { type: 'clock', now: asked.state.now + 5_000, wall: 0 }).effects,
+        'key',
+      ),
+    ).toBeUndefined();
     const state = answered(asked, [put('b', 2), put('a', 1)]);
-    expect(keyDetail.get(state)).toMatchObject({ loading: null, history: { versions: { length: 2 } } });
+    expect(keyDetail.get(state)).toMatchObject({
+      loading: null,
+      history: { versions: { length: 2 } },
+    });
     // A late answer changes nothing.
     expect(keyDetail.get(answered({ ...asked, state }, []))).toEqual(keyDetail.get(state));
   });
@@ -221,26 +256,39 @@ describe('a key that is open', () => {
     [80, 24],
     [120, 40],
     [200, 60],
-  ])('shows versions, what changed in the chosen one, and every node, at %d x %d', (columns, rows) => {
-    const text = shown(loaded({ columns, rows }));
-    expect(text).toContain('VERSIONS 1 of 3');
-    expect(text).toMatch(/rev 3 .*session 9/);
-    expect(text).toMatch(/^- +"b": 2$/m);
-    expect(text).toMatch(/^\+ +"b": 3$/m);
-    expect(text).toMatch(/n1 .*behind/i);
-    expect(text.split('\n').length).toBeLessThanOrEqual(rows - 5);
-  });
+  ])(
+    'shows versions, what changed in the chosen one, and every node, at %d x %d',
+    (columns, rows) => {
+      const text = shown(loaded({ columns, rows }));
+      expect(text).toContain('VERSIONS 1 of 3');
+      expect(text).toMatch(/rev 3 .*session 9/);
+      expect(text).toMatch(/^- +"b": 2$/m);
+      expect(text).toMatch(/^\+ +"b": 3$/m);
+      expect(text).toMatch(/n1 .*behind/i);
+      expect(text.split('\n').length).toBeLessThanOrEqual(rows - 5);
+    },
+  );
 
-  it.each([80, 120, 200])('shows the date of each version that is not from today, in %d columns', (columns) => {
-    const versions = ['2026-03-02', '2026-01-01', '2025-03-02'].map((day, i) => ({
-      ...put('a', 3 - i),
-      origin: { index: asLogIndex(4 - i), time: asWallClockTime(Date.parse(`${day}T09:30:00`)), session: 9 },
-    }));
-    const text = shown({ ...answered(opened({ columns, rows: 40 }), versions), wall: Date.parse('2026-03-02T12:00:00') });
-    expect(text).toMatch(/v3 +09:30:00/);
-    expect(text).toMatch(/v2 +Jan 01 09:30:00/);
-    expect(text).toMatch(/v1 +Mar 02 2025 09:30:00/);
-  });
+  it.each([80, 120, 200])(
+    'shows the date of each version that is not from today, in %d columns',
+    (columns) => {
+      const versions = ['2026-03-02', '2026-01-01', '2025-03-02'].map((day, i) => ({
+        ...put('a', 3 - i),
+        origin: {
+          index: asLogIndex(4 - i),
+          time: asWallClockTime(Date.parse(`${day}T09:30:00`)),
+          session: 9,
+        },
+      }));
+      const text = shown({
+        ...answered(opened({ columns, rows: 40 }), versions),
+        wall: Date.parse('2026-03-02T12:00:00'),
+      });
+      expect(text).toMatch(/v3 +09:30:00/);
+      expect(text).toMatch(/v2 +Jan 01 09:30:00/);
+      expect(text).toMatch(/v1 +Mar 02 2025 09:30:00/);
+    },
+  );
 
   it('goes from version to version', () => {
     const state = loaded();
@@ -248,7 +296,10 @@ describe('a key that is open', () => {
     expect(older.overlay).toMatchObject({ type: 'value', version: 2 });
     expect(shown(older)).toContain('DELETED');
     expect(press(older, ['k']).state.overlay).toMatchObject({ version: 1 });
-    expect(press(older, ['page-down']).state.overlay).toMatchObject({ version: 2, top: expect.any(Number) });
+    expect(press(older, ['page-down']).state.overlay).toMatchObject({
+      version: 2,
+      top: expect.any(Number),
+    });
     expect(press(older, ['escape']).state.overlay).toBeNull();
   });
 });
@@ -265,15 +316,20 @@ describe('the changes between two versions', () => {
     fc.assert(
       fc.property(text, text, (before, after) => {
         const lines = mark(before, after);
-        expect(lines.filter((line) => !line.startsWith('+')).map((line) => line.slice(2))).toEqual(before);
-        expect(lines.filter((line) => !line.startsWith('-')).map((line) => line.slice(2))).toEqual(after);
+        expect(lines.filter((line) => !line.startsWith('+')).map((line) => line.slice(2))).toEqual(
+          before,
+        );
+        expect(lines.filter((line) => !line.startsWith('-')).map((line) => line.slice(2))).toEqual(
+          after,
+        );
       }),
     );
   });
 
   it('leave out what is common, and are not marked when there are too many', () => {
     expect(mark(['a', 'b', 'c'], ['a', 'x', 'c'])).toEqual(['  a', '- b', '+ x', '  c']);
-    const rows = (prefix: string): string[] => Array.from({ length: 600 }, (_, i) => `${prefix}${i}`);
+    const rows = (prefix: string): string[] =>
+      Array.from({ length: 600 }, (_, i) => `${prefix}${i}`);
     expect(mark(rows('a'), rows('b'))).toEqual(rows('  b'));
   });
 });

@@ -1,17 +1,32 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
-import { chooseChartMaximum, drawAsciiChart, drawBrailleChart } from '../../../src/base/text/braille.ts';
-import { addMetricsSample, type MetricsHistory, metricSeries, NO_METRICS } from '../../../src/console/state/metrics.ts';
+import {
+  chooseChartMaximum,
+  drawAsciiChart,
+  drawBrailleChart,
+} from '../../../src/base/text/braille.ts';
+import {
+  addMetricsSample,
+  type MetricsHistory,
+  metricSeries,
+  NO_METRICS,
+} from '../../../src/console/state/metrics.ts';
 import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
 /** n1 leads with this commit index and so many entries behind it. */
 const at = (commit: number, waiting: number): ClusterStatus =>
-  withNode(fakeClusterStatus(3), 'n1', {}, { commitIndex: asLogIndex(commit), lastIndex: asLogIndex(commit + waiting) });
+  withNode(
+    fakeClusterStatus(3),
+    'n1',
+    {},
+    { commitIndex: asLogIndex(commit), lastIndex: asLogIndex(commit + waiting) },
+  );
 
 const fold = (looks: readonly (readonly [number, ClusterStatus])[]): MetricsHistory =>
   looks.reduce(
-    (metrics, [ms, status]) => addMetricsSample(metrics, status, FAKE_NOW - (FAKE_NOW % 1_000) + ms, [], 0),
+    (metrics, [ms, status]) =>
+      addMetricsSample(metrics, status, FAKE_NOW - (FAKE_NOW % 1_000) + ms, [], 0),
     NO_METRICS,
   );
 
@@ -24,7 +39,13 @@ describe('metrics', () => {
       [1_500, at(1_200, 0)],
       [2_100, at(1_200, 0)],
     ]);
-    expect(samples.map(({ commitsPerSecond, waiting, commitMs }) => [commitsPerSecond, waiting, commitMs])).toEqual([
+    expect(
+      samples.map(({ commitsPerSecond, waiting, commitMs }) => [
+        commitsPerSecond,
+        waiting,
+        commitMs,
+      ]),
+    ).toEqual([
       [200, 20, null],
       [0, 0, null],
     ]);
@@ -32,7 +53,9 @@ describe('metrics', () => {
 
   it('estimate the latency from several seconds, and never below the sync time of a majority', () => {
     const latencies = (...waiting: number[]) =>
-      fold(waiting.map((count, i) => [i * 1_000, at(100 * (i + 1), count)])).samples.map(({ commitMs }) => commitMs);
+      fold(waiting.map((count, i) => [i * 1_000, at(100 * (i + 1), count)])).samples.map(
+        ({ commitMs }) => commitMs,
+      );
     expect(latencies(12, 0, 0, 0, 0)).toEqual([null, null, 40, 30]);
     expect(latencies(0, 0, 0, 0).at(-1)).toBe(fakeClusterStatus(3).nodes[0]?.status?.sync.p50Ms);
   });
@@ -42,7 +65,9 @@ describe('metrics', () => {
     ['one write a second', [1, 2, 3, 4, 5, 6, 7, 8]],
     ['short bursts', [1, 500, 900, 900, 1_400, 1_400]],
   ])('estimate no latency from %s', (_, commits) => {
-    const looks = commits.map((commit, i) => [i * 1_000, at(commit, Number(commits[i + 1] !== commit))] as const);
+    const looks = commits.map(
+      (commit, i) => [i * 1_000, at(commit, Number(commits[i + 1] !== commit))] as const,
+    );
     expect(new Set(fold(looks).samples.map(({ commitMs }) => commitMs))).toEqual(new Set([null]));
   });
 
@@ -55,7 +80,8 @@ describe('metrics', () => {
       [8_000, at(700, 0)],
     ]);
     const wall = FAKE_NOW - (FAKE_NOW % 1_000) + 8_000;
-    const rates = (end: number, count: number) => metricSeries(metrics, end, count, ({ commitsPerSecond }) => commitsPerSecond);
+    const rates = (end: number, count: number) =>
+      metricSeries(metrics, end, count, ({ commitsPerSecond }) => commitsPerSecond);
     expect(rates(wall, 9)).toEqual([null, 100, 100, null, null, null, null, null, 0]);
     // An earlier moment shows nothing of what came after it.
     expect(rates(wall - 7_000, 2)).toEqual([null, 100]);
@@ -85,7 +111,9 @@ describe('areas', () => {
   });
 
   it('end at a round number', () => {
-    expect([3, 11, 47, 120, 900].map((value) => chooseChartMaximum([value, null], 1))).toEqual([5, 20, 50, 200, 1_000]);
+    expect([3, 11, 47, 120, 900].map((value) => chooseChartMaximum([value, null], 1))).toEqual([
+      5, 20, 50, 200, 1_000,
+    ]);
     expect(chooseChartMaximum([], 10)).toBe(10);
   });
 });

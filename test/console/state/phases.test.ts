@@ -5,9 +5,16 @@ import { fakeClusterStatus, fakeFault, withNode } from '../../support/fake-pictu
 
 it('does not date an outage back to a disk fault under which writes still worked', () => {
   const healthy = fakeClusterStatus(3);
-  const faulty = { ...healthy, faults: [fakeFault(1, 'disk n1 --full', { kind: 'disk', since: 1_000 })] };
+  const faulty = {
+    ...healthy,
+    faults: [fakeFault(1, 'disk n1 --full', { kind: 'disk', since: 1_000 })],
+  };
   const before = addPhase(addPhase([], healthy, 0), faulty, 1_100);
-  const phases = addPhase(before, withNode(faulty, 'n1', {}, { fullDisk: { dir: '/data' } }), 2_000);
+  const phases = addPhase(
+    before,
+    withNode(faulty, 'n1', {}, { fullDisk: { dir: '/data' } }),
+    2_000,
+  );
   expect(listOutages(phases)).toMatchObject([{ from: 2_000 }]);
 });
 
@@ -19,11 +26,20 @@ it('gives only a lower bound for an outage of whose beginning nothing is reporte
 });
 
 it('takes the term of a leader that it cannot reach from the followers, and assumes no outage when that leader changes', () => {
-  const unreachable = withNode(fakeClusterStatus(3), 'n1', { unknown: 'no route', names: [] }, null);
+  const unreachable = withNode(
+    fakeClusterStatus(3),
+    'n1',
+    { unknown: 'no route', names: [] },
+    null,
+  );
   const before = addPhase([], unreachable, 0);
   expect(before).toMatchObject([{ leader: 'n1', term: unreachable.nodes[1]?.status?.term }]);
 
   const term = asTerm(9);
-  const moved = { ...withNode(unreachable, 'n2', {}, { role: 'leader', term, lastTerm: term }), leader: asNodeId('n2'), term };
+  const moved = {
+    ...withNode(unreachable, 'n2', {}, { role: 'leader', term, lastTerm: term }),
+    leader: asNodeId('n2'),
+    term,
+  };
   expect(addPhase(before, moved, 1_000).map(({ leader }) => leader)).toEqual(['n1', 'n2']);
 });

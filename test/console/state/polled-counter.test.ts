@@ -4,7 +4,10 @@ import { addMetricsSample, NO_METRICS } from '../../../src/console/state/metrics
 import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
 it('shows steady writes as steady although the revision is read only every three seconds, and then their end', () => {
-  const polled = { ...fakeClusterStatus(1), polling: { requestsPerSecond: 1.4, isSlowedDown: false } };
+  const polled = {
+    ...fakeClusterStatus(1),
+    polling: { requestsPerSecond: 1.4, isSlowedDown: false },
+  };
   let metrics = NO_METRICS;
   for (let second = 0; second < 20; second += 1) {
     const revision = asRevision(1 + 150 * Math.floor(Math.min(second, 12) / 3));

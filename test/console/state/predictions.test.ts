@@ -1,24 +1,54 @@
-/** What was predicted of a fault against what was recorded of it, from frames as a console sees them. */
+/**
+ * What was predicted of a fault against what was recorded of it, from frames as a console sees
+ * them.
+ */
 
 import { describe, expect, it } from 'vitest';
-import { asLogIndex, asNodeId, asRevision, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import {
+  asLogIndex,
+  asNodeId,
+  asRevision,
+  asTerm,
+  asWallClockTime,
+} from '../../../src/base/brand.ts';
 import type { Message } from '../../../src/console/state/messages.ts';
 import { addMetricsSample, NO_METRICS } from '../../../src/console/state/metrics.ts';
-import { type ClusterHistory, evaluatePrediction, formatOutcome } from '../../../src/console/state/outcome.ts';
-import { NO_PREDICTIONS, type Prediction, type Predictions, updatePredictions } from '../../../src/console/state/predictions.ts';
+import {
+  type ClusterHistory,
+  evaluatePrediction,
+  formatOutcome,
+} from '../../../src/console/state/outcome.ts';
+import {
+  NO_PREDICTIONS,
+  type Prediction,
+  type Predictions,
+  updatePredictions,
+} from '../../../src/console/state/predictions.ts';
 import type { ActiveFault, ClusterEvent, ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../../src/ops/cluster/recording/recording.ts';
 import { parseClusterRecording } from '../../../src/ops/cluster/recording/recording-file.ts';
 import { consoleState, press, screenText, send } from '../../support/console-state.ts';
-import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeFault, withNode } from '../../support/fake-picture.ts';
+import {
+  FAKE_NOW,
+  fakeClusterStatus,
+  fakeEvent,
+  fakeFault,
+  withNode,
+} from '../../support/fake-picture.ts';
 
-/** Milliseconds since the fault, the picture of that moment, and what had happened since the one before. */
+/**
+ * Milliseconds since the fault, the picture of that moment, and what had happened since the one
+ * before.
+ */
 type Frame = readonly [number, ClusterStatus, ...ClusterEvent[]];
 
 const set = (command: string, changes: Partial<ActiveFault> = {}): ActiveFault =>
   fakeFault(1, command, { since: FAKE_NOW, ...changes });
 
-/** A cluster whose highest commit is `commit`, with `waiting` entries behind it; `leader` null for none. */
+/**
+ * A cluster whose highest commit is `commit`, with `waiting` entries behind it; `leader` null for
+ * none.
+ */
 function at(
   commit: number,
   faults: readonly ActiveFault[] = [],
@@ -26,7 +56,11 @@ function at(
   waiting = 0,
   count = 3,
 ): ClusterStatus {
-  let status: ClusterStatus = { ...fakeClusterStatus(count), faults, leader: leader === null ? null : asNodeId(leader) };
+  let status: ClusterStatus = {
+    ...fakeClusterStatus(count),
+    faults,
+    leader: leader === null ? null : asNodeId(leader),
+  };
   for (const { id } of status.nodes) {
     const leads = id === leader;
     const log = {
@@ -39,7 +73,11 @@ function at(
       status,
       id,
       {},
-      { ...log, term: asTerm(leader === 'n1' || leader === null ? 1 : 2), role: leads ? 'leader' : 'follower' },
+      {
+        ...log,
+        term: asTerm(leader === 'n1' || leader === null ? 1 : 2),
+        role: leads ? 'leader' : 'follower',
+      },
     );
   }
   return status;
@@ -54,14 +92,29 @@ const won = (ms: number, node: string, inTerm = 2): ClusterEvent =>
     time: asWallClockTime(FAKE_NOW + ms),
     node: asNodeId(node),
     kind: 'role',
-    raft: { type: 'role', role: 'leader', term: asTerm(inTerm), leader: asNodeId(node), reason: '' },
+    raft: {
+      type: 'role',
+      role: 'leader',
+      term: asTerm(inTerm),
+      leader: asNodeId(node),
+      reason: '',
+    },
   });
 
 /** Ten commits a second until the fault. */
-const BUSY: readonly Frame[] = Array.from({ length: 15 }, (_, i) => [(i - 15) * 100, at(100 + i)] as const);
+const BUSY: readonly Frame[] = Array.from(
+  { length: 15 },
+  (_, i) => [(i - 15) * 100, at(100 + i)] as const,
+);
 
-function play(frames: readonly Frame[]): { readonly trials: Predictions; readonly history: ClusterHistory } {
-  const trials = frames.reduce((sofar, [ms, status]) => updatePredictions(sofar, status, FAKE_NOW + ms), NO_PREDICTIONS);
+function play(frames: readonly Frame[]): {
+  readonly trials: Predictions;
+  readonly history: ClusterHistory;
+} {
+  const trials = frames.reduce(
+    (sofar, [ms, status]) => updatePredictions(sofar, status, FAKE_NOW + ms),
+    NO_PREDICTIONS,
+  );
   const { phases } = frames.reduce(
     (sofar, [ms, status, ...events]) => addMetricsSample(sofar, status, FAKE_NOW + ms, events),
     NO_METRICS,
@@ -93,7 +146,9 @@ describe('the forecast of a fault', () => {
   it('is confirmed when a new leader is elected in time and commits continue', () => {
     const { verdict, predicted, observed } = judged(KILL, 400);
     expect(verdict).toBe('kept');
-    expect(predicted).toBe('n1 drops out, a new leader (n2 or n3) within 0.5 s, writes pause meanwhile');
+    expect(predicted).toBe(
+      'n1 drops out, a new leader (n2 or n3) within 0.5 s, writes pause meanwhile',
+    );
     expect(observed).toBe('n3 leads term 2 after 96 ms, writes paused for 0.1 s');
   });
 
@@ -105,7 +160,11 @@ describe('the forecast of a fault', () => {
 
   it('reports the length of a gap only after it has ended', () => {
     const cut = [set('isolate n3')];
-    const frames: readonly Frame[] = [...BUSY, [1_000, at(115, cut)], [1_500, at(117, cut, 'n1', 3)]];
+    const frames: readonly Frame[] = [
+      ...BUSY,
+      [1_000, at(115, cut)],
+      [1_500, at(117, cut, 'n1', 3)],
+    ];
     expect(judged(frames, 2_600).verdict).toBe('open');
     expect(judged([...frames, [3_000, at(118, cut)]], 3_050)).toMatchObject({
       verdict: 'kept',
@@ -115,12 +174,23 @@ describe('the forecast of a fault', () => {
 
   it('does not take a late report of earlier commits for writes during an outage', () => {
     const both = [set('kill n1,n2')];
-    const frames: readonly Frame[] = [...BUSY, [80, at(115, both, null)], [1_500, at(118, both, null)]];
-    expect(judged(frames, 3_000)).toMatchObject({ verdict: 'kept', observed: 'no election, writes are stopped' });
+    const frames: readonly Frame[] = [
+      ...BUSY,
+      [80, at(115, both, null)],
+      [1_500, at(118, both, null)],
+    ];
+    expect(judged(frames, 3_000)).toMatchObject({
+      verdict: 'kept',
+      observed: 'no election, writes are stopped',
+    });
   });
 
   it('waits for the first commit of the new leader, and counts the whole election as a gap', () => {
-    const frames: readonly Frame[] = [...BUSY, [200, at(115, killed, null)], [490, at(115, killed, 'n3'), won(476, 'n3')]];
+    const frames: readonly Frame[] = [
+      ...BUSY,
+      [200, at(115, killed, null)],
+      [490, at(115, killed, 'n3'), won(476, 'n3')],
+    ];
     expect(judged(frames, 500).verdict).toBe('open');
     expect(judged([...frames, [550, at(116, killed, 'n3')]], 560)).toMatchObject({
       verdict: 'kept',
@@ -133,7 +203,10 @@ describe('the forecast of a fault', () => {
       const status = at(commit, killed, leader);
       return {
         ...status,
-        nodes: status.nodes.map((node) => ({ ...node, status: node.status && { ...node.status, revision: asRevision(5) } })),
+        nodes: status.nodes.map((node) => ({
+          ...node,
+          status: node.status && { ...node.status, revision: asRevision(5) },
+        })),
       };
     };
     const before = { ...quiet(5, 'n1'), faults: [] };
@@ -145,20 +218,42 @@ describe('the forecast of a fault', () => {
   });
 
   it('stays open until there is evidence', () => {
-    expect(judged(KILL.slice(0, 16), 90)).toMatchObject({ verdict: 'open', observed: 'writes are stopped' });
+    expect(judged(KILL.slice(0, 16), 90)).toMatchObject({
+      verdict: 'open',
+      observed: 'writes are stopped',
+    });
   });
 
   it.each([
-    ['nobody is elected', [[3_000, at(115, killed, null)]], ['no leader within the predicted time', 'writes stopped']],
-    ['the election takes longer', [[1_400, at(115, killed, 'n2'), won(1_350, 'n2')]], ['the election took longer']],
-    ['the one that was lost leads again', [[200, at(115, killed, 'n1'), won(90, 'n1')]], ['n1 was not expected to win']],
+    [
+      'nobody is elected',
+      [[3_000, at(115, killed, null)]],
+      ['no leader within the predicted time', 'writes stopped'],
+    ],
+    [
+      'the election takes longer',
+      [[1_400, at(115, killed, 'n2'), won(1_350, 'n2')]],
+      ['the election took longer'],
+    ],
+    [
+      'the one that was lost leads again',
+      [[200, at(115, killed, 'n1'), won(90, 'n1')]],
+      ['n1 was not expected to win'],
+    ],
   ] as const)('is marked when %s', (_, more: readonly Frame[], wrong) => {
-    expect(judged([...BUSY, [80, at(115, killed, null)], ...more], 3_100)).toMatchObject({ verdict: 'broken', wrong });
+    expect(judged([...BUSY, [80, at(115, killed, null)], ...more], 3_100)).toMatchObject({
+      verdict: 'broken',
+      wrong,
+    });
   });
 
   it('sees writes stop or continue as predicted', () => {
     const both = [set('kill n1,n2')];
-    const stopped: readonly Frame[] = [...BUSY, [80, at(115, both, 'n3', 4)], [3_000, stalled(at(115, both, 'n3', 5), 2_900)]];
+    const stopped: readonly Frame[] = [
+      ...BUSY,
+      [80, at(115, both, 'n3', 4)],
+      [3_000, stalled(at(115, both, 'n3', 5), 2_900)],
+    ];
     expect(judged(stopped, 3_000)).toMatchObject({
       verdict: 'kept',
       predicted: 'no quorum: writes stop',
@@ -167,7 +262,11 @@ describe('the forecast of a fault', () => {
     const on: readonly Frame[] = [...BUSY, [80, at(115, both, 'n3')], [1_500, at(118, both, 'n3')]];
     expect(judged(on, 3_000)).toMatchObject({ verdict: 'broken', wrong: ['writes continued'] });
     const slow = [set('link n1 n2 --delay 80ms..120ms')];
-    const stuck: readonly Frame[] = [...BUSY, [80, at(115, slow, 'n1', 4)], [5_000, stalled(at(115, slow, 'n1', 4), 4_900)]];
+    const stuck: readonly Frame[] = [
+      ...BUSY,
+      [80, at(115, slow, 'n1', 4)],
+      [5_000, stalled(at(115, slow, 'n1', 4), 4_900)],
+    ];
     expect(judged(stuck, 5_000)).toMatchObject({ verdict: 'broken', wrong: ['writes stopped'] });
   });
 
@@ -177,8 +276,14 @@ describe('the forecast of a fault', () => {
       [ms + 2_100, stalled(at(commit, slow, 'n1', 4), 2_100)],
       [ms + 2_300, at(commit + 4, slow)],
     ];
-    const outcome = judged([...BUSY, [80, at(115, slow)], ...stall(100, 115), ...stall(2_500, 119)], 5_000);
-    expect(outcome).toMatchObject({ verdict: 'broken', observed: 'no election, writes paused 2 times, last for 2.3 s' });
+    const outcome = judged(
+      [...BUSY, [80, at(115, slow)], ...stall(100, 115), ...stall(2_500, 119)],
+      5_000,
+    );
+    expect(outcome).toMatchObject({
+      verdict: 'broken',
+      observed: 'no election, writes paused 2 times, last for 2.3 s',
+    });
   });
 
   it('does not count idle time as a stop of writes', () => {
@@ -189,7 +294,9 @@ describe('the forecast of a fault', () => {
       [6_000, at(5, slow, 'n1', 1)],
     ];
     expect(judged(oneWrite, 6_100)).toMatchObject({ verdict: 'kept', wrong: [] });
-    expect(judged([...oneWrite, [9_000, stalled(at(5, slow, 'n1', 1), 3_000)]], 9_000)).toMatchObject({
+    expect(
+      judged([...oneWrite, [9_000, stalled(at(5, slow, 'n1', 1), 3_000)]], 9_000),
+    ).toMatchObject({
       verdict: 'broken',
       wrong: ['writes stopped'],
     });
@@ -198,8 +305,15 @@ describe('the forecast of a fault', () => {
   it('expects no election where the leader keeps its majority, and marks one', () => {
     const cut = [set('isolate n3')];
     const quiet: readonly Frame[] = [...BUSY, [80, at(115, cut)], [3_000, at(140, cut)]];
-    expect(judged(quiet, 3_000)).toMatchObject({ verdict: 'kept', predicted: 'n3 drops out, no election, writes continue' });
-    const fought: readonly Frame[] = [...BUSY, [80, at(115, cut)], [2_000, at(116, cut, 'n2'), won(1_900, 'n2')]];
+    expect(judged(quiet, 3_000)).toMatchObject({
+      verdict: 'kept',
+      predicted: 'n3 drops out, no election, writes continue',
+    });
+    const fought: readonly Frame[] = [
+      ...BUSY,
+      [80, at(115, cut)],
+      [2_000, at(116, cut, 'n2'), won(1_900, 'n2')],
+    ];
     expect(judged(fought, 3_000)).toMatchObject({ verdict: 'broken', wrong: ['n2 was elected'] });
   });
 
@@ -215,9 +329,17 @@ describe('the forecast of a fault', () => {
       ).observed,
     ).toBe('no election, no writes meanwhile');
     const second = [...killed, fakeFault(2, 'isolate n2', { since: FAKE_NOW + 100 })];
-    expect(judged([...BUSY, [80, at(115, killed, null)], [400, at(115, second, null)]], 4_000).verdict).toBe('cut short');
-    expect(judged([...BUSY, [80, at(115, killed, null)], [400, at(115, [], null)]], 4_000).verdict).toBe('cut short');
-    const handed: readonly Frame[] = [...BUSY, [80, at(115, idle)], [900, at(116, idle, 'n2'), transfer(500), won(600, 'n2')]];
+    expect(
+      judged([...BUSY, [80, at(115, killed, null)], [400, at(115, second, null)]], 4_000).verdict,
+    ).toBe('cut short');
+    expect(
+      judged([...BUSY, [80, at(115, killed, null)], [400, at(115, [], null)]], 4_000).verdict,
+    ).toBe('cut short');
+    const handed: readonly Frame[] = [
+      ...BUSY,
+      [80, at(115, idle)],
+      [900, at(116, idle, 'n2'), transfer(500), won(600, 'n2')],
+    ];
     expect(judged(handed, 4_000).verdict).toBe('cut short');
   });
 
@@ -229,7 +351,10 @@ describe('the forecast of a fault', () => {
       [3_200, at(120, paused, 'n1')],
       [3_400, at(122, [], 'n1')],
     ];
-    expect(judged(frames, 4_000)).toMatchObject({ verdict: 'kept', observed: 'no election, writes stopped for 3.2 s' });
+    expect(judged(frames, 4_000)).toMatchObject({
+      verdict: 'kept',
+      observed: 'no election, writes stopped for 3.2 s',
+    });
   });
 
   it('is not made for a fault whose start was not seen', () => {
@@ -271,9 +396,12 @@ describe('the forecast of a fault', () => {
     const [trial] = trials.list;
     if (trial === undefined) throw new RangeError('no trial');
     const events = read.events().map(({ event }) => event);
-    expect(formatOutcome(trial, evaluatePrediction(trial, { events, phases: metrics.phases }, FAKE_NOW + 400))).toBe(
-      'as predicted: n3 leads term 2 after 96 ms, writes paused for 0.1 s (kill n1)',
-    );
+    expect(
+      formatOutcome(
+        trial,
+        evaluatePrediction(trial, { events, phases: metrics.phases }, FAKE_NOW + 400),
+      ),
+    ).toBe('as predicted: n3 leads term 2 after 96 ms, writes paused for 0.1 s (kill n1)');
   });
 });
 
@@ -299,7 +427,10 @@ describe('the console', () => {
 
   it('reports and records the outcome of any fault once', () => {
     const start = consoleState(undefined, at(90));
-    const { state, effects } = send(start, ...[...KILL, [900, at(130, killed, 'n3')] as const].map(data));
+    const { state, effects } = send(
+      start,
+      ...[...KILL, [900, at(130, killed, 'n3')] as const].map(data),
+    );
     const told = state.events.items.filter(({ kind }) => kind === 'note');
     expect(told).toEqual([
       expect.objectContaining({ text: 'writes resume after 0.1 s' }),
@@ -309,15 +440,22 @@ describe('the console', () => {
         fault: 1,
       }),
     ]);
-    expect(effects.filter(({ type }) => type === 'record')).toEqual(told.map((event) => ({ type: 'record', event })));
+    expect(effects.filter(({ type }) => type === 'record')).toEqual(
+      told.map((event) => ({ type: 'record', event })),
+    );
   });
 
   it('leaves a prediction that missed only its time to the Faults view', () => {
     const start = consoleState({ columns: 120, rows: 40 }, at(90));
     const late: Frame = [1_400, at(115, killed, 'n2'), won(1_350, 'n2')];
-    const { state } = send(start, ...[...BUSY, [50, at(115, killed, null)] as const, late].map(data));
+    const { state } = send(
+      start,
+      ...[...BUSY, [50, at(115, killed, null)] as const, late].map(data),
+    );
     expect(state.events.items.filter(({ text }) => text.includes('predicted'))).toEqual([]);
-    expect(screenText(press(state, ['7']).state)).toMatch(/not as predicted.*the election took longer/s);
+    expect(screenText(press(state, ['7']).state)).toMatch(
+      /not as predicted.*the election took longer/s,
+    );
   });
 
   it('reports an outage that follows a late election', () => {
@@ -328,9 +466,19 @@ describe('the console', () => {
 
   it('keeps an outcome for the return to the present while the past is shown', () => {
     const start = consoleState(undefined, at(90));
-    const moment = { wall: FAKE_NOW - 2_000, status: start.status, events: [], checks: null, place: { count: 0, of: 0 } };
+    const moment = {
+      wall: FAKE_NOW - 2_000,
+      status: start.status,
+      events: [],
+      checks: null,
+      place: { count: 0, of: 0 },
+    };
     const past = send(start, ...BUSY.map(data), { type: 'moment', move: 'here', moment }).state;
-    const { state } = send(past, ...KILL.slice(15).map(data), { type: 'clock', now: 400, wall: FAKE_NOW + 400 });
+    const { state } = send(past, ...KILL.slice(15).map(data), {
+      type: 'clock',
+      now: 400,
+      wall: FAKE_NOW + 400,
+    });
     expect(state.events.items).toEqual([]);
     expect(state.live?.events.at(-1)?.text).toContain('as predicted: n3 leads');
   });

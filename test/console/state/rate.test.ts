@@ -5,14 +5,22 @@ import { updateRate } from '../../../src/console/state/rate.ts';
 import { consoleState } from '../../support/console-state.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
-// The bug: a busy cluster showed 0 commits a second while its nodes were polled less often than every two seconds.
+// The bug: a busy cluster showed 0 commits a second while its nodes were polled less often than
+// every two seconds.
 it('shows the commit rate of nodes that are polled every four seconds', () => {
-  const polled = { ...fakeClusterStatus(3), polling: { requestsPerSecond: 0.5, isSlowedDown: true } };
+  const polled = {
+    ...fakeClusterStatus(3),
+    polling: { requestsPerSecond: 0.5, isSlowedDown: true },
+  };
   let state = consoleState(undefined, polled);
   const rates: number[] = [];
   for (let second = 0; second < 30; second += 1) {
     const commitIndex = asLogIndex(10 + 400 * Math.floor(second / 4));
-    state = updateRate({ ...state, now: second * 1_000, status: withNode(polled, 'n1', {}, { commitIndex }) });
+    state = updateRate({
+      ...state,
+      now: second * 1_000,
+      status: withNode(polled, 'n1', {}, { commitIndex }),
+    });
     if (second >= 12) rates.push(state.rate.perSecond);
   }
   expect(rates.filter((rate) => rate < 75 || rate > 125)).toEqual([]);
@@ -48,15 +56,32 @@ it.each<[string, readonly Look[]]>([
       wallTime: asWallClockTime(FAKE_NOW + sentMs),
     };
     const status = withNode(fakeClusterStatus(1), 'n1', { seenAt: now }, counters);
-    const data = { type: 'data', status, ownsNodes: true, checks: null, events: [], dropped: 0 } as const;
+    const data = {
+      type: 'data',
+      status,
+      ownsNodes: true,
+      checks: null,
+      events: [],
+      dropped: 0,
+    } as const;
     state = update(state, { ...data, now, wall: FAKE_NOW + now }).state;
     return state.rate.perSecond;
   };
-  const looks: readonly Look[] = [[0, 0, 10], [1_000, 1_000, 10], ...waking, [15_000, 15_000, 110], [16_000, 16_000, 110]];
+  const looks: readonly Look[] = [
+    [0, 0, 10],
+    [1_000, 1_000, 10],
+    ...waking,
+    [15_000, 15_000, 110],
+    [16_000, 16_000, 110],
+  ];
   expect(Math.max(...looks.map(take))).toBe(0);
-  expect(state.metrics.samples.filter(({ commitsPerSecond, writesPerSecond }) => commitsPerSecond || writesPerSecond)).toEqual(
-    [],
-  );
+  expect(
+    state.metrics.samples.filter(
+      ({ commitsPerSecond, writesPerSecond }) => commitsPerSecond || writesPerSecond,
+    ),
+  ).toEqual([]);
   take([17_000, 17_000, 130]);
-  expect([take([18_000, 18_000, 150]), state.metrics.samples.at(-1)?.writesPerSecond]).toEqual([20, 20]);
+  expect([take([18_000, 18_000, 150]), state.metrics.samples.at(-1)?.writesPerSecond]).toEqual([
+    20, 20,
+  ]);
 });

@@ -10,7 +10,12 @@ const n2 = asNodeId('n2');
 
 /** What n1 tells of its way to n2, so many milliseconds after the start. */
 const statusAt = (rttMs: number) =>
-  withNode(fakeClusterStatus(3), n1, {}, { links: [{ peer: n2, connected: true, rttMs, queuedBytes: 0 }] });
+  withNode(
+    fakeClusterStatus(3),
+    n1,
+    {},
+    { links: [{ peer: n2, connected: true, rttMs, queuedBytes: 0 }] },
+  );
 const told = (state: State, rttMs: number, now: number): State =>
   send(state, {
     type: 'data',

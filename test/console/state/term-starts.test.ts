@@ -13,7 +13,9 @@ it('finds where each term begins with few reads, and reads only the new term lat
   expect(reads).toBeLessThan(45);
   reads = 0;
   const all = await findTermStarts(read, [1, 2_400_010], known);
-  expect(all.map(({ index }) => index)).toEqual([1, 900_000, 900_001, 900_002, 2_399_999, 2_400_000, 2_400_010]);
+  expect(all.map(({ index }) => index)).toEqual([
+    1, 900_000, 900_001, 900_002, 2_399_999, 2_400_000, 2_400_010,
+  ]);
   expect(reads).toBeLessThan(23);
 });
 

@@ -2,7 +2,9 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
 import { ConsoleSession } from '../../support/console-session.ts';
 
-beforeEach(() => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] }));
+beforeEach(
+  () => void vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] }),
+);
 afterEach(() => void vi.useRealTimers());
 
 const names = ({ store }: ConsoleSession): string[] => [...store.rows.keys()];
@@ -43,8 +45,13 @@ describe('traffic', () => {
     expect(session.text).toMatch(/━ \d\d refused +╌ 50 unknown/);
     // The samples have the time of the real clock.
     const { traffic, wall } = session.state;
-    const samples = traffic.samples.map((sample, i) => ({ ...sample, wall: wall - 500 * (traffic.samples.length - i) }));
-    expect(await session.send({ type: 'traffic', report: { ...traffic, samples } })).toMatch(/writes .*╌╌━━/);
+    const samples = traffic.samples.map((sample, i) => ({
+      ...sample,
+      wall: wall - 500 * (traffic.samples.length - i),
+    }));
+    expect(await session.send({ type: 'traffic', report: { ...traffic, samples } })).toMatch(
+      /writes .*╌╌━━/,
+    );
     await session.press('t');
   });
 

@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { backgroundFromEnv, parseBackgroundReply } from '../../../src/console/terminal/background.ts';
+import {
+  backgroundFromEnv,
+  parseBackgroundReply,
+} from '../../../src/console/terminal/background.ts';
 import { ConsoleBench, has } from '../../support/console-bench.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeClusterStatus } from '../../support/fake-picture.ts';

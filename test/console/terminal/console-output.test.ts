@@ -20,7 +20,10 @@ describe.each([
   it('keeps every row and column, however wide a terminal draws Hindi, Thai and emoji', async () => {
     const driver = new FakeDriver(fakeClusterStatus(3));
     for (const [i, value] of VALUES.entries())
-      driver.kv.set(`key${i} ${value.slice(0, 12).toWellFormed()}`, `${value} ${value} ${value} ${value} ${value}`);
+      driver.kv.set(
+        `key${i} ${value.slice(0, 12).toWellFormed()}`,
+        `${value} ${value} ${value} ${value} ${value}`,
+      );
     const bench = new ConsoleBench(driver, columns, rows);
     await bench.output.until(has('3/3 up'));
     await bench.type('4', (text) => has('KEYS 1 of 5', 'key4')(text) && !text.includes('asking'));
@@ -29,7 +32,9 @@ describe.each([
     const narrow = new PlainTerminal(columns, rows, NARROW).write(bench.output.written);
     const wide = new PlainTerminal(columns, rows, WIDE).write(bench.output.written);
     const expected = steadyText(bench.output.cells);
-    expect(expected.filter((row) => /key\d/.test(row)).length).toBeGreaterThanOrEqual(VALUES.length);
+    expect(expected.filter((row) => /key\d/.test(row)).length).toBeGreaterThanOrEqual(
+      VALUES.length,
+    );
     expect(steadyText(narrow.cells)).toEqual(expected);
     expect(steadyText(wide.cells)).toEqual(expected);
     await bench.detach();
@@ -41,7 +46,8 @@ describe.each([
     await bench.output.until(has('3/3 up'));
     expect(bench.output.written).toMatch(/\[\?1049h.*\[\?7l.*\[\?1000h/);
     await bench.detach();
-    for (const mode of ['7h', '1000l', '1006l']) expect(bench.output.written.split('[?1049h')[1]).toContain(`[?${mode}`);
+    for (const mode of ['7h', '1000l', '1006l'])
+      expect(bench.output.written.split('[?1049h')[1]).toContain(`[?${mode}`);
   });
 });
 
@@ -57,11 +63,17 @@ describe('placing by column', () => {
 
   it('puts the last column of any row where it belongs', () => {
     fc.assert(
-      fc.property(fc.string({ unit: 'grapheme', maxLength: 12 }), fc.constantFrom(NARROW, WIDE), (text, widthOf) => {
-        const harmless = text.replace(/\p{C}/gu, '');
-        const terminal = new PlainTerminal(40, 2, widthOf).write(`\x1b[?7l${placeUncertainText(`${harmless}\x1b[39G|x`)}`);
-        expect(terminal.cells[0]?.slice(38)).toEqual(['|', 'x']);
-      }),
+      fc.property(
+        fc.string({ unit: 'grapheme', maxLength: 12 }),
+        fc.constantFrom(NARROW, WIDE),
+        (text, widthOf) => {
+          const harmless = text.replace(/\p{C}/gu, '');
+          const terminal = new PlainTerminal(40, 2, widthOf).write(
+            `\x1b[?7l${placeUncertainText(`${harmless}\x1b[39G|x`)}`,
+          );
+          expect(terminal.cells[0]?.slice(38)).toEqual(['|', 'x']);
+        },
+      ),
       { seed: 23, numRuns: 200 },
     );
   });

@@ -24,7 +24,8 @@ import { FAKE_NOW } from '../../support/fake-picture.ts';
 import { sceneStatus } from '../../support/fake-scene.ts';
 
 /** Letters that no binding has, one for each action that can have another key. */
-const GREEK = 'αβγδεζηθικλμνξοπρστυφχψωΑΒΓΔΕΖΗΘΙΚΛΜΝΞΟΠΡΣΤΥΦΧΨΩбгджзийлпцчшщъыьэюяБГДЖЗИЙЛПЦЧШЩЪЫЬЭЮЯаеёкмнорстуфхАЕЁКМНОРСТУФХ';
+const GREEK =
+  'αβγδεζηθικλμνξοπρστυφχψωΑΒΓΔΕΖΗΘΙΚΛΜΝΞΟΠΡΣΤΥΦΧΨΩбгджзийлпцчшщъыьэюяБГДЖЗИЙЛПЦЧШЩЪЫЬЭЮЯаеёкмнорстуфхАЕЁКМНОРСТУФХ';
 const letterOf = new Map(REBINDABLE_ACTIONS.map((action, i) => [action, [...GREEK][i] ?? '']));
 
 function withKeys(choices: ReadonlyMap<string, string>, columns = 200): State {
@@ -43,7 +44,8 @@ function withKeys(choices: ReadonlyMap<string, string>, columns = 200): State {
   });
 }
 
-const screen = (state: State): readonly string[] => renderFrame(state, UTF8_GLYPHS).rows.map(plainText);
+const screen = (state: State): readonly string[] =>
+  renderFrame(state, UTF8_GLYPHS).rows.map(plainText);
 const footer = (state: State): string => screen(state).at(-1) ?? '';
 
 describe('the keys of an action', () => {
@@ -131,7 +133,9 @@ describe('the keys of an action', () => {
   it('are listed as they can be typed again', () => {
     for (const [name, keys] of listKeyBindings(DEFAULT_KEYMAP)) {
       const action = name.replace('keys.', '');
-      expect(parseKeys(keys), name).toEqual(DEFAULT_KEYMAP.find((binding) => binding.action === action)?.keys);
+      expect(parseKeys(keys), name).toEqual(
+        DEFAULT_KEYMAP.find((binding) => binding.action === action)?.keys,
+      );
     }
     expect(formatKeyForConfig(',')).toBe('comma');
     expect(() => parseKeys('F1')).toThrow(KeyBindingError);
@@ -147,37 +151,49 @@ describe('with other keys for everything', () => {
     expect(buildKeymap(choices).problems).toEqual([]);
   });
 
-  it.each(VIEWS.filter(({ id }) => id !== 'shell'))('the footer of $title names them, and each does its work', ({ id }) => {
-    const here = { ...state, view: id };
-    for (const binding of bindingsIn(here.keymap, id, ALL_CAPABILITIES)) {
-      if (FIXED_ACTIONS.includes(binding.action)) continue;
-      const key = letterOf.get(binding.action) ?? '';
-      const always = ['command', 'help', 'quit'].includes(binding.action);
-      if (always) expect(footer(here), binding.action).toContain(` ${key} ${binding.hint}`);
-      const old = DEFAULT_KEYMAP.find(({ action }) => action === binding.action)?.keys[0] ?? '';
-      if (binding.hint !== null) expect(footer(here), binding.action).not.toContain(` ${old} ${binding.hint} `);
-    }
-    const quit = press(here, [letterOf.get('quit') ?? '']);
-    expect(quit.state.overlay?.type).toBe('confirm');
-    expect(press(here, ['q']).state.flash?.text).toContain('q does nothing here.');
-  });
+  it.each(VIEWS.filter(({ id }) => id !== 'shell'))(
+    'the footer of $title names them, and each does its work',
+    ({ id }) => {
+      const here = { ...state, view: id };
+      for (const binding of bindingsIn(here.keymap, id, ALL_CAPABILITIES)) {
+        if (FIXED_ACTIONS.includes(binding.action)) continue;
+        const key = letterOf.get(binding.action) ?? '';
+        const always = ['command', 'help', 'quit'].includes(binding.action);
+        if (always) expect(footer(here), binding.action).toContain(` ${key} ${binding.hint}`);
+        const old = DEFAULT_KEYMAP.find(({ action }) => action === binding.action)?.keys[0] ?? '';
+        if (binding.hint !== null)
+          expect(footer(here), binding.action).not.toContain(` ${old} ${binding.hint} `);
+      }
+      const quit = press(here, [letterOf.get('quit') ?? '']);
+      expect(quit.state.overlay?.type).toBe('confirm');
+      expect(press(here, ['q']).state.flash?.text).toContain('q does nothing here.');
+    },
+  );
 
   it('no view tells of the old ones', () => {
     const told = VIEWS.flatMap(({ id }) => screen({ ...state, view: id })).join('\n');
     expect(told).toContain(`${letterOf.get('heal-all')} heal all`);
     expect(told).toContain(`${letterOf.get('view-events')} Events`);
-    expect(told).not.toMatch(/\b[A-Za-z0-9] (?:heals all|undoes|for all|to edit|to inject|to add|to follow)\b/);
+    expect(told).not.toMatch(
+      /\b[A-Za-z0-9] (?:heals all|undoes|for all|to edit|to inject|to add|to follow)\b/,
+    );
     const idle = { ...state, writable: false };
-    expect(press(idle, [letterOf.get('undo') ?? '']).state.flash?.text).toContain(`${letterOf.get('write')} to allow changes`);
+    expect(press(idle, [letterOf.get('undo') ?? '']).state.flash?.text).toContain(
+      `${letterOf.get('write')} to allow changes`,
+    );
   });
 
   it('help and palette list them, and the documentation has a row for each', () => {
     const tall = { ...state, size: { columns: 120, rows: 200 } };
     const help = screen(update(tall, keyMessage(letterOf.get('help') ?? '')).state).join('\n');
-    const palette = screen(update(tall, keyMessage(letterOf.get('palette') ?? '')).state).join('\n');
+    const palette = screen(update(tall, keyMessage(letterOf.get('palette') ?? '')).state).join(
+      '\n',
+    );
     for (const binding of activeBindings(state)) {
       if (FIXED_ACTIONS.includes(binding.action)) continue;
-      const row = new RegExp(`${letterOf.get(binding.action)} +${binding.summary.slice(0, 20).replace(/[.?+*()[\]]/g, '\\$&')}`);
+      const row = new RegExp(
+        `${letterOf.get(binding.action)} +${binding.summary.slice(0, 20).replace(/[.?+*()[\]]/g, '\\$&')}`,
+      );
       expect(help).toMatch(new RegExp(`${letterOf.get(binding.action)} +${binding.label}`));
       expect(palette, binding.action).toMatch(row);
     }
@@ -191,4 +207,5 @@ describe('with other keys for everything', () => {
   });
 });
 
-const keyMessage = (text: string) => ({ type: 'key', key: { type: 'text', text }, now: 1_000, wall: FAKE_NOW }) as const;
+const keyMessage = (text: string) =>
+  ({ type: 'key', key: { type: 'text', text }, now: 1_000, wall: FAKE_NOW }) as const;

@@ -7,11 +7,17 @@ import { consoleState, press, screenText } from '../../support/console-state.ts'
 import { fakeEvent } from '../../support/fake-picture.ts';
 
 /** The text has 30 cells. */
-function draw(text: string, wraps: boolean, kind: ClusterEvent['kind'] = 'note'): readonly string[] {
+function draw(
+  text: string,
+  wraps: boolean,
+  kind: ClusterEvent['kind'] = 'note',
+): readonly string[] {
   const event = fakeEvent(1, text, { node: null, kind });
-  return renderEvent(event, { shown: [event], today: event.time, width: 41, wraps }, UTF8_GLYPHS).map((row) =>
-    plainText(row).slice(10),
-  );
+  return renderEvent(
+    event,
+    { shown: [event], today: event.time, width: 41, wraps },
+    UTF8_GLYPHS,
+  ).map((row) => plainText(row).slice(10));
 }
 
 it.each([
@@ -29,7 +35,9 @@ it('never shortens a command', () => {
 });
 
 it('keeps the selected event whole on the screen among wrapped ones', () => {
-  const items = Array.from({ length: 30 }, (_, i) => fakeEvent(i + 1, `start${i}x ${'word '.repeat(8 * (i % 4))}end${i}x`));
+  const items = Array.from({ length: 30 }, (_, i) =>
+    fakeEvent(i + 1, `start${i}x ${'word '.repeat(8 * (i % 4))}end${i}x`),
+  );
   let state = press({ ...consoleState(), events: { items, dropped: 0 } }, ['5']).state;
   for (let i = items.length - 1; i >= 0; i -= 1) {
     expect(screenText(state)).toMatch(new RegExp(`▸.*start${i}x[^▸]*end${i}x`));
@@ -40,7 +48,11 @@ it('keeps the selected event whole on the screen among wrapped ones', () => {
 it('shows that a command failed even if the reason does not fit', () => {
   const text = 'link n1 n2 --drop 30%: (error) this cluster cannot drop single messages';
   const event = fakeEvent(1, text, { node: null, kind: 'command', severity: 'error' });
-  const rows = renderEvent(event, { shown: [event], today: event.time, width: 44, wraps: false }, UTF8_GLYPHS);
+  const rows = renderEvent(
+    event,
+    { shown: [event], today: event.time, width: 44, wraps: false },
+    UTF8_GLYPHS,
+  );
   expect(rows.map((row) => plainText(row).slice(10))).toEqual(['> error: link n1 n2 --drop 30%']);
 });
 
@@ -56,5 +68,6 @@ it.each([
     events: { items, dropped: 0 },
   };
   const list = { ...state, view: 'events' };
-  for (const each of [state, list, press(list, ['enter']).state]) expect(screenText(each)).toMatch(shown);
+  for (const each of [state, list, press(list, ['enter']).state])
+    expect(screenText(each)).toMatch(shown);
 });

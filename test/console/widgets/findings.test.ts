@@ -11,7 +11,13 @@ it('keeps an alarm in sight, and puts the remedy of the chosen finding on the pr
   const bench = new ConsoleBench(driver, 80, 24);
   await bench.output.until(has('PROBLEMS 2', 'Writes are refused: the disk of n1 is full'));
   await bench.type('!', has('Reads and deletes continue.', 'use this fix'));
-  await bench.type('\r', has('Do this outside the console: free space', 'WRITES STOPPED: the disk of the leader n1 is full'));
+  await bench.type(
+    '\r',
+    has(
+      'Do this outside the console: free space',
+      'WRITES STOPPED: the disk of the leader n1 is full',
+    ),
+  );
   await bench.type('j', has('▸ ! n4 is down'));
   await bench.type('\r', has('> restart n4', 'WRITES STOPPED: the disk of the leader n1 is full'));
   await bench.type('\x03', has('q quit'));
@@ -21,7 +27,11 @@ it('keeps an alarm in sight, and puts the remedy of the chosen finding on the pr
 
 it.each([
   ['a problem', { fullDisk: { dir: '/a long name'.repeat(20) } }, /a long name.*…│/],
-  ['a remedy', { halted: { cause: 'older-disk', peer: asNodeId('n1'), detail: '' } }, /│ +→ .*(\n.*)?…│/],
+  [
+    'a remedy',
+    { halted: { cause: 'older-disk', peer: asNodeId('n1'), detail: '' } },
+    /│ +→ .*(\n.*)?…│/,
+  ],
 ] as const)('marks %s that is too long for the panel as cut', async (_, problem, shown) => {
   const driver = new FakeDriver(withNode(fakeClusterStatus(3), 'n2', {}, problem));
   driver.isOwner = false;

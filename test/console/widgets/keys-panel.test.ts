@@ -12,7 +12,9 @@ const SIZE = { columns: 120, rows: 40 };
 /** n1 leads three nodes, and `color` is red on all of them. */
 async function open(otherKeys = 0): Promise<SimulatedConsole> {
   const cluster = await SimulatedConsole.open(SIZE, 3);
-  await cluster.env.run(Promise.all(Array.from({ length: otherKeys }, (_, i) => cluster.driver.kv.put(`a${i}`, 'v'))));
+  await cluster.env.run(
+    Promise.all(Array.from({ length: otherKeys }, (_, i) => cluster.driver.kv.put(`a${i}`, 'v'))),
+  );
   await play(cluster, 'transfer n1', 'put old 1', 'put color red');
   return cluster;
 }
@@ -37,11 +39,15 @@ it('shows both sides of a partition, also in the past, and one column after the 
   const moment = { wall, status, events: [], checks: null, place: { count: 0, of: 0 } };
   await cluster.session.send({ type: 'moment', move: 'here', moment });
   expect(await cluster.pass(200)).toMatch(/│ color +blue +╳ red /);
-  expect(screenText({ ...cluster.session.state, replay: true })).toContain('Keys are not recorded.');
+  expect(screenText({ ...cluster.session.state, replay: true })).toContain(
+    'Keys are not recorded.',
+  );
 });
 
 it('compares the keys of a large store one by one', async () => {
-  expect(await play(await open(70), 'isolate n3', 'put color blue')).toMatch(/color +blue +╳ red .*\n(.*\n)?│ a\d+ +v +╳ v /);
+  expect(await play(await open(70), 'isolate n3', 'put color blue')).toMatch(
+    /color +blue +╳ red .*\n(.*\n)?│ a\d+ +v +╳ v /,
+  );
 });
 
 it('opens a column for a node that is far behind, but not for ordinary lag or a dead node', async () => {
@@ -60,10 +66,14 @@ it('shows no value for a node that does not answer', async () => {
   await play(cluster, 'isolate n3');
   const kv = cluster.driver.kv.wrap(
     () => (method, params, options) =>
-      options.node === 'n3' ? Promise.reject(new RpcError('NO_QUORUM')) : cluster.env.peek(null)(method, params, options),
+      options.node === 'n3'
+        ? Promise.reject(new RpcError('NO_QUORUM'))
+        : cluster.env.peek(null)(method, params, options),
   );
   const other = new ConsoleSession({ size: SIZE }, { ...cluster.driver, kv });
-  expect(await other.send({ type: 'clock', now: 0, wall: 0 })).toMatch(/color +red +╳ \(no answer\)/);
+  expect(await other.send({ type: 'clock', now: 0, wall: 0 })).toMatch(
+    /color +red +╳ \(no answer\)/,
+  );
   expect(await play(cluster, 'pause n3')).toMatch(/color +red +╳ \(paused\)/);
 });
 
@@ -71,7 +81,8 @@ it('tells a screen reader once which values differ', async () => {
   const cluster = await open();
   await play(cluster, 'isolate n3', 'put color blue');
   const kv = cluster.driver.kv.wrap(
-    () => (method, params, options) => cluster.env.peek(options.node ?? null)(method, params, options),
+    () => (method, params, options) =>
+      cluster.env.peek(options.node ?? null)(method, params, options),
   );
   const said: string[] = [];
   vi.useFakeTimers();
@@ -92,5 +103,7 @@ it('gives rows to the plots only while a delay is high', async () => {
     await play(cluster, 'put color red');
     await cluster.pass(1_000);
   }
-  expect(cluster.session.text).toMatch(/DISK SYNC TIME n2 \d{2,3}ms.*\n(│.*\n){4}╰─ ! fault {2}\+ healed {2}● election/);
+  expect(cluster.session.text).toMatch(
+    /DISK SYNC TIME n2 \d{2,3}ms.*\n(│.*\n){4}╰─ ! fault {2}\+ healed {2}● election/,
+  );
 });

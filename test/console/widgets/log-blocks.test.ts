@@ -12,18 +12,29 @@ import { SimulatedConsole } from '../../support/simulated-console.ts';
 /** Solid blocks are written in angle brackets. */
 const show = (row: Row): string =>
   row
-    .map(({ text, inverse }) => (inverse ? `<${text.trim()}>` : text.replace(/\[ +/, '[').replace(/ +\]/, ']')))
+    .map(({ text, inverse }) =>
+      inverse ? `<${text.trim()}>` : text.replace(/\[ +/, '[').replace(/ +\]/, ']'),
+    )
     .join('')
     .trim();
 
-function draw(status: ClusterStatus, terms: readonly number[], more: Partial<LogScene> = {}): ReturnType<typeof drawLogBlocks> {
+function draw(
+  status: ClusterStatus,
+  terms: readonly number[],
+  more: Partial<LogScene> = {},
+): ReturnType<typeof drawLogBlocks> {
   const rows = fakeRows(terms).map((row) => ({ ...row, text: `put k "${row.index}"` }));
   const logs = { status, loaded: new Map([[asNodeId('n1'), rows]]) };
   return drawLogBlocks({ logs, glyphs: UTF8_GLYPHS, width: 110, ...more }, status.nodes);
 }
 
 it('draws a short log entry by entry, solid as far as each node knows it to be committed', () => {
-  const status = withNode(fakeClusterStatus(3, [1, 1, 2, 2], 4), 'n2', {}, fakeLog([1, 1, 2, 2], 3));
+  const status = withNode(
+    fakeClusterStatus(3, [1, 1, 2, 2], 4),
+    'n2',
+    {},
+    fakeLog([1, 1, 2, 2], 3),
+  );
   expect(draw(status, [1, 1, 2, 2]).rows.map(show).slice(0, 2)).toEqual([
     '<T1 no-op> <T1 k=2> <T2 no-op> <T2 k=4>',
     '<T1 no-op> <T1 k=2> <T2 no-op> [T2 k=4]',
@@ -31,14 +42,21 @@ it('draws a short log entry by entry, solid as far as each node knows it to be c
 });
 
 it('never puts the command of one entry on another with the same index', () => {
-  const status = withNode(fakeClusterStatus(3, [1, 3, 3], 1), 'n3', { state: 'down' }, fakeLog([1, 2, 2], 1));
+  const status = withNode(
+    fakeClusterStatus(3, [1, 3, 3], 1),
+    'n3',
+    { state: 'down' },
+    fakeLog([1, 2, 2], 1),
+  );
   expect(draw(status, [1, 3, 3]).rows.map(show)[2]).toBe('<T1 no-op> [T2] [T2]');
 });
 
 it('draws a long log as one block for each term, and names a conflict with committed entries', () => {
   const rows = draw(partitionedUnderLoad(), MAJORITY_TERMS, { normalLag: 25 }).rows.map(show);
   expect(rows[0]).toBe('<term 1> <term 2> [2 entries]');
-  expect(rows[4]).toMatch(/^<term 1> \[T1.*\] \[✗ (?:term |T)1 · 148 entries\] conflicts with committed entries/);
+  expect(rows[4]).toMatch(
+    /^<term 1> \[T1.*\] \[✗ (?:term |T)1 · 148 entries\] conflicts with committed entries/,
+  );
 });
 
 it('keeps the blocks in place under load, although the statuses differ in age', () => {
@@ -57,9 +75,20 @@ it('keeps the blocks in place under load, although the statuses differ in age', 
 
 it('takes little from the block of a node that lacks few of its entries', () => {
   const terms = [...Array<number>(273).fill(1), ...Array<number>(500).fill(2)];
-  const status = withNode(fakeClusterStatus(3, terms, 773), 'n3', { state: 'down' }, fakeLog(terms.slice(0, 268), 268));
-  const logs = { status, loaded: new Map(), history: [273, 274].map((index) => ({ index, term: terms[index - 1] ?? 0 })) };
-  const [whole = 0, , short = 0] = draw(status, [], { logs, normalLag: 50 }).rows.map(([block]) => block?.cells);
+  const status = withNode(
+    fakeClusterStatus(3, terms, 773),
+    'n3',
+    { state: 'down' },
+    fakeLog(terms.slice(0, 268), 268),
+  );
+  const logs = {
+    status,
+    loaded: new Map(),
+    history: [273, 274].map((index) => ({ index, term: terms[index - 1] ?? 0 })),
+  };
+  const [whole = 0, , short = 0] = draw(status, [], { logs, normalLag: 50 }).rows.map(
+    ([block]) => block?.cells,
+  );
   expect(short / whole).toBeGreaterThan(0.85);
   expect(short).toBeLessThan(whole);
 });
@@ -81,7 +110,11 @@ it('folds the terms on which all nodes agree, so that the newest entries keep th
 
 it('keeps a conflicting write and the newest one whole at 80x24, while the log grows', async () => {
   const cluster = await SimulatedConsole.open({ columns: 80, rows: 24 });
-  for (const line of ['put color blue', 'put city Paris', 'at leader --isolate put x lost --deadline 1s']) {
+  for (const line of [
+    'put color blue',
+    'put city Paris',
+    'at leader --isolate put x lost --deadline 1s',
+  ]) {
     await cluster.type(line);
     await cluster.pass(1_500);
   }
@@ -96,6 +129,11 @@ it('keeps a conflicting write and the newest one whole at 80x24, while the log g
 
 it('gives each entry of a long conflict in a short log its own block', () => {
   const terms = [1, 3, 3, 3, 3, 3, 3, 3, 3];
-  const status = withNode(fakeClusterStatus(3, terms, 1), 'n3', { state: 'down' }, fakeLog([1, 2, 2, 2, 2, 2, 2, 2, 2], 1));
+  const status = withNode(
+    fakeClusterStatus(3, terms, 1),
+    'n3',
+    { state: 'down' },
+    fakeLog([1, 2, 2, 2, 2, 2, 2, 2, 2], 1),
+  );
   expect(draw(status, terms, { width: 60 }).rows.map(show)[2]).toBe(`<T1>${' [T2]'.repeat(8)}`);
 });

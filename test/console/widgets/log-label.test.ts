@@ -22,7 +22,10 @@ it("begins a batch with a key and its value, and prefers the user's write", () =
 });
 
 it.each([
-  ['3 writes: put traffic/1fce/k1 "#418" with lease 7, put traffic/1fce/k2 "#419" with lease 7, put traf…', 'k1=#418 +2 writes'],
+  [
+    '3 writes: put traffic/1fce/k1 "#418" with lease 7, put traffic/1fce/k2 "#419" with lease 7, put traf…',
+    'k1=#418 +2 writes',
+  ],
   ['2 writes: delete a, delete b', 'delete a +1 write'],
   ['put name "Ann Lee"', 'name="Ann Lee"'],
   ['put photo (900 bytes)', 'photo=(900 bytes)'],
@@ -30,10 +33,15 @@ it.each([
 ])('shortens %s', (text, expected) => expect(label(text)).toBe(expected));
 
 const KEYS = ['k1', 'k2', 'k3', 'k4', 'k5', 'k6', 'k7', 'k8'];
-const compares = KEYS.map((key) => ({ key, target: 'version', result: 'equal', operand: 1 }) as const);
+const compares = KEYS.map(
+  (key) => ({ key, target: 'version', result: 'equal', operand: 1 }) as const,
+);
 const deletes = KEYS.map((key): EtcdStep => ({ type: 'delete', start: key, end: `${key}\0` }));
 const put: EtcdStep = { type: 'put', key: 'x', value: '1', lease: null };
-const transaction = (success: readonly EtcdStep[], failure: readonly EtcdStep[] = []): KvCommand => ({
+const transaction = (
+  success: readonly EtcdStep[],
+  failure: readonly EtcdStep[] = [],
+): KvCommand => ({
   type: 'etcd-transaction',
   compares,
   success,
@@ -44,9 +52,17 @@ const transaction = (success: readonly EtcdStep[], failure: readonly EtcdStep[] 
 it.each<[string, KvCommand]>([
   ['txn del k1 +7 writes', transaction(deletes)],
   ['txn x=1', transaction([], [put])],
-  ['txn x=1 +8 writes', transaction([{ type: 'nested', compares, success: [put], failure: [] }, ...deletes])],
+  [
+    'txn x=1 +8 writes',
+    transaction([{ type: 'nested', compares, success: [put], failure: [] }, ...deletes]),
+  ],
   ['cas x=2', { type: 'cas', key: 'x', expect: '1', value: '2', request: null }],
 ])('shows a conditional command by what it writes: %s', (expected, command) => {
-  const entry = { index: asLogIndex(1), term: asTerm(1), time: asWallClockTime(1), data: encodeKvCommand(command) };
+  const entry = {
+    index: asLogIndex(1),
+    term: asTerm(1),
+    time: asWallClockTime(1),
+    data: encodeKvCommand(command),
+  };
   expect(labelEntry(formatRaftLogRow({ ...entry, kind: 'command' }))).toBe(expected);
 });

@@ -3,9 +3,20 @@ import { asLogIndex, asNodeId, asTerm } from '../../../src/base/brand.ts';
 import { plainText } from '../../../src/console/drawing/rows.ts';
 import { UTF8_GLYPHS } from '../../../src/console/drawing/theme.ts';
 import { whyWritesStop } from '../../../src/console/state/outage.ts';
-import { addPhase, findOpenOutage, listOutages, type Phase } from '../../../src/console/state/phases.ts';
+import {
+  addPhase,
+  findOpenOutage,
+  listOutages,
+  type Phase,
+} from '../../../src/console/state/phases.ts';
 import { drawTimeline } from '../../../src/console/widgets/timeline.ts';
-import { fakeClusterStatus, fakeEvent, fakeFault, withNode, withoutStatus } from '../../support/fake-picture.ts';
+import {
+  fakeClusterStatus,
+  fakeEvent,
+  fakeFault,
+  withNode,
+  withoutStatus,
+} from '../../support/fake-picture.ts';
 
 const healthy = fakeClusterStatus(3);
 const killed = {
@@ -13,7 +24,10 @@ const killed = {
   leader: null,
   faults: [fakeFault(1, 'kill n1', { since: 30_200 })],
 };
-const elected = { ...withNode(killed, 'n2', {}, { role: 'leader', term: asTerm(2) }), leader: asNodeId('n2') };
+const elected = {
+  ...withNode(killed, 'n2', {}, { role: 'leader', term: asTerm(2) }),
+  leader: asNodeId('n2'),
+};
 const phases = (
   [
     [0, healthy],
@@ -24,9 +38,12 @@ const phases = (
 ).reduce<readonly Phase[]>((all, [at, status]) => addPhase(all, status, at), []);
 const writes = new Map(Array.from({ length: 59 }, (_, second) => [second, 50]));
 const draw = (cursor: number | null, end = 44_500): readonly string[] =>
-  drawTimeline({ phases, writes, failures: [[31_100, 'unknown']], end, cursor }, 69, 4, UTF8_GLYPHS).map((row) =>
-    plainText(row).trimEnd(),
-  );
+  drawTimeline(
+    { phases, writes, failures: [[31_100, 'unknown']], end, cursor },
+    69,
+    4,
+    UTF8_GLYPHS,
+  ).map((row) => plainText(row).trimEnd());
 
 it('draws writes, leaders and faults on one axis, with the gap of an outage', () => {
   expect(draw(null)).toEqual([
@@ -39,12 +56,22 @@ it('draws writes, leaders and faults on one axis, with the gap of an outage', ()
 
 it('marks a burst as off scale, instead of flattening the other seconds', () => {
   const burst = new Map([...writes, [20, 2_000]]);
-  const [row = []] = drawTimeline({ phases, writes: burst, failures: [], end: 29_500, cursor: null }, 39, 4, UTF8_GLYPHS);
+  const [row = []] = drawTimeline(
+    { phases, writes: burst, failures: [], end: 29_500, cursor: null },
+    39,
+    4,
+    UTF8_GLYPHS,
+  );
   expect(plainText(row)).toBe(` writes ${'▆'.repeat(10)}↑↑${'▆'.repeat(18)}`);
 });
 
 it('leaves the seconds blank that a suspended console has missed', () => {
-  const [row = []] = drawTimeline({ phases, writes, failures: [], end: 68_500, cursor: null }, 39, 4, UTF8_GLYPHS);
+  const [row = []] = drawTimeline(
+    { phases, writes, failures: [], end: 68_500, cursor: null },
+    39,
+    4,
+    UTF8_GLYPHS,
+  );
   expect(plainText(row)).toBe(` writes ${'▆'.repeat(10)}${' '.repeat(20)}`);
 });
 
@@ -54,11 +81,11 @@ it('carries the cursor of time travel, scrolls back to it, and shows nothing aft
 });
 
 it('knows since when writes are stopped', () => {
-  expect([10_000, 31_000, 40_000].map((at) => findOpenOutage(phases.filter((phase) => phase.at <= at))?.from)).toEqual([
-    undefined,
-    30_200,
-    undefined,
-  ]);
+  expect(
+    [10_000, 31_000, 40_000].map(
+      (at) => findOpenOutage(phases.filter((phase) => phase.at <= at))?.from,
+    ),
+  ).toEqual([undefined, 30_200, undefined]);
   expect(findOpenOutage(addPhase([], killed, 0))?.from).toBeNull();
 });
 
@@ -83,23 +110,43 @@ it('dates a phase back to the fault that began it', () => {
 });
 
 it('knows of an outage that fell between two statuses, but invents none for a transfer', () => {
-  const raft = { type: 'role', role: 'leader', term: asTerm(2), leader: asNodeId('n2'), reason: '' } as const;
-  const evidence = { events: [fakeEvent(1, 'won term 2', { time: 6_200, raft })], previousAt: 5_000 };
-  const outagesOf = (status: typeof healthy) => listOutages(addPhase(addPhase([], healthy, 0), status, 9_000, evidence));
+  const raft = {
+    type: 'role',
+    role: 'leader',
+    term: asTerm(2),
+    leader: asNodeId('n2'),
+    reason: '',
+  } as const;
+  const evidence = {
+    events: [fakeEvent(1, 'won term 2', { time: 6_200, raft })],
+    previousAt: 5_000,
+  };
+  const outagesOf = (status: typeof healthy) =>
+    listOutages(addPhase(addPhase([], healthy, 0), status, 9_000, evidence));
   const late = { ...elected, faults: [fakeFault(1, 'kill n1', { since: 5_400 })] };
   expect(outagesOf(late)).toMatchObject([{ from: 5_400, to: 6_200 }]);
   expect(outagesOf(withNode(late, 'n1', { state: 'up' }, { role: 'follower' }))).toEqual([]);
 });
 
 it("counts the wait for a new leader's first commit as part of the outage", () => {
-  const log = { lastTerm: asTerm(2), lastIndex: asLogIndex(2), tail: { first: asLogIndex(1), terms: [1, 2].map(asTerm) } };
-  const reasonAt = (commit: number) => whyWritesStop(withNode(elected, 'n2', {}, { ...log, commitIndex: asLogIndex(commit) }));
+  const log = {
+    lastTerm: asTerm(2),
+    lastIndex: asLogIndex(2),
+    tail: { first: asLogIndex(1), terms: [1, 2].map(asTerm) },
+  };
+  const reasonAt = (commit: number) =>
+    whyWritesStop(withNode(elected, 'n2', {}, { ...log, commitIndex: asLogIndex(commit) }));
   expect([reasonAt(1), reasonAt(2)]).toEqual(['the new leader n2 has not committed yet', null]);
 });
 
 it('does not draw seconds that the console has missed as idle', () => {
   const some = new Map([0, 1, 8, 9].map((second) => [second, 0]));
-  const [row = []] = drawTimeline({ phases, writes: some, failures: [], end: 9_999, cursor: null }, 29, 4, UTF8_GLYPHS);
+  const [row = []] = drawTimeline(
+    { phases, writes: some, failures: [], end: 9_999, cursor: null },
+    29,
+    4,
+    UTF8_GLYPHS,
+  );
   expect(plainText(row)).toBe(` writes ····${' '.repeat(12)}····`);
 });
 
@@ -108,7 +155,11 @@ it('dates an outage from the kill, however late the console sees the one or the 
   const unexplained = { ...killed, faults: [] };
   const unnoticed = { ...healthy, faults };
   for (const seen of [unexplained, unnoticed, { ...killed, faults }]) {
-    const late = addPhase(addPhase(addPhase([], healthy, 0), seen, 7_300), { ...elected, faults }, 7_400);
+    const late = addPhase(
+      addPhase(addPhase([], healthy, 0), seen, 7_300),
+      { ...elected, faults },
+      7_400,
+    );
     expect(listOutages(late)).toMatchObject([{ from: 5_000, to: 7_400 }]);
   }
 });

@@ -8,7 +8,10 @@ import { ProgressBar } from '../../../src/ops/terminal/progress-bar.ts';
 
 describe('the latencies of a load', () => {
   it('agrees with a sorted array, to the width of a bucket', () => {
-    const latencies = fc.array(fc.double({ min: 0.001, max: 60_000, noNaN: true }), { minLength: 1, maxLength: 300 });
+    const latencies = fc.array(fc.double({ min: 0.001, max: 60_000, noNaN: true }), {
+      minLength: 1,
+      maxLength: 300,
+    });
     fc.assert(
       fc.property(latencies, fc.constantFrom(0.5, 0.9, 0.99, 0.999, 1), (values, fraction) => {
         const histogram = new LatencyHistogram();
@@ -30,7 +33,11 @@ describe('the latencies of a load', () => {
     const many = new LatencyHistogram();
     for (let i = 0; i < 5; i += 1) one.record(3);
     many.record(3, 5);
-    expect([many.count, many.mean, many.percentile(0.5)]).toEqual([one.count, one.mean, one.percentile(0.5)]);
+    expect([many.count, many.mean, many.percentile(0.5)]).toEqual([
+      one.count,
+      one.mean,
+      one.percentile(0.5),
+    ]);
   });
 
   it('is zero when nothing was measured', () => {
@@ -58,7 +65,9 @@ describe('progress', () => {
       quiet.update(state);
     }
     expect(written).toHaveLength(3);
-    expect(written[0]).toBe('[#######.................]  30%  3,000 records  1,000/s  7.00 s left\n');
+    expect(written[0]).toBe(
+      '[#######.................]  30%  3,000 records  1,000/s  7.00 s left\n',
+    );
   });
 });
 
@@ -76,6 +85,10 @@ describe('small widgets', () => {
   });
 
   it('puts words into rows and says how many are left', () => {
-    expect(arrangeWordsInColumns(['aa', 'bb', 'cc', 'dd', 'ee'], 8, 2)).toEqual(['aa  bb', 'cc  dd', 'and 1 more']);
+    expect(arrangeWordsInColumns(['aa', 'bb', 'cc', 'dd', 'ee'], 8, 2)).toEqual([
+      'aa  bb',
+      'cc  dd',
+      'and 1 more',
+    ]);
   });
 });

@@ -1,6 +1,10 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { RpcError } from '../../../src/base/errors.ts';
-import { type BenchmarkOptions, type BenchmarkTarget, runBenchmarkLoad } from '../../../src/lab/bench/load.ts';
+import {
+  type BenchmarkOptions,
+  type BenchmarkTarget,
+  runBenchmarkLoad,
+} from '../../../src/lab/bench/load.ts';
 import { createOpenLoopPacer } from '../../../src/lab/bench/pace.ts';
 
 beforeEach(() => {
@@ -12,7 +16,17 @@ afterEach(() => {
 
 function options(changes: Partial<BenchmarkOptions> = {}): BenchmarkOptions {
   const signal = new AbortController().signal;
-  return { clients: 1, seconds: 4, warmUpSeconds: 0, mix: 'put', rate: 100, valueBytes: 4, keys: 8, signal, ...changes };
+  return {
+    clients: 1,
+    seconds: 4,
+    warmUpSeconds: 0,
+    mix: 'put',
+    rate: 100,
+    valueBytes: 4,
+    keys: 8,
+    signal,
+    ...changes,
+  };
 }
 
 /** A store whose every call takes `serviceMs`, and which counts them. */
@@ -44,7 +58,10 @@ describe('failed operations', () => {
   });
 
   it('count with their cause and duration, also if they began in the warm-up', async () => {
-    const { errors, slowestFailure } = await measured(failing(10_000), options({ rate: null, warmUpSeconds: 1 }));
+    const { errors, slowestFailure } = await measured(
+      failing(10_000),
+      options({ rate: null, warmUpSeconds: 1 }),
+    );
     expect([...errors]).toEqual([['NO_QUORUM', 1]]);
     expect(slowestFailure).toEqual({ tookMs: 10_000, message: new RpcError('NO_QUORUM').message });
   });
@@ -52,7 +69,9 @@ describe('failed operations', () => {
   it('end the load at once if the rules of the token forbid them', async () => {
     const refusal = new RpcError('FORBIDDEN', { reason: 'limited-token' });
     const put = vi.fn(() => Promise.reject(refusal));
-    const ended = runBenchmarkLoad([{ ...store(() => 0), put }], options({ clients: 4 })).catch((error: unknown) => error);
+    const ended = runBenchmarkLoad([{ ...store(() => 0), put }], options({ clients: 4 })).catch(
+      (error: unknown) => error,
+    );
     await vi.advanceTimersByTimeAsync(100);
     expect([put.mock.calls.length, vi.getTimerCount()]).toEqual([1, 0]);
     expect(await ended).toBe(refusal);
@@ -61,7 +80,9 @@ describe('failed operations', () => {
   it('do not count if an interrupt has ended them', async () => {
     const interrupt = new AbortController();
     setTimeout(() => interrupt.abort(), 50);
-    expect((await measured(failing(50), options({ rate: null, signal: interrupt.signal }))).errors.size).toBe(0);
+    expect(
+      (await measured(failing(50), options({ rate: null, signal: interrupt.signal }))).errors.size,
+    ).toBe(0);
   });
 });
 
@@ -71,7 +92,8 @@ describe('an open loop', () => {
     const { latency, neverSent, operations, perSecond } = await measured(stalling, options());
     expect([operations, neverSent, stalling.calls]).toEqual([400, 0, 400]);
     expect(perSecond).toBeCloseTo(100, 0);
-    // A hundred were due during the stall; one answer after the other, they waited from 1,000 ms downwards.
+    // A hundred were due during the stall; one answer after the other, they waited from 1,000 ms
+    // downwards.
     expect(latency.percentile(0.7)).toBeLessThan(50);
     expect(latency.percentile(0.9)).toBeGreaterThan(500);
     expect(latency.max).toBeGreaterThanOrEqual(1_000);
@@ -85,7 +107,8 @@ describe('an open loop', () => {
     expect(lateness.max).toBeLessThanOrEqual(1);
   });
 
-  // The bug: when the cluster was gone, an open loop worked off its backlog for hours after its time.
+  // The bug: when the cluster was gone, an open loop worked off its backlog for hours after its
+  // time.
   it('ends soon under a tenfold overload, and counts the operations that were never sent', async () => {
     const { latency, neverSent, operations, perSecond } = await measured(
       store(() => 100),
@@ -111,13 +134,18 @@ describe('a closed loop', () => {
   it('measures neither the warm-up nor more than its time', async () => {
     const looks: number[] = [];
     const given = options({ clients: 2, rate: null, seconds: 1, warmUpSeconds: 1 });
-    const running = runBenchmarkLoad([store(() => 10)], given, { measured: async (_, completed) => void looks.push(completed) });
+    const running = runBenchmarkLoad([store(() => 10)], given, {
+      measured: async (_, completed) => void looks.push(completed),
+    });
     await vi.runAllTimersAsync();
     const { errors, operations, perSecond, slices } = await running;
     expect(operations).toBeGreaterThanOrEqual(198);
     expect(operations).toBeLessThanOrEqual(202);
     expect(perSecond).toBeCloseTo(200, -1);
-    expect(slices.reduce((sum, slice) => sum + slice.perSecond, 0) / slices.length).toBeCloseTo(perSecond, 0);
+    expect(slices.reduce((sum, slice) => sum + slice.perSecond, 0) / slices.length).toBeCloseTo(
+      perSecond,
+      0,
+    );
     expect(errors.size).toBe(0);
     const [begin = 0, end = 0] = looks;
     expect(end - begin).toBeGreaterThanOrEqual(198);
@@ -133,7 +161,10 @@ describe('a closed loop', () => {
       if (calls % 5 === 0) throw new Error('not ours');
     };
     const broken: BenchmarkTarget = { ...store(() => 1), put };
-    const { errors, latency, operations } = await measured(broken, options({ rate: null, seconds: 1 }));
+    const { errors, latency, operations } = await measured(
+      broken,
+      options({ rate: null, seconds: 1 }),
+    );
     expect(errors.get('OVERLOADED')).toBe(50);
     expect(errors.get('OTHER')).toBe(10);
     expect(latency.count).toBe(operations);

@@ -23,7 +23,16 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 function resultWith(changes: Partial<BenchmarkResult> = {}): BenchmarkResult {
   return {
-    ...{ mix: 'put', clients: 4, connections: 1, rate: null, valueSize: 100, keys: 10, nodes: 3, readFrom: 'leader' },
+    ...{
+      mix: 'put',
+      clients: 4,
+      connections: 1,
+      rate: null,
+      valueSize: 100,
+      keys: 10,
+      nodes: 3,
+      readFrom: 'leader',
+    },
     machine: { cores: 2, model: 'a core', node: 'v24' },
     ...{ operations: 1_000, seconds: 1, throughput: 1_000, neverSent: 0, rolesChanged: false },
     latencyMs: { mean: 1, p50: 1, p90: 2, p99: 4, 'p99.9': 8, 'p99.99': 9, max: 10 },
@@ -46,28 +55,45 @@ describe('--compare', () => {
     const saved = readBenchmarkBaseline(file);
     expect(saved).toEqual(resultWith());
     expect(() => assertSameBenchmarkLoad(resultWith({ throughput: 5 }), saved, file)).not.toThrow();
-    expect(() => assertSameBenchmarkLoad(resultWith({ rate: 50, clients: 8 }), saved, 'saved.json')).toThrow(
+    expect(() =>
+      assertSameBenchmarkLoad(resultWith({ rate: 50, clients: 8 }), saved, 'saved.json'),
+    ).toThrow(
       'saved.json measured a different load: clients 8 instead of 4, rate 50 instead of unlimited',
     );
   });
 
-  it.each(['{}', 'no json', '{"mix":"put"}'])('refuses a file that is not a measurement: %s', (text) => {
-    const file = join(folder, 'other.json');
-    writeFileSync(file, text);
-    expect(() => readBenchmarkBaseline(file)).toThrow('is not a measurement');
-    expect(() => readBenchmarkBaseline(join(folder, 'absent.json'))).toThrow('is not a measurement');
-  });
+  it.each(['{}', 'no json', '{"mix":"put"}'])(
+    'refuses a file that is not a measurement: %s',
+    (text) => {
+      const file = join(folder, 'other.json');
+      writeFileSync(file, text);
+      expect(() => readBenchmarkBaseline(file)).toThrow('is not a measurement');
+      expect(() => readBenchmarkBaseline(join(folder, 'absent.json'))).toThrow(
+        'is not a measurement',
+      );
+    },
+  );
 
   it('gives ratios, the processor time by role', () => {
-    const now = resultWith({ throughput: 1_500, latencyMs: { ...resultWith().latencyMs, p99: 2 }, usage: [] });
-    expect(computeBenchmarkRatios(now, resultWith())).toMatchObject({ 'operations/s': 1.5, 'p99 ms': 0.5, 'leader us/op': null });
+    const now = resultWith({
+      throughput: 1_500,
+      latencyMs: { ...resultWith().latencyMs, p99: 2 },
+      usage: [],
+    });
+    expect(computeBenchmarkRatios(now, resultWith())).toMatchObject({
+      'operations/s': 1.5,
+      'p99 ms': 0.5,
+      'leader us/op': null,
+    });
     const text = formatBenchmarkComparison(
       resultWith(),
       resultWith({ machine: { cores: 4, model: 'a core', node: 'v22' } }),
       'f',
     ).join('\n');
     expect(text).toMatch(/follower us\/op +20\.0 +20\.0 +1\.00 x/);
-    expect(text).toContain('note: the saved measurement ran on 4 x a core, Node v22, this one on 2 x a core, Node v24');
+    expect(text).toContain(
+      'note: the saved measurement ran on 4 x a core, Node v22, this one on 2 x a core, Node v24',
+    );
   });
 });
 
@@ -77,7 +103,11 @@ describe('the report', () => {
     tally.succeeded(10, 12);
     tally.wasNeverSent(20, 1_000, 3);
     const measured = tally.result(1_000);
-    const text = formatBenchmarkReport(resultWith({ neverSent: 3, rate: 9, rolesChanged: true }), measured, true).join('\n');
+    const text = formatBenchmarkReport(
+      resultWith({ neverSent: 3, rate: 9, rolesChanged: true }),
+      measured,
+      true,
+    ).join('\n');
     expect(text).toMatch(/n1 +leader +50\.0 % +40\.0 us +128 MiB/);
     expect(text).toMatch(/n3 +follower +- +30\.0 us +-/);
     expect(text).toContain('3 operations were never sent');
@@ -88,7 +118,11 @@ describe('the report', () => {
   it('says how long failed operations took, which the latencies leave out', () => {
     const tally = new BenchmarkRecorder(0, 1_000);
     tally.failed(10, 9_010, new Error('no majority'));
-    expect(formatBenchmarkReport(resultWith({ errors: { OTHER: 1 } }), tally.result(9_010), true).slice(-2)).toEqual([
+    expect(
+      formatBenchmarkReport(resultWith({ errors: { OTHER: 1 } }), tally.result(9_010), true).slice(
+        -2,
+      ),
+    ).toEqual([
       '  OTHER 1',
       'Latencies exclude failed operations. The slowest failed after 9,000 ms: no majority',
     ]);
@@ -108,8 +142,16 @@ describe('the report', () => {
 
 describe('UsageMeter', () => {
   it('divides the time of each process by the operations of the same span', async () => {
-    const at = (uptimeMs: number, userMs: number, changes: Partial<MemberStatus> = {}): ClusterStatus => {
-      const status = { uptimeMs: asMillis(uptimeMs), processor: { userMs, systemMs: 10 }, ...changes };
+    const at = (
+      uptimeMs: number,
+      userMs: number,
+      changes: Partial<MemberStatus> = {},
+    ): ClusterStatus => {
+      const status = {
+        uptimeMs: asMillis(uptimeMs),
+        processor: { userMs, systemMs: 10 },
+        ...changes,
+      };
       return { ...fakeClusterStatus(), nodes: [viewOf(fakeStatus(asNodeId('n1'), status))] };
     };
     let cluster = at(1_000, 100);
@@ -120,19 +162,39 @@ describe('UsageMeter', () => {
     cluster = at(3_000, 1_100);
     await meter.poll(500);
     const report = meter.report();
-    expect(report?.rows[0]).toMatchObject({ node: 'n1', role: 'follower', coreShare: 0.5, memoryBytes: 50_000_000 });
+    expect(report?.rows[0]).toMatchObject({
+      node: 'n1',
+      role: 'follower',
+      coreShare: 0.5,
+      memoryBytes: 50_000_000,
+    });
     expect(report?.rows[1]).toMatchObject({ node: null, role: 'this client' });
     expect(report?.rolesChanged).toBe(false);
   });
 
   it('omits the share of a node that restarted or reports none, and notes changed roles', async () => {
-    const views = [fakeStatus(asNodeId('n1'), { uptimeMs: asMillis(9_000), processor: { userMs: 500, systemMs: 0 } })];
-    const driver = { status: () => ({ ...fakeClusterStatus(), nodes: views.map(viewOf) }), refresh: () => Promise.resolve() };
+    const views = [
+      fakeStatus(asNodeId('n1'), {
+        uptimeMs: asMillis(9_000),
+        processor: { userMs: 500, systemMs: 0 },
+      }),
+    ];
+    const driver = {
+      status: () => ({ ...fakeClusterStatus(), nodes: views.map(viewOf) }),
+      refresh: () => Promise.resolve(),
+    };
     const meter = new ResourceUsageMeter(driver);
     await meter.poll(0);
-    views[0] = fakeStatus(asNodeId('n1'), { role: 'leader', uptimeMs: asMillis(100), processor: { userMs: 90, systemMs: 0 } });
+    views[0] = fakeStatus(asNodeId('n1'), {
+      role: 'leader',
+      uptimeMs: asMillis(100),
+      processor: { userMs: 90, systemMs: 0 },
+    });
     await meter.poll(10);
-    expect(meter.report()).toMatchObject({ rolesChanged: true, rows: [{ coreShare: null, microsPerOperation: null }, {}] });
+    expect(meter.report()).toMatchObject({
+      rolesChanged: true,
+      rows: [{ coreShare: null, microsPerOperation: null }, {}],
+    });
   });
 });
 

@@ -14,7 +14,10 @@ afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 function file(history: readonly RecordedOperation[]): string {
   const path = join(dir, 'history.ndjson');
-  writeFileSync(path, history.map((operation) => `${encodeRecordedOperation(operation)}\n`).join(''));
+  writeFileSync(
+    path,
+    history.map((operation) => `${encodeRecordedOperation(operation)}\n`).join(''),
+  );
   return path;
 }
 
@@ -22,7 +25,9 @@ const good = [put('c1', [0, 1], 'x', '1'), get('c2', [2, 3], 'x', '1')];
 const stale = [...good, put('c1', [4, 5], 'x', '2'), get('c2', [6, 7], 'x', '1')];
 const puzzle = [
   ...Array.from({ length: 12 }, (_, at) => put(`c${at}`, [0, 100], 'x', `v${at % 6}`)),
-  ...Array.from({ length: 6 }, (_, at) => get('r', [10 + at * 2, 11 + at * 2], 'x', `v${(at * 3) % 6}`)),
+  ...Array.from({ length: 6 }, (_, at) =>
+    get('r', [10 + at * 2, 11 + at * 2], 'x', `v${(at * 3) % 6}`),
+  ),
 ];
 
 describe('check', () => {
@@ -35,7 +40,9 @@ describe('check', () => {
   it('tells what is not, with exit 5 and a picture', async () => {
     const run = await cli(['check', file(stale)]);
     expect(run.exit).toBe(5);
-    expect(run.out).toMatch(/^NOT linearizable\n {2}overwritten: c2 get "x" → "1": c1 put "x" = "2" had already replaced it\n/);
+    expect(run.out).toMatch(
+      /^NOT linearizable\n {2}overwritten: c2 get "x" → "1": c1 put "x" = "2" had already replaced it\n/,
+    );
     expect(run.out).toContain('No valid position exists for\n! A  c2 get "x" -> "1"');
   });
 
@@ -43,7 +50,9 @@ describe('check', () => {
     const path = file(puzzle);
     const run = await cli(['check', path, '--budget', '5']);
     expect(run.exit).toBe(1);
-    expect(run.out).toMatch(/^GAVE UP after 5 states, which is not a pass\. Undecided: 1 of 1 group \(x\); raise --budget/);
+    expect(run.out).toMatch(
+      /^GAVE UP after 5 states, which is not a pass\. Undecided: 1 of 1 group \(x\); raise --budget/,
+    );
     const json = await cli(['check', path, '--budget', '5', '--json']);
     expect(json.exit).toBe(1);
     expect(JSON.parse(json.out)).toMatchObject({ verdict: 'gave-up', givenUp: [['x']] });
@@ -54,7 +63,9 @@ describe('check', () => {
     expect(run.exit).toBe(5);
     expect(JSON.parse(run.out)).toMatchObject({
       verdict: 'not-linearizable',
-      violations: [{ rule: 'overwritten', keys: ['x'], operations: [{ process: 'c2', op: 'get' }, {}, {}] }],
+      violations: [
+        { rule: 'overwritten', keys: ['x'], operations: [{ process: 'c2', op: 'get' }, {}, {}] },
+      ],
       culprit: { keys: ['x'], placed: 3, of: 4 },
       operations: 4,
       processes: 2,
@@ -80,10 +91,17 @@ describe('check', () => {
   });
 
   it.each([
-    ['a missing file', async () => cli(['check', join(dir, 'nowhere')]), /cannot read .*nowhere.*ENOENT/],
+    [
+      'a missing file',
+      async () => cli(['check', join(dir, 'nowhere')]),
+      /cannot read .*nowhere.*ENOENT/,
+    ],
     [
       'a bad line',
-      async () => cli(['check', '-'], { input: `${encodeRecordedOperation(good[0] as RecordedOperation)}\n{"op":\n` }),
+      async () =>
+        cli(['check', '-'], {
+          input: `${encodeRecordedOperation(good[0] as RecordedOperation)}\n{"op":\n`,
+        }),
       /line 2: not JSON/,
     ],
     ['no operation', async () => cli(['check', '-'], { input: '\n' }), /contains no operations/],

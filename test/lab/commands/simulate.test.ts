@@ -28,13 +28,27 @@ describe('simulate', () => {
   });
 
   it('changes members when asked', async () => {
-    const { exit, out } = await cli(['simulate', '--seed', '1', '--seconds', '1', '--change-members']);
+    const { exit, out } = await cli([
+      'simulate',
+      '--seed',
+      '1',
+      '--seconds',
+      '1',
+      '--change-members',
+    ]);
     expect(exit).toBe(0);
     expect(out).toMatch(/^member changes +[1-8]$/m);
   });
 
   it('uses transactions when asked', async () => {
-    const { exit, out } = await cli(['simulate', '--seed', '1', '--seconds', '1', '--transactions']);
+    const { exit, out } = await cli([
+      'simulate',
+      '--seed',
+      '1',
+      '--seconds',
+      '1',
+      '--transactions',
+    ]);
     expect(exit).toBe(0);
     expect(out).toMatch(/^transactions +\d+ % of the operations, leases of \d+ to \d+ ms/m);
   });
@@ -43,8 +57,15 @@ describe('simulate', () => {
     const argv = ['simulate', '--seed', '7', '--seconds', '2', '--json'];
     const first = JSON.parse((await cli(argv)).out);
     const second = JSON.parse((await cli(argv)).out);
-    expect(first).toMatchObject({ verdict: 'kept', seeds: 1, historiesGivenUp: 0, options: { seed: 7, seconds: 2 } });
-    expect(Object.keys(first.options)).toEqual(expect.arrayContaining(['ailment', 'meekness', 'patienceMs']));
+    expect(first).toMatchObject({
+      verdict: 'kept',
+      seeds: 1,
+      historiesGivenUp: 0,
+      options: { seed: 7, seconds: 2 },
+    });
+    expect(Object.keys(first.options)).toEqual(
+      expect.arrayContaining(['ailment', 'meekness', 'patienceMs']),
+    );
     expect(second.hash).toBe(first.hash);
   });
 
@@ -72,7 +93,12 @@ describe('simulate', () => {
         .split('\n')
         .map((line): unknown => JSON.parse(line));
       expect(lines.length).toBeGreaterThan(100);
-      expect(lines[0]).toEqual({ step: 0, atMs: expect.any(Number), who: expect.any(String), what: expect.any(String) });
+      expect(lines[0]).toEqual({
+        step: 0,
+        atMs: expect.any(Number),
+        who: expect.any(String),
+        what: expect.any(String),
+      });
     } finally {
       rmSync(folder, { recursive: true });
     }
@@ -113,17 +139,28 @@ describe('simulate', () => {
 
   it('does not pass when 300 seeds leave a window without a fault', async () => {
     const result = await simulateCluster({ options: generateSimOptions(1, { seconds: 1 }) });
-    const totalsOf = (seeds: number) => sumSimulationResults(Array(seeds).fill(result), { elapsedMs: 1, jobs: 1 });
+    const totalsOf = (seeds: number) =>
+      sumSimulationResults(Array(seeds).fill(result), { elapsedMs: 1, jobs: 1 });
     for (const counts of Object.values(result.figures.windows)) counts.hit = 1;
     expect(hasSimulationPassed(totalsOf(300), 0)).toBe(true);
     result.figures.windows['full-quota'] = { reached: 0, hit: 0 };
-    expect([299, 300].map((seeds) => hasSimulationPassed(totalsOf(seeds), 0))).toEqual([true, false]);
-    expect(formatSimulationResults([], totalsOf(300)).join()).toContain('full-quota: 0 reached, 0 hit, which is not a pass');
+    expect([299, 300].map((seeds) => hasSimulationPassed(totalsOf(seeds), 0))).toEqual([
+      true,
+      false,
+    ]);
+    expect(formatSimulationResults([], totalsOf(300)).join()).toContain(
+      'full-quota: 0 reached, 0 hit, which is not a pass',
+    );
   });
 
   it('reports a violated invariant with its time, its faults and the replay command', async () => {
     // Many answers come too late, so there are retries whatever the seed draws.
-    const options = { ...generateSimOptions(1, { seconds: 5 }), strayShare: 0.3, attemptMs: 60, latencyMs: [20, 40] as const };
+    const options = {
+      ...generateSimOptions(1, { seconds: 5 }),
+      strayShare: 0.3,
+      attemptMs: 60,
+      latencyMs: [20, 40] as const,
+    };
     const setting = { options, plants: { request: () => null } };
     const failed = await simulateCluster(setting);
     const shrunk = await shrinkFaultSchedule(setting, failed, 4);

@@ -6,7 +6,10 @@ import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { searchCases } from '../../support/search-size.ts';
 
-const NAMES = searchCases(['figure-8', 'exactly-once', 'members-replaced', 'snapshot-install', 'single-node'], ['exactly-once']);
+const NAMES = searchCases(
+  ['figure-8', 'exactly-once', 'members-replaced', 'snapshot-install', 'single-node'],
+  ['exactly-once'],
+);
 
 it.each(NAMES)('steps through %s, and saves it', async (name) => {
   const { script } = readScenarioScript(name, null);
@@ -14,7 +17,9 @@ it.each(NAMES)('steps through %s, and saves it', async (name) => {
   expect(timeline.run.step).toBe(0);
   while (timeline.run.step < timeline.moves.length) await timeline.forward();
   const saved = parseScenarioScript('saved.txt', timeline.toScenario());
-  expect((await runScenarioScript(saved, (shape) => VirtualEnvironment.open(shape))).failure).toBeNull();
+  expect(
+    (await runScenarioScript(saved, (shape) => VirtualEnvironment.open(shape))).failure,
+  ).toBeNull();
 });
 
 it('names the line that cannot be played', async () => {

@@ -11,7 +11,9 @@ const LISTENER = { onEvent: () => {}, onRecords: () => {}, onEnd: () => {} };
 
 type Use = (client: RaftKvClient) => unknown;
 type Method = {
-  [Name in keyof RaftKvClient]: RaftKvClient[Name] extends (...args: never[]) => unknown ? Name : never;
+  [Name in keyof RaftKvClient]: RaftKvClient[Name] extends (...args: never[]) => unknown
+    ? Name
+    : never;
 }[keyof RaftKvClient];
 
 const first = async (stream: AsyncIterable<unknown>): Promise<void> => {
@@ -28,7 +30,8 @@ const USES: Readonly<Record<Method & string, Use>> = {
   range: (client) => client.range({}),
   entries: (client) => first(client.entries()),
   history: (client) => client.history('k'),
-  watch: (client) => client.put('k', '').then(() => first(client.watch({ key: 'k', fromRevision: 1 }))),
+  watch: (client) =>
+    client.put('k', '').then(() => first(client.watch({ key: 'k', fromRevision: 1 }))),
   mirror: (client) => client.mirror(''),
   transaction: (client) => client.transaction({ success: [{ delete: 'k' }] }),
   deleteRange: (client) => client.deleteRange({ prefix: 'k' }),
@@ -40,10 +43,12 @@ const USES: Readonly<Record<Method & string, Use>> = {
   keepLeasesAlive: (client) => client.keepLeasesAlive([9]),
   leaseTimeToLive: (client) => client.leaseTimeToLive(9),
   listLeases: (client) => client.listLeases(),
-  lease: (client) => client.lease({ ttlMs: 2_000 }).then(() => new Promise((resolve) => setTimeout(resolve, 1_000))),
+  lease: (client) =>
+    client.lease({ ttlMs: 2_000 }).then(() => new Promise((resolve) => setTimeout(resolve, 1_000))),
   lock: (client) => client.lock('name').then((lock) => lock.release()),
   tryLock: (client) => client.tryLock('name'),
-  election: (client) => client.election('name').lead('me', () => first(client.election('name').observe())),
+  election: (client) =>
+    client.election('name').lead('me', () => first(client.election('name').observe())),
   status: (client) => client.status(NODE),
   members: (client) => client.members(NODE),
   logRows: (client) => client.logRows(NODE, asLogIndex(1), 1),
@@ -54,7 +59,8 @@ const USES: Readonly<Record<Method & string, Use>> = {
   call: (client) => client.call('kv.get', { key: 'k' }),
   wrap: (client) => client.wrap((call) => call).get('k'),
   openSession: (client) => client.openSession({}),
-  replaceMembers: (client) => client.members(NODE).then((members) => client.replaceMembers(members)),
+  replaceMembers: (client) =>
+    client.members(NODE).then((members) => client.replaceMembers(members)),
   close: (client) => client.lock('name').then(() => client.close()),
   end: (client) => client.lock('name').then(() => client.end()),
 };
@@ -73,15 +79,24 @@ function run(use: Use, faults: readonly Fault[]): Promise<RunResult> {
   ).run(false);
 }
 
-it.each(Object.entries(USES))('can lose every request that %s sends', { timeout: 60_000 }, async (_, use) => {
-  const sent: string[] = [];
-  const { request } = RpcSocket.prototype;
-  const spy = vi.spyOn(RpcSocket.prototype, 'request').mockImplementation(function (this: RpcSocket, ...call) {
-    if (currentProgram.getStore() !== undefined) sent.push(call[0]);
-    return request.apply(this, call);
-  });
-  onTestFinished(() => spy.mockRestore());
-  const losses = (await run(use, [])).schedule.openings.map(({ fault }) => fault).filter(({ kind }) => kind === 'lose-request');
-  expect(losses, sent.join(' ')).toHaveLength(sent.length);
-  expect((await run(use, losses.slice(-1))).schedule.hits).toHaveLength(1);
-});
+it.each(Object.entries(USES))(
+  'can lose every request that %s sends',
+  { timeout: 60_000 },
+  async (_, use) => {
+    const sent: string[] = [];
+    const { request } = RpcSocket.prototype;
+    const spy = vi.spyOn(RpcSocket.prototype, 'request').mockImplementation(function (
+      this: RpcSocket,
+      ...call
+    ) {
+      if (currentProgram.getStore() !== undefined) sent.push(call[0]);
+      return request.apply(this, call);
+    });
+    onTestFinished(() => spy.mockRestore());
+    const losses = (await run(use, [])).schedule.openings
+      .map(({ fault }) => fault)
+      .filter(({ kind }) => kind === 'lose-request');
+    expect(losses, sent.join(' ')).toHaveLength(sent.length);
+    expect((await run(use, losses.slice(-1))).schedule.hits).toHaveLength(1);
+  },
+);

@@ -1,11 +1,14 @@
-/** Small programs with bugs that users of such stores report. Each has a naive and a careful form. */
+/**
+ * Small programs with bugs that users of such stores report. Each has a naive and a careful form.
+ */
 import assert from 'node:assert/strict';
 import { type RaftKvClient, RpcError } from '../../../src/cli/client-library.ts';
 import type { ExploreFaultKind, World } from '../../../src/cli/testing/testing-library.ts';
 
 type Test = (world: World, isCareful: boolean) => Promise<void>;
 
-const read = async (client: RaftKvClient, key: string): Promise<string | undefined> => (await client.get(key)).kv?.value;
+const read = async (client: RaftKvClient, key: string): Promise<string | undefined> =>
+  (await client.get(key)).kv?.value;
 
 async function persistently<T>(work: () => Promise<T>): Promise<T> {
   for (;;) {
@@ -25,7 +28,10 @@ const repeatedWrite: Test = async (world, isCareful) => {
       const count = { put: 'sold', value: String(Number(kv?.value ?? 0) + 1) };
       if (!isCareful) return client.transaction({ compare: [unchanged], success: [count] });
       const compare = [unchanged, { key: 'order/7', exists: false }];
-      return client.transaction({ compare, success: [count, { put: 'order/7', value: 'counted' }] });
+      return client.transaction({
+        compare,
+        success: [count, { put: 'order/7', value: 'counted' }],
+      });
     }),
   );
   await world.heal();
@@ -37,11 +43,17 @@ const missingFence: Test = async (world, isCareful) => {
     world.spawn(name, async (client) => {
       await using lock = await client.lock('order/7', { ttlMs: 2_000 });
       if ((await client.range({ prefix: 'paid/' })).count > 0) return;
-      await client.transaction({ compare: isCareful ? [lock.fence] : [], success: [{ put: `paid/${name}`, value: '10' }] });
+      await client.transaction({
+        compare: isCareful ? [lock.fence] : [],
+        success: [{ put: `paid/${name}`, value: '10' }],
+      });
     });
   await Promise.all([pay('worker-a'), pay('worker-b')]);
   await world.heal();
-  assert.ok((await world.client().range({ prefix: 'paid/' })).count <= 1, 'the order was paid twice');
+  assert.ok(
+    (await world.client().range({ prefix: 'paid/' })).count <= 1,
+    'the order was paid twice',
+  );
 };
 
 const twoWrites: Test = async (world, isCareful) => {
@@ -49,14 +61,17 @@ const twoWrites: Test = async (world, isCareful) => {
   await world.spawn('mover', async (client) => {
     const value = await read(client, 'todo/1');
     if (value === undefined) return;
-    if (isCareful) await client.transaction({ success: [{ delete: 'todo/1' }, { put: 'doing/1', value }] });
+    if (isCareful)
+      await client.transaction({ success: [{ delete: 'todo/1' }, { put: 'doing/1', value }] });
     else await client.delete('todo/1').then(() => client.put('doing/1', value));
   });
   await world.heal();
   assert.equal((await world.client().range({})).count, 1, 'the job is lost');
 };
 
-function cacheTest(follow: (client: RaftKvClient, cache: Map<string, string>) => Promise<void>): (world: World) => Promise<void> {
+function cacheTest(
+  follow: (client: RaftKvClient, cache: Map<string, string>) => Promise<void>,
+): (world: World) => Promise<void> {
   return async (world) => {
     const cache = new Map<string, string>();
     await world.client().put('config/mode', 'old');
@@ -68,7 +83,11 @@ function cacheTest(follow: (client: RaftKvClient, cache: Map<string, string>) =>
   };
 }
 
-async function listAndWatch(client: RaftKvClient, cache: Map<string, string>, continuesList: boolean): Promise<void> {
+async function listAndWatch(
+  client: RaftKvClient,
+  cache: Map<string, string>,
+  continuesList: boolean,
+): Promise<void> {
   const { kvs, revision } = await client.range({ prefix: 'config/' });
   for (const { key, value } of kvs) cache.set(key, value);
   const query = { prefix: 'config/', ...(continuesList && { fromRevision: revision + 1 }) };
@@ -84,11 +103,14 @@ const compactedWatch: Test = (world, isCareful) =>
     const copy = (keys: Iterable<{ key: string; value: string }>): void => {
       for (const { key, value } of keys) cache.set(key, value);
     };
-    copy(await persistently(() => client.mirror('config/', { onChange: (_, mirror) => copy(mirror) })));
+    copy(
+      await persistently(() => client.mirror('config/', { onChange: (_, mirror) => copy(mirror) })),
+    );
   })(world);
 
 const twoLeaders: Test = async (world, isCareful) => {
-  // The scheduler's database. The careful form sends a token with each write, and the database refuses older ones.
+  // The scheduler's database. The careful form sends a token with each write, and the database
+  // refuses older ones.
   const writers: string[] = [];
   let newestToken = 0;
   const write = (writer: string, token: number): void => {
@@ -105,13 +127,18 @@ const twoLeaders: Test = async (world, isCareful) => {
       }
     });
   await Promise.all([schedule('a'), schedule('b')]);
-  assert.equal(new Set(writers).size, writers.length, `the leaders took turns: ${writers.join(', ')}`);
+  assert.equal(
+    new Set(writers).size,
+    writers.length,
+    `the leaders took turns: ${writers.join(', ')}`,
+  );
 };
 
 const lostUpdate: Test = async (world, isCareful) => {
   const join = (name: string): Promise<true | undefined> =>
     world.spawn(name, async (client) => {
-      const add = (members?: string | null): string => [...new Set([...(members?.split(' ') ?? []), name])].join(' ');
+      const add = (members?: string | null): string =>
+        [...new Set([...(members?.split(' ') ?? []), name])].join(' ');
       if (isCareful) await client.update('members', add);
       else await client.put('members', add(await read(client, 'members')));
       return true as const;
@@ -119,7 +146,10 @@ const lostUpdate: Test = async (world, isCareful) => {
   const [ann, bob] = await Promise.all([join('ann'), world.sleep(50).then(() => join('bob'))]);
   await world.heal();
   const members = (await read(world.client(), 'members')) ?? '';
-  assert.ok((!ann || members.includes('ann')) && (!bob || members.includes('bob')), `only ${members} is a member`);
+  assert.ok(
+    (!ann || members.includes('ann')) && (!bob || members.includes('bob')),
+    `only ${members} is a member`,
+  );
 };
 
 const unreleasedLock: Test = async (world, isCareful) => {
@@ -171,7 +201,8 @@ const laggingMirror: Test = async (world, isCareful) => {
 
 const swallowedError: Test = async (world, isCareful) => {
   const isSaved = await world.spawn('saver', async (client) => {
-    for (let attempt = 0; attempt < 5; attempt += 1) if (await client.put('k', 'v').catch(() => null)) return true;
+    for (let attempt = 0; attempt < 5; attempt += 1)
+      if (await client.put('k', 'v').catch(() => null)) return true;
     return !isCareful;
   });
   if (isSaved === true) assert.equal(await read(world.client(), 'k'), 'v');

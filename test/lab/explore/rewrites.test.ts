@@ -10,7 +10,9 @@ type Case = readonly [rewrite: keyof typeof WAYS, program: string];
 /** A helper hides a call only if earlier calls of the same method have used it. */
 const HIDDEN: Case = ['through helpers, after harmless calls', 'two writes that should be one'];
 const ALL: readonly Case[] = [
-  ...Object.keys(REWRITES).flatMap((rewrite) => Object.keys(PROGRAMS).map((program) => [rewrite, program] as Case)),
+  ...Object.keys(REWRITES).flatMap((rewrite) =>
+    Object.keys(PROGRAMS).map((program) => [rewrite, program] as Case),
+  ),
   HIDDEN,
   ['as a class, after harmless calls', 'two writes that should be one'],
   ['with signals, 10 times as slow', 'a repeated write'],
@@ -25,14 +27,26 @@ const SOME: readonly Case[] = [
   HIDDEN,
 ];
 
-it.each(RUNS_LONG_SEARCHES ? ALL : SOME)('keeps both verdicts %s: %s', { timeout: 600_000 }, async (how, name) => {
-  const { options, wrap }: Rewrite = WAYS[how];
-  const test = PROGRAMS[name] ?? expect.fail(name);
-  const kind = KINDS[name] ?? expect.fail(name);
-  // A delay has a fixed length. A pause is the same fault for a program that takes longer.
-  const faults: ExploreOptions['faults'] = kind === 'delay' ? [kind, 'pause'] : [kind];
-  const search = (isCareful: boolean): Promise<unknown> =>
-    explore((world) => test(wrap(world), isCareful), { log: () => {}, file: false, combinations: 0, faults, ...options });
-  await expect(search(false)).rejects.toThrow(/^(?:AssertionError|The test has not finished).*reduced to 1 fault/s);
-  expect(await search(true)).toMatchObject({ untried: [] });
-});
+it.each(RUNS_LONG_SEARCHES ? ALL : SOME)(
+  'keeps both verdicts %s: %s',
+  { timeout: 600_000 },
+  async (how, name) => {
+    const { options, wrap }: Rewrite = WAYS[how];
+    const test = PROGRAMS[name] ?? expect.fail(name);
+    const kind = KINDS[name] ?? expect.fail(name);
+    // A delay has a fixed length. A pause is the same fault for a program that takes longer.
+    const faults: ExploreOptions['faults'] = kind === 'delay' ? [kind, 'pause'] : [kind];
+    const search = (isCareful: boolean): Promise<unknown> =>
+      explore((world) => test(wrap(world), isCareful), {
+        log: () => {},
+        file: false,
+        combinations: 0,
+        faults,
+        ...options,
+      });
+    await expect(search(false)).rejects.toThrow(
+      /^(?:AssertionError|The test has not finished).*reduced to 1 fault/s,
+    );
+    expect(await search(true)).toMatchObject({ untried: [] });
+  },
+);

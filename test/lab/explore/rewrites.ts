@@ -1,4 +1,7 @@
-/** Ways to write the same program differently. Each wraps the world of a test, so it applies to every program of programs.ts. */
+/**
+ * Ways to write the same program differently. Each wraps the world of a test, so it applies to
+ * every program of programs.ts.
+ */
 import { callbackify } from 'node:util';
 import type { RaftKvClient } from '../../../src/cli/client-library.ts';
 import type { ExploreOptions, World } from '../../../src/cli/testing/testing-library.ts';
@@ -31,16 +34,21 @@ function intercept<T extends object>(target: T, around: Around): T {
   return new Proxy(target, {
     get: (_, name: string) => {
       const send = Reflect.get(target, name) as Send;
-      return (...args: unknown[]) => (name === 'election' ? intercept(Object(send(...args)), around) : around(name, send, args));
+      return (...args: unknown[]) =>
+        name === 'election' ? intercept(Object(send(...args)), around) : around(name, send, args);
     },
   });
 }
 
 function withMain(world: World, rewrite: (main: Main) => Main): World {
-  return { ...world, spawn: (name, main, options) => world.spawn(name, rewrite(main) as typeof main, options) };
+  return {
+    ...world,
+    spawn: (name, main, options) => world.spawn(name, rewrite(main) as typeof main, options),
+  };
 }
 
-const withCalls = (world: World, around: Around): World => withMain(world, (main) => (client) => main(intercept(client, around)));
+const withCalls = (world: World, around: Around): World =>
+  withMain(world, (main) => (client) => main(intercept(client, around)));
 
 const helpers: Rewrite = { wrap: (world) => withCalls(world, (_, send, args) => send(...args)) };
 
@@ -50,7 +58,9 @@ class App {
   readonly #store: RaftKvClient;
 
   constructor(client: RaftKvClient) {
-    this.#store = intercept(client, (method, send, args) => (STREAMS.includes(method) ? send(...args) : this.#call(send, args)));
+    this.#store = intercept(client, (method, send, args) =>
+      STREAMS.includes(method) ? send(...args) : this.#call(send, args),
+    );
   }
 
   async run(main: Main): Promise<unknown> {
@@ -63,9 +73,14 @@ class App {
   }
 }
 
-const asClass: Rewrite = { wrap: (world) => withMain(world, (main) => (client) => new App(client).run(main)) };
+const asClass: Rewrite = {
+  wrap: (world) => withMain(world, (main) => (client) => new App(client).run(main)),
+};
 
-/** `main` starts a timer and returns. The service exits where an error of the store would have ended the program. */
+/**
+ * `main` starts a timer and returns. The service exits where an error of the store would have ended
+ * the program.
+ */
 const asService: Rewrite = {
   wrap: (world) => ({
     ...world,
@@ -76,18 +91,23 @@ const asService: Rewrite = {
           resolve(undefined);
           process.exit(0);
         };
-        const start: Main = (client) => void setTimeout(() => Promise.resolve(main(client)).then(resolve, giveUp));
+        const start: Main = (client) =>
+          void setTimeout(() => Promise.resolve(main(client)).then(resolve, giveUp));
         void world.spawn(name, start, { service: true });
       }),
   }),
 };
 
 const throughCallback = (work: () => unknown): Promise<unknown> =>
-  new Promise((resolve, reject) => callbackify(async () => work())((error, result) => (error ? reject(error) : resolve(result))));
+  new Promise((resolve, reject) =>
+    callbackify(async () => work())((error, result) => (error ? reject(error) : resolve(result))),
+  );
 
 const callbacks: Rewrite = {
   wrap: (world) =>
-    withCalls(world, (method, send, args) => (STREAMS.includes(method) ? send(...args) : throughCallback(() => send(...args)))),
+    withCalls(world, (method, send, args) =>
+      STREAMS.includes(method) ? send(...args) : throughCallback(() => send(...args)),
+    ),
 };
 
 const signals = (ms: number): Rewrite => ({
@@ -114,7 +134,10 @@ async function makeHarmlessCalls(client: RaftKvClient): Promise<void> {
   }
 }
 
-/** The test's clock starts after the harmless calls. Its limit on runs stands for a budget that ends after the first round. */
+/**
+ * The test's clock starts after the harmless calls. Its limit on runs stands for a budget that ends
+ * after the first round.
+ */
 const afterHarmlessCalls: Rewrite = {
   options: { maxRuns: 16 },
   wrap: (world) => {
@@ -138,7 +161,8 @@ const slower = (factor: number): Rewrite => ({
     const timed: World = {
       ...world,
       sleep: (ms) => world.sleep(ms * factor),
-      spawn: (name, main, options) => world.spawn(name, main, { ...options, defaultDeadlineMs: DEADLINE_MS * factor }),
+      spawn: (name, main, options) =>
+        world.spawn(name, main, { ...options, defaultDeadlineMs: DEADLINE_MS * factor }),
     };
     return withCalls(timed, (method, send, args) => {
       if (method !== 'lock' && method !== 'campaign') return send(...args);

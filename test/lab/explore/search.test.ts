@@ -3,11 +3,15 @@ import { FaultSchedule } from '../../../src/lab/explore/fault-schedule.ts';
 import { type Fault, formatFaults } from '../../../src/lab/explore/faults.ts';
 import { Search, type SearchedRun, type SearchHost } from '../../../src/lab/explore/search.ts';
 
-/** A program with a loop of three calls and a last call. After a fault, it also makes a call to recover. */
+/**
+ * A program with a loop of three calls and a last call. After a fault, it also makes a call to
+ * recover.
+ */
 function runProgram(faults: readonly Fault[]): SearchedRun {
   const schedule: FaultSchedule = new FaultSchedule(faults, () => schedule.openings.length);
   const call = (place: string, number: number): void => {
-    for (const fault of schedule.due(['delay', 'lose-reply', 'pause'], place, number, place)) schedule.noteHit(fault);
+    for (const fault of schedule.due(['delay', 'lose-reply', 'pause'], place, number, place))
+      schedule.noteHit(fault);
   };
   for (const number of [1, 2, 3]) call('loop', number);
   call('last', 1);
@@ -15,7 +19,9 @@ function runProgram(faults: readonly Fault[]): SearchedRun {
   return { schedule };
 }
 
-async function search(host: Partial<SearchHost<SearchedRun>>): Promise<{ order: string[]; result: Search<SearchedRun> }> {
+async function search(
+  host: Partial<SearchHost<SearchedRun>>,
+): Promise<{ order: string[]; result: Search<SearchedRun> }> {
   const order: string[] = [];
   const result = new Search<SearchedRun>({
     seed: 1,
@@ -56,5 +62,8 @@ it('repeats a run that has missed its fault once, and then reports the fault as 
   const allows = ({ kind, target }: Fault): boolean => kind === 'delay' && target === 'last';
   const { order, result } = await search({ allows, judge: () => 'untried' });
   expect(order).toEqual(['delay at last#1', 'delay at last#1']);
-  expect([result.singleFaults.tried, result.coverage.untried]).toEqual([0, [{ place: 'last', kinds: ['delay'] }]]);
+  expect([result.singleFaults.tried, result.coverage.untried]).toEqual([
+    0,
+    [{ place: 'last', kinds: ['delay'] }],
+  ]);
 });

@@ -1,4 +1,7 @@
-/** Everyday programs whose leases and timers last for minutes. Each has a careful form, and a naive one with a single mistake. */
+/**
+ * Everyday programs whose leases and timers last for minutes. Each has a careful form, and a naive
+ * one with a single mistake.
+ */
 import assert from 'node:assert/strict';
 import type { RaftKvClient } from '../../../src/cli/client-library.ts';
 import type { ExploreOptions, World } from '../../../src/cli/testing/testing-library.ts';
@@ -9,21 +12,31 @@ export interface SlowProgram {
   readonly test: Test;
   /** What the test needs even without a fault. */
   readonly options?: ExploreOptions;
-  /** The options that its verdicts name. The search cannot see a duration that is only stored in a value. */
+  /**
+   * The options that its verdicts name. The search cannot see a duration that is only stored in a
+   * value.
+   */
   readonly advised?: ExploreOptions;
 }
 
 const MINUTE_MS = 60_000;
 
-const read = async (client: RaftKvClient, key: string): Promise<string | undefined> => (await client.get(key)).kv?.value;
-const count = async (client: RaftKvClient, prefix: string): Promise<number> => (await client.range({ prefix })).count;
+const read = async (client: RaftKvClient, key: string): Promise<string | undefined> =>
+  (await client.get(key)).kv?.value;
+const count = async (client: RaftKvClient, prefix: string): Promise<number> =>
+  (await client.range({ prefix })).count;
 
-const spawnTwo = <T>(world: World, main: (client: RaftKvClient, name: string) => Promise<T>): Promise<(T | undefined)[]> =>
+const spawnTwo = <T>(
+  world: World,
+  main: (client: RaftKvClient, name: string) => Promise<T>,
+): Promise<(T | undefined)[]> =>
   Promise.all(['ann', 'bob'].map((name) => world.spawn(name, (client) => main(client, name))));
 
 const session: Test = async (world, isCareful) => {
   const isLoggedIn = await world.spawn('web', async (client) => {
-    const write = client.put('session/ann', 'in', { lease: await client.grantLease(15 * MINUTE_MS) });
+    const write = client.put('session/ann', 'in', {
+      lease: await client.grantLease(15 * MINUTE_MS),
+    });
     await (isCareful ? write : write.catch(() => null));
     return true;
   });
@@ -35,7 +48,10 @@ const lockedJob: Test = async (world, isCareful) => {
   await spawnTwo(world, async (client, name) => {
     await using lock = await client.lock('invoice', { ttlMs: 2 * MINUTE_MS });
     if ((await count(client, 'paid/')) > 0) return;
-    await client.transaction({ compare: isCareful ? [lock.fence] : [], success: [{ put: `paid/${name}`, value: '' }] });
+    await client.transaction({
+      compare: isCareful ? [lock.fence] : [],
+      success: [{ put: `paid/${name}`, value: '' }],
+    });
   });
   await world.heal();
   assert.ok((await count(world.client(), 'paid/')) <= 1, 'the invoice was paid twice');
@@ -47,7 +63,10 @@ const leaderReport: Test = async (world, isCareful) => {
     if ((await count(client, 'reports/')) > 0) return;
     await world.sleep(MINUTE_MS / 2);
     if (term.signal.aborted) return;
-    await client.transaction({ compare: isCareful ? [term.fence] : [], success: [{ put: `reports/${name}`, value: '' }] });
+    await client.transaction({
+      compare: isCareful ? [term.fence] : [],
+      success: [{ put: `reports/${name}`, value: '' }],
+    });
   });
   await world.heal();
   assert.ok((await count(world.client(), 'reports/')) <= 1, 'there are two reports');
@@ -70,9 +89,16 @@ const leasedClaim: Test = async (world, isCareful) => {
     while ((await count(client, 'done/')) === 0) {
       const lease = await client.grantLease(2 * MINUTE_MS);
       const compare = ['claim', 'done/ann', 'done/bob'].map((key) => ({ key, exists: false }));
-      const { revision, succeeded } = await client.transaction({ compare, success: [{ put: 'claim', value: name, lease }] });
+      const { revision, succeeded } = await client.transaction({
+        compare,
+        success: [{ put: 'claim', value: name, lease }],
+      });
       const isMine = isCareful ? [{ key: 'claim', modRevision: revision }] : [];
-      if (succeeded) await client.transaction({ compare: isMine, success: [{ put: `done/${name}`, value: '' }] });
+      if (succeeded)
+        await client.transaction({
+          compare: isMine,
+          success: [{ put: `done/${name}`, value: '' }],
+        });
       else await world.sleep(20_000);
     }
   });
@@ -84,10 +110,16 @@ const timedClaim: Test = async (world, isCareful) => {
   await spawnTwo(world, async (client, name) => {
     while ((await read(client, 'job')) !== 'done') {
       const { changed, revision } = await client.update('job', (until) =>
-        until === 'done' || Number(until) > Date.now() ? undefined : String(Date.now() + 2 * MINUTE_MS),
+        until === 'done' || Number(until) > Date.now()
+          ? undefined
+          : String(Date.now() + 2 * MINUTE_MS),
       );
       const success = ['job', `done/${name}`].map((key) => ({ put: key, value: 'done' }));
-      if (changed) await client.transaction({ compare: isCareful ? [{ key: 'job', modRevision: revision }] : [], success });
+      if (changed)
+        await client.transaction({
+          compare: isCareful ? [{ key: 'job', modRevision: revision }] : [],
+          success,
+        });
       else await world.sleep(10_000);
     }
   });
@@ -127,8 +159,14 @@ const rateLimit: Test = async (world, isCareful) => {
 const idempotencyKey: Test = async (world, isCareful) => {
   const charge = async (client: RaftKvClient): Promise<unknown> => {
     const seen = { put: 'seen/7', value: '', lease: await client.grantLease(10 * MINUTE_MS) };
-    const success = [{ put: `charges/${crypto.randomUUID()}`, value: '' }, ...(isCareful ? [seen] : [])];
-    const result = await client.transaction({ compare: [{ key: 'seen/7', exists: false }], success });
+    const success = [
+      { put: `charges/${crypto.randomUUID()}`, value: '' },
+      ...(isCareful ? [seen] : []),
+    ];
+    const result = await client.transaction({
+      compare: [{ key: 'seen/7', exists: false }],
+      success,
+    });
     return isCareful ? result : client.transaction({ success: [seen] });
   };
   await world.spawn('shop', (client) => charge(client).catch(() => charge(client)));

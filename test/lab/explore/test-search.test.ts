@@ -6,7 +6,11 @@ import { dirname } from 'node:path';
 import timers, { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
-import { type ExploreOptions, explore, type World } from '../../../src/cli/testing/testing-library.ts';
+import {
+  type ExploreOptions,
+  explore,
+  type World,
+} from '../../../src/cli/testing/testing-library.ts';
 import { loadScenario } from '../../../src/lab/debug/load-scenario.ts';
 import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { RUNS_FULL_SEARCHES } from '../../support/search-size.ts';
@@ -30,11 +34,16 @@ const putOnce: Test = (world) => world.spawn('app', (client) => client.put('k', 
 describe.each(Object.entries(PROGRAMS))('%s', (name, test) => {
   it('is found and reduced to one fault, which the careful form survives', async () => {
     const faults = [KINDS[name] ?? expect.fail('The program has no kind of fault.')];
-    const { message, replay } = await failureOf((world) => test(world, false), RUNS_FULL_SEARCHES ? {} : { faults });
+    const { message, replay } = await failureOf(
+      (world) => test(world, false),
+      RUNS_FULL_SEARCHES ? {} : { faults },
+    );
     expect(message).toMatch(/reduced to 1 fault.*⚡[^\n]+programs\.ts:\d+/s);
     // `npm run bench -- explore` gives each careful form a whole search.
     const kind = replay.split(' ')[0] as 'crash';
-    expect(await explore((world) => test(world, true), { ...QUIET, faults: [kind], combinations: 0 })).toMatchObject({
+    expect(
+      await explore((world) => test(world, true), { ...QUIET, faults: [kind], combinations: 0 }),
+    ).toMatchObject({
       isComplete: true,
     });
   });
@@ -72,13 +81,18 @@ describe('a failure', () => {
       await world.spawn('app', (client) => client.put('a key', 'line 1\n"2"'));
       assert.fail('It is wrong.');
     };
-    const { file } = await failureOf(test, { replay: 'kill-leader at app#1', file: undefined as never });
+    const { file } = await failureOf(test, {
+      replay: 'kill-leader at app#1',
+      file: undefined as never,
+    });
     onTestFinished(() => rmSync(dirname(file), { recursive: true }));
     const timeline = await loadScenario(parseScenarioScript(file, readFileSync(file, 'utf8')));
     await timeline.until(() => timeline.run.step === timeline.moves.length, 60_000);
     expect(timeline.run.narration).toContain('It is wrong.');
     expect(timeline.run.events.map(({ text }) => text)).toContain('kill leader');
-    expect(await timeline.run.env.peek(null)('kv.get', { key: 'a key' }, {})).toMatchObject({ kv: { value: 'line 1\n"2"' } });
+    expect(await timeline.run.env.peek(null)('kv.get', { key: 'a key' }, {})).toMatchObject({
+      kv: { value: 'line 1\n"2"' },
+    });
   });
 
   it('includes a bug in a task that nothing awaits, and an error of the store that no fault has caused', async () => {
@@ -91,7 +105,9 @@ describe('a failure', () => {
     const bug = test((world) => world.sleep(1).then(() => JSON.parse('{')));
     expect((await failureOf(bug, ONCE)).message).toMatch(/SyntaxError.*Thrown by app/s);
     const refused = test((world) => world.client().leaseTimeToLive(99));
-    expect((await failureOf(refused, ONCE)).message).toMatch(/Thrown by app.*uncaught LEASE_NOT_FOUND/s);
+    expect((await failureOf(refused, ONCE)).message).toMatch(
+      /Thrown by app.*uncaught LEASE_NOT_FOUND/s,
+    );
   });
 
   it('shows the conditions of a transaction, and keeps the columns of a long call', async () => {
@@ -100,7 +116,9 @@ describe('a failure', () => {
       { key: 'owner', value: 'w1', version: { above: 2 } },
     ];
     const { message } = await failureOf(async (world) => {
-      await world.client().transaction({ compare, success: [{ delete: 'jobs/1' }], failure: [{ get: 'owner' }] });
+      await world
+        .client()
+        .transaction({ compare, success: [{ delete: 'jobs/1' }], failure: [{ get: 'owner' }] });
       await world.client().get('k');
       assert.fail();
     }, ONCE);
@@ -118,7 +136,8 @@ describe('the faults', () => {
   it('strike at each change of a mirror, before its callback', async () => {
     const seen: string[] = [];
     const test: Test = async (world) => {
-      const onChange = (changes: readonly { key: string }[]): void => void seen.push(...changes.map(({ key }) => key));
+      const onChange = (changes: readonly { key: string }[]): void =>
+        void seen.push(...changes.map(({ key }) => key));
       await world.spawn('app', (client) => client.mirror('', { onChange }));
       for (const key of ['a', 'b']) await world.client().put(key, '');
       await world.sleep(100);
@@ -135,13 +154,22 @@ describe('the faults', () => {
         await using lock = await client.lock('name');
         await client.get(lock.key);
       });
-    expect(await explore(test, { ...QUIET, replay: 'cut-off at app#1' })).toMatchObject({ runs: 1 });
+    expect(await explore(test, { ...QUIET, replay: 'cut-off at app#1' })).toMatchObject({
+      runs: 1,
+    });
   });
 
   it('end a program whose signal aborts a lock, without failing the run', async () => {
     const test: Test = async (world) =>
-      assert.equal(await world.spawn('app', (client) => client.lock('name', { signal: AbortSignal.timeout(1_000) })), undefined);
-    expect(await explore(test, { ...QUIET, replay: 'lose-reply at app#1' })).toMatchObject({ runs: 1 });
+      assert.equal(
+        await world.spawn('app', (client) =>
+          client.lock('name', { signal: AbortSignal.timeout(1_000) }),
+        ),
+        undefined,
+      );
+    expect(await explore(test, { ...QUIET, replay: 'lose-reply at app#1' })).toMatchObject({
+      runs: 1,
+    });
   });
 
   it('keep the order of the timers that a pause makes overdue', async () => {
@@ -162,8 +190,11 @@ describe('the faults', () => {
   ])('%s leaves the write in doubt', async (kind, atDeadline, atEnd) => {
     const seen: unknown[] = [];
     const test: Test = async (world) => {
-      const read = async (): Promise<number> => seen.push((await world.client().get('k')).kv?.value ?? null);
-      seen.push(await world.spawn('app', (client) => client.put('k', 'v').catch(({ outcome }) => outcome)));
+      const read = async (): Promise<number> =>
+        seen.push((await world.client().get('k')).kv?.value ?? null);
+      seen.push(
+        await world.spawn('app', (client) => client.put('k', 'v').catch(({ outcome }) => outcome)),
+      );
       await read();
       await world.heal();
       await read();
@@ -196,31 +227,50 @@ describe('its limits', () => {
     let runs = 0;
     const { message } = await failureOf((world) => {
       runs += 1;
-      return world.spawn<unknown>('app', (client) => (runs === 1 ? client.put('k', 'v') : client.delete('k')));
+      return world.spawn<unknown>('app', (client) =>
+        runs === 1 ? client.put('k', 'v') : client.delete('k'),
+      );
     });
     expect(message).toMatch(/not deterministic.*one run: +app#1 put k .*search\.test\.ts:\d+/s);
   });
 
   it.each([
-    ['seeded', () => `${randomUUID()} ${randomBytes(8).join()} ${crypto.getRandomValues(new Uint32Array(2))}`, false],
+    [
+      'seeded',
+      () =>
+        `${randomUUID()} ${randomBytes(8).join()} ${crypto.getRandomValues(new Uint32Array(2))}`,
+      false,
+    ],
     ['pooled', () => randomBytes(256).toString('hex', 0, 8), true],
   ])('searches a program with %s ids', async (_, id, varies) => {
     const test: Test = (world) => world.spawn('app', (client) => client.put(id(), ''));
     const { runs, summary } = await explore(test, { ...QUIET, maxRuns: 3 });
-    expect([runs, summary.includes('differ between runs'), summary.includes('Real I/O')]).toEqual([3, varies, false]);
+    expect([runs, summary.includes('differ between runs'), summary.includes('Real I/O')]).toEqual([
+      3,
+      varies,
+      false,
+    ]);
   });
 
   it('shows where a program starts real I/O', async () => {
-    const { message } = await failureOf((world) => world.spawn('app', () => readFile(import.meta.filename)), {
-      timeoutMs: 1_000,
-    });
+    const { message } = await failureOf(
+      (world) => world.spawn('app', () => readFile(import.meta.filename)),
+      {
+        timeoutMs: 1_000,
+      },
+    );
     expect(message).toMatch(/app has started a file operation at .*search\.test\.ts:\d+/);
   });
 
   it('says how to make a stored timer virtual, whether it blocks the test or not', async () => {
     const stored = promisify(setTimeout);
-    const { message } = await failureOf((world) => world.spawn('app', () => stored(1)), { timeoutMs: 1_000 });
-    const { summary } = await explore((world) => Promise.race([stored(1), putOnce(world)]), { ...QUIET, maxRuns: 2 });
+    const { message } = await failureOf((world) => world.spawn('app', () => stored(1)), {
+      timeoutMs: 1_000,
+    });
+    const { summary } = await explore((world) => Promise.race([stored(1), putOnce(world)]), {
+      ...QUIET,
+      maxRuns: 2,
+    });
     for (const text of [message, summary]) {
       expect(text).toMatch(/a real timer at .*Look it up at each call.*setScheduler/s);
       expect(text).not.toContain('a fake');
@@ -228,14 +278,21 @@ describe('its limits', () => {
   });
 
   it('claims no coverage if none of the chosen faults fits', async () => {
-    expect((await explore(putOnce, { ...QUIET, faults: ['compact'] })).summary).toMatch(/^explore has tried NO FAULT/);
+    expect((await explore(putOnce, { ...QUIET, faults: ['compact'] })).summary).toMatch(
+      /^explore has tried NO FAULT/,
+    );
   });
 
   it('names real I/O that has lost a race with a timer, whether the test fails or passes', async () => {
     const load: Test = (world) =>
-      world.spawn('app', (client) => Promise.race([readFile(import.meta.filename), delay(50)]).finally(() => client.get('k')));
-    const named = /Real I\/O never finishes.*app has started a file operation at .*search\.test\.ts:\d+/s;
-    expect((await failureOf(async (world) => assert.ok(await load(world), 'nothing was read'))).message).toMatch(named);
+      world.spawn('app', (client) =>
+        Promise.race([readFile(import.meta.filename), delay(50)]).finally(() => client.get('k')),
+      );
+    const named =
+      /Real I\/O never finishes.*app has started a file operation at .*search\.test\.ts:\d+/s;
+    expect(
+      (await failureOf(async (world) => assert.ok(await load(world), 'nothing was read'))).message,
+    ).toMatch(named);
     expect((await explore(load, { ...QUIET, maxRuns: 2 })).summary).toMatch(named);
   });
 
@@ -256,10 +313,14 @@ describe('its limits', () => {
 
   it('names a program that runs forever, and passes', async () => {
     const test: Test = (world) => {
-      void world.spawn('cache', (client) => client.watch({ key: 'k' })[Symbol.asyncIterator]().next());
+      void world.spawn('cache', (client) =>
+        client.watch({ key: 'k' })[Symbol.asyncIterator]().next(),
+      );
       return world.sleep(50);
     };
-    expect((await explore(test, { ...QUIET, maxRuns: 2 })).summary).toContain('The program cache was still running');
+    expect((await explore(test, { ...QUIET, maxRuns: 2 })).summary).toContain(
+      'The program cache was still running',
+    );
   });
 
   it('starts no run after its signal has been aborted', async () => {
@@ -280,36 +341,57 @@ describe('its limits', () => {
       'Faults were cut short at 1 place (late-request). The test has returned before their end. Await world.heal() before its assertions.',
     ]);
     const cut = await explore(putOnce, { ...QUIET, maxRuns: 3 });
-    expect(cut).toMatchObject({ isComplete: false, runs: 3, summary: expect.stringMatching(/1 of \d+ .*CUT SHORT by maxRuns/) });
-    expect(cut.summary).toMatch(/never tried:\n {2}app put at \S+test\.ts:\d+: delay, crash-before, /);
+    expect(cut).toMatchObject({
+      isComplete: false,
+      runs: 3,
+      summary: expect.stringMatching(/1 of \d+ .*CUT SHORT by maxRuns/),
+    });
+    expect(cut.summary).toMatch(
+      /never tried:\n {2}app put at \S+test\.ts:\d+: delay, crash-before, /,
+    );
     expect(cut.untried.flatMap(({ kinds }) => kinds)).not.toContain('lose-reply');
   });
 
   it.each([
     [{}, 2],
     [{ budgetMs: 20_000 }, 0],
-  ])('completes the first round on a slow machine, unless the user has set the budget: %o', async (budget, tried) => {
-    let runs = 0;
-    const clock = vi.spyOn(performance, 'now').mockImplementation(() => runs * 30_000);
-    onTestFinished(() => clock.mockRestore());
-    const test: Test = (world) => {
-      runs += 1;
-      return world.spawn('app', async (client) => {
-        for (const key of ['a', 'b', 'c']) await client.put(key, '');
+  ])(
+    'completes the first round on a slow machine, unless the user has set the budget: %o',
+    async (budget, tried) => {
+      let runs = 0;
+      const clock = vi.spyOn(performance, 'now').mockImplementation(() => runs * 30_000);
+      onTestFinished(() => clock.mockRestore());
+      const test: Test = (world) => {
+        runs += 1;
+        return world.spawn('app', async (client) => {
+          for (const key of ['a', 'b', 'c']) await client.put(key, '');
+        });
+      };
+      const { singleFaults } = await explore(test, {
+        log: () => {},
+        faults: ['delay', 'crash'],
+        ...budget,
       });
-    };
-    const { singleFaults } = await explore(test, { log: () => {}, faults: ['delay', 'crash'], ...budget });
-    expect(singleFaults).toEqual({ total: 6, tried });
-  });
+      expect(singleFaults).toEqual({ total: 6, tried });
+    },
+  );
 
   it.each<[Test, object, string]>([
     [(world) => world.sleep(2_000), { timeoutMs: 1_000 }, 'within 1s of virtual time'],
     [putOnce, { budget: 1 }, 'did you mean budgetMs'],
     [putOnce, { replay: 'crash' }, 'The option replay must be'],
     [putOnce, { replay: 'crash at other#1' }, 'met no call'],
-    [(world) => world.spawn('app', (client) => client.put('k', 'v', { lease: 99 })), {}, 'It fails without any fault'],
+    [
+      (world) => world.spawn('app', (client) => client.put('k', 'v', { lease: 99 })),
+      {},
+      'It fails without any fault',
+    ],
     [(world) => void putOnce(world), {}, "Await world.spawn('app'"],
-    [(world) => void world.spawn('app', (client) => client.get('k').then(() => assert.fail())), {}, "Await world.spawn('app'"],
+    [
+      (world) => void world.spawn('app', (client) => client.get('k').then(() => assert.fail())),
+      {},
+      "Await world.spawn('app'",
+    ],
     [(world) => world.client().put('k', 'v'), {}, 'No program has made a call'],
   ])('refuses a search that would prove nothing: %#', async (test, options, reason) => {
     expect((await failureOf(test, options)).message).toContain(reason);
@@ -326,8 +408,14 @@ describe('virtual time', () => {
         clearTimeout(setTimeout(() => seen.push('cancelled'), 10));
         await delay(1_000);
         await promisify(setTimeout)(1_000);
-        await timers.setTimeout(5_000, null, { signal: AbortSignal.timeout(1_000) }).catch(({ name }) => seen.push(name));
-        seen.push(Date.parse(new Date().toISOString()) - wall, Math.round(performance.now() - monotonic), Math.random());
+        await timers
+          .setTimeout(5_000, null, { signal: AbortSignal.timeout(1_000) })
+          .catch(({ name }) => seen.push(name));
+        seen.push(
+          Date.parse(new Date().toISOString()) - wall,
+          Math.round(performance.now() - monotonic),
+          Math.random(),
+        );
       }, ONCE);
       return seen;
     };
@@ -336,27 +424,32 @@ describe('virtual time', () => {
     expect(await observe()).toEqual(first);
   });
 
-  it.each([false, true])('restores the globals after a failure; fake timers: %s', async (isFake) => {
-    if (isFake) vi.useFakeTimers({ toFake: ['setTimeout', 'setInterval', 'Date'] });
-    onTestFinished(() => void vi.useRealTimers());
-    const globals = (): unknown[] => [
-      setTimeout,
-      clearInterval,
-      Date,
-      Date.now,
-      Math.random,
-      performance.now,
-      process.hrtime,
-      timers.setTimeout,
-      timers.scheduler.wait,
-      Date.prototype.constructor,
-      process.emit,
-      process.nextTick,
-      randomUUID,
-      globalThis.crypto.getRandomValues,
-    ];
-    const before = globals();
-    expect((await failureOf((world) => world.sleep(5).then(() => assert.fail('wrong')))).message).toContain('wrong');
-    expect(globals().filter((value, at) => value !== before[at])).toEqual([]);
-  });
+  it.each([false, true])(
+    'restores the globals after a failure; fake timers: %s',
+    async (isFake) => {
+      if (isFake) vi.useFakeTimers({ toFake: ['setTimeout', 'setInterval', 'Date'] });
+      onTestFinished(() => void vi.useRealTimers());
+      const globals = (): unknown[] => [
+        setTimeout,
+        clearInterval,
+        Date,
+        Date.now,
+        Math.random,
+        performance.now,
+        process.hrtime,
+        timers.setTimeout,
+        timers.scheduler.wait,
+        Date.prototype.constructor,
+        process.emit,
+        process.nextTick,
+        randomUUID,
+        globalThis.crypto.getRandomValues,
+      ];
+      const before = globals();
+      expect(
+        (await failureOf((world) => world.sleep(5).then(() => assert.fail('wrong')))).message,
+      ).toContain('wrong');
+      expect(globals().filter((value, at) => value !== before[at])).toEqual([]);
+    },
+  );
 });

@@ -1,4 +1,7 @@
-/** Every lesson goes through, in virtual time, with any winner and any prediction; and its data is whole. */
+/**
+ * Every lesson goes through, in virtual time, with any winner and any prediction; and its data is
+ * whole.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { plainText, rowWidth } from '../../../src/console/drawing/rows.ts';
@@ -21,20 +24,27 @@ import { choosing, learn } from '../../support/learner.ts';
 import { searchCases } from '../../support/search-size.ts';
 
 const HAN = /\p{sc=Han}/u;
-/** Terminals disagree on the width of these: quotation marks, dashes, dots and arrows outside of ASCII. */
+/**
+ * Terminals disagree on the width of these: quotation marks, dashes, dots and arrows outside of
+ * ASCII.
+ */
 const AMBIGUOUS = /[\u00a1-\u02ff\u2010-\u2bff]/u;
 const ASCII = /^[\x20-\x7e]+$/;
 /** Rows of text in a pane at 80x24 that leave the view what it needs. */
 const MAX_ROWS = 13;
 
-const stepsOf = (lesson: Lesson): readonly LessonStep[] => lesson.parts.flatMap(({ steps }) => steps);
+const stepsOf = (lesson: Lesson): readonly LessonStep[] =>
+  lesson.parts.flatMap(({ steps }) => steps);
 
 function textsOf(lesson: Lesson): readonly BilingualText[] {
   const ofStep = (step: LessonStep): readonly BilingualText[] => {
     const own = [step.text];
     if (step.type === 'guess') return [...own, step.unit];
     if (step.type !== 'ask' || typeof step.choices === 'function') return own;
-    return [...own, ...step.choices.flatMap(({ text, because }) => (because === null ? [text] : [text, because]))];
+    return [
+      ...own,
+      ...step.choices.flatMap(({ text, because }) => (because === null ? [text] : [text, because])),
+    ];
   };
   return [
     lesson.title,
@@ -70,7 +80,10 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
       const compared = steps.flatMap((step) => (step.type === 'compare' ? [step.of] : []));
       expect(compared.toSorted()).toEqual(asked.toSorted());
       for (const [i, step] of steps.entries()) {
-        if (step.type === 'compare') expect(steps.slice(0, i).some((each) => isQuestion(each) && each.id === step.of)).toBe(true);
+        if (step.type === 'compare')
+          expect(steps.slice(0, i).some((each) => isQuestion(each) && each.id === step.of)).toBe(
+            true,
+          );
       }
     }
     const ids = stepsOf(lesson)
@@ -88,48 +101,63 @@ describe.each(LESSONS)('the lesson $name', (lesson) => {
   it('is written in the language of scenarios', () => {
     for (const step of stepsOf(lesson)) {
       if (step.type === 'do')
-        for (const statement of step.statements) expect(['say', 'cluster']).not.toContain(parseScenarioStatement(statement).type);
+        for (const statement of step.statements)
+          expect(['say', 'cluster']).not.toContain(parseScenarioStatement(statement).type);
       if (step.type !== 'observe') continue;
       for (const statement of step.statements ?? []) parseScenarioStatement(statement);
-      if (typeof step.until !== 'function') for (const condition of step.until) parseScenarioCondition(condition);
+      if (typeof step.until !== 'function')
+        for (const condition of step.until) parseScenarioCondition(condition);
     }
   });
 
-  // In `npm test` every other lesson is in English, and the rest in Chinese. The skip list takes longer than all others together.
-  it.each(searchCases([1, 2, 3, 4], lesson.name === 'skip-list' ? [] : [1 + (LESSONS.indexOf(lesson) % 2)]))(
-    'completes with seed %i, and every page fits',
-    async (seed) => {
-      const env = await VirtualEnvironment.open({ nodes: lesson.nodes, snapshotEntries: null }, seed);
-      const language = seed % 2 === 0 ? 'zh' : 'en';
-      const { pages, progress } = await learn(lesson, env, { react: choosing(seed - 1), language });
-      const outcomes = pages.filter(({ kind }) => kind === 'outcome');
-      const asked = stepsOf(lesson).filter(isQuestion);
-      expect(outcomes).toHaveLength(asked.length);
-      expect(outcomes.filter(({ verdict }) => verdict === 'none' || verdict === 'other').map(({ text }) => text)).toEqual([]);
-      expect(
-        outcomes.filter(({ verdict, because }) => verdict === 'wrong' && because === null).map(({ predicted }) => predicted),
-      ).toEqual(
-        outcomes
-          .filter(({ verdict, predicted }) => verdict === 'wrong' && /^\d/.test(predicted ?? ''))
-          .map(({ predicted }) => predicted),
-      );
-      for (const page of pages) {
-        if (language === 'zh') expect(page.text).not.toMatch(AMBIGUOUS);
-        else expect(page.text).toMatch(ASCII);
-        expectToFit(page);
-      }
-      expect(pages.at(-1)).toMatchObject({ kind: 'end', remember: lesson.remember[language] });
-      expect(progress.at(-1)).toMatchObject({ done: true, part: 0, step: 0 });
-    },
-  );
+  // In `npm test` every other lesson is in English, and the rest in Chinese. The skip list takes
+  // longer than all others together.
+  it.each(
+    searchCases(
+      [1, 2, 3, 4],
+      lesson.name === 'skip-list' ? [] : [1 + (LESSONS.indexOf(lesson) % 2)],
+    ),
+  )('completes with seed %i, and every page fits', async (seed) => {
+    const env = await VirtualEnvironment.open({ nodes: lesson.nodes, snapshotEntries: null }, seed);
+    const language = seed % 2 === 0 ? 'zh' : 'en';
+    const { pages, progress } = await learn(lesson, env, { react: choosing(seed - 1), language });
+    const outcomes = pages.filter(({ kind }) => kind === 'outcome');
+    const asked = stepsOf(lesson).filter(isQuestion);
+    expect(outcomes).toHaveLength(asked.length);
+    expect(
+      outcomes
+        .filter(({ verdict }) => verdict === 'none' || verdict === 'other')
+        .map(({ text }) => text),
+    ).toEqual([]);
+    expect(
+      outcomes
+        .filter(({ verdict, because }) => verdict === 'wrong' && because === null)
+        .map(({ predicted }) => predicted),
+    ).toEqual(
+      outcomes
+        .filter(({ verdict, predicted }) => verdict === 'wrong' && /^\d/.test(predicted ?? ''))
+        .map(({ predicted }) => predicted),
+    );
+    for (const page of pages) {
+      if (language === 'zh') expect(page.text).not.toMatch(AMBIGUOUS);
+      else expect(page.text).toMatch(ASCII);
+      expectToFit(page);
+    }
+    expect(pages.at(-1)).toMatchObject({ kind: 'end', remember: lesson.remember[language] });
+    expect(progress.at(-1)).toMatchObject({ done: true, part: 0, step: 0 });
+  });
 });
 
 function expectToFit(shown: LessonPage): void {
   const rows = renderLessonPane({ shown, typed: '', folded: false }, 80, 20, UTF8_GLYPHS);
   const text = rows.map(plainText);
   const { step, figure } = shown;
-  expect(text.join('\n'), 'the script is not shown').not.toMatch(/\$[a-z]|wait until|put lesson:|--only/);
-  expect(rows.length, `${step}: ${text.join('\n')}`).toBeLessThanOrEqual(figure === null ? MAX_ROWS + 1 : 20);
+  expect(text.join('\n'), 'the script is not shown').not.toMatch(
+    /\$[a-z]|wait until|put lesson:|--only/,
+  );
+  expect(rows.length, `${step}: ${text.join('\n')}`).toBeLessThanOrEqual(
+    figure === null ? MAX_ROWS + 1 : 20,
+  );
   expect(text.filter((line) => line.trim() === UTF8_GLYPHS.ellipsis)).toEqual([]);
   expect(rows.filter((row) => rowWidth(row) > 80).map(plainText)).toEqual([]);
 }

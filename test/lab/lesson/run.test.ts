@@ -3,16 +3,25 @@ import { expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { Lesson, LessonPart, LessonStep } from '../../../src/lab/lesson/lesson.ts';
 import { restoreClusterAfterLesson } from '../../../src/lab/lesson/part-runner.ts';
-import { INITIAL_LESSON_PROGRESS, type LessonProgressState, parseLessonProgress } from '../../../src/lab/lesson/progress.ts';
+import {
+  INITIAL_LESSON_PROGRESS,
+  type LessonProgressState,
+  parseLessonProgress,
+} from '../../../src/lab/lesson/progress.ts';
 import { LessonRun } from '../../../src/lab/lesson/run.ts';
-import { LESSON_KEY_PREFIX, type LessonPage, type LessonUserInput } from '../../../src/lab/lesson/shown.ts';
+import {
+  LESSON_KEY_PREFIX,
+  type LessonPage,
+  type LessonUserInput,
+} from '../../../src/lab/lesson/shown.ts';
 import { bilingual, detectUserLanguage } from '../../../src/lab/lesson/text.ts';
 import { LESSON_INTERFACE_TEXTS } from '../../../src/lab/lesson/wording.ts';
 import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 import { choosing, learn } from '../../support/learner.ts';
 
 const text = bilingual('words', '文字');
-const open = (): Promise<VirtualEnvironment> => VirtualEnvironment.open({ nodes: 3, snapshotEntries: null });
+const open = (): Promise<VirtualEnvironment> =>
+  VirtualEnvironment.open({ nodes: 3, snapshotEntries: null });
 
 const ASK: LessonStep = {
   type: 'ask',
@@ -53,25 +62,56 @@ it('compares the prediction with the outcome, and explains a wrong one', async (
     because: 'not one',
     text: 'it was two',
   });
-  const right = await learn(lessonOf([ASK, compare]), await open(), { react: choosing(1), language: 'zh' });
-  expect(right.pages.find(({ kind }) => kind === 'outcome')).toMatchObject({ verdict: 'right', predicted: '二', because: null });
+  const right = await learn(lessonOf([ASK, compare]), await open(), {
+    react: choosing(1),
+    language: 'zh',
+  });
+  expect(right.pages.find(({ kind }) => kind === 'outcome')).toMatchObject({
+    verdict: 'right',
+    predicted: '二',
+    because: null,
+  });
 });
 
 it('reports an unexpected outcome, and a missing prediction', async () => {
-  const other: LessonStep = { type: 'compare', of: 'what', text, outcome: () => ({ choice: null, text }) };
+  const other: LessonStep = {
+    type: 'compare',
+    of: 'what',
+    text,
+    outcome: () => ({ choice: null, text }),
+  };
   const { pages } = await learn(lessonOf([ASK, other]), await open(), { react: choosing(0) });
-  expect(pages.find(({ kind }) => kind === 'outcome')).toMatchObject({ verdict: 'other', repeats: true });
+  expect(pages.find(({ kind }) => kind === 'outcome')).toMatchObject({
+    verdict: 'other',
+    repeats: true,
+  });
   const skipped = await learn(lessonOf([ASK, other]), await open(), {
     react: (page) => (page.kind === 'busy' ? null : { type: 'next' }),
   });
-  expect(skipped.pages.find(({ kind }) => kind === 'outcome')).toMatchObject({ verdict: 'none', predicted: null });
+  expect(skipped.pages.find(({ kind }) => kind === 'outcome')).toMatchObject({
+    verdict: 'none',
+    predicted: null,
+  });
 });
 
 it('judges a number by its ratio', async () => {
-  const guess: LessonStep = { type: 'guess', id: 'ms', text, unit: bilingual('ms', '毫秒'), most: 10_000 };
+  const guess: LessonStep = {
+    type: 'guess',
+    id: 'ms',
+    text,
+    unit: bilingual('ms', '毫秒'),
+    most: 10_000,
+  };
   const verdicts = [700, 900, 1_100, 470, 460].map(async (guessed) => {
-    const compare: LessonStep = { type: 'compare', of: 'ms', text, outcome: () => ({ choice: null, value: 700, text }) };
-    const { pages } = await learn(lessonOf([guess, compare]), await open(), { react: choosing(0, guessed) });
+    const compare: LessonStep = {
+      type: 'compare',
+      of: 'ms',
+      text,
+      outcome: () => ({ choice: null, value: 700, text }),
+    };
+    const { pages } = await learn(lessonOf([guess, compare]), await open(), {
+      react: choosing(0, guessed),
+    });
     return pages.find(({ kind }) => kind === 'outcome')?.verdict;
   });
   expect(await Promise.all(verdicts)).toEqual(['right', 'close', 'wrong', 'close', 'wrong']);
@@ -110,12 +150,25 @@ it('pages back without undoing anything', async () => {
     },
   });
   await run.run();
-  expect(seen.slice(0, 8)).toEqual(['first', 'second', 'third', '(second)', '(first)', '(first)', '(second)', 'third']);
+  expect(seen.slice(0, 8)).toEqual([
+    'first',
+    'second',
+    'third',
+    '(second)',
+    '(first)',
+    '(first)',
+    '(second)',
+    'third',
+  ]);
 });
 
 it('starts a part with the required leader, even if the leader has changed', async () => {
   const lesson = lessonOf([
-    { type: 'do', text, statements: ['expect n1 is leader', 'expect n2 has no entries', 'put lesson:x 1'] },
+    {
+      type: 'do',
+      text,
+      statements: ['expect n1 is leader', 'expect n2 has no entries', 'put lesson:x 1'],
+    },
   ]);
   const env = await open();
   const seen: LessonPage['kind'][] = [];
@@ -136,7 +189,8 @@ it('starts a part with the required leader, even if the leader has changed', asy
       seen.push(kind);
       if (kind === 'ready') setImmediate(() => void meddle());
       if (kind === 'done' || kind === 'end') setImmediate(() => run.input({ type: 'next' }));
-      if (kind === 'trouble') throw new Error('the deeds did not find the cluster as it was prepared');
+      if (kind === 'trouble')
+        throw new Error('the deeds did not find the cluster as it was prepared');
     },
   });
   await run.run();
@@ -198,7 +252,10 @@ it('resumes by replaying the commands, without repeating the questions', async (
         type: 'compare',
         of: 'what',
         text,
-        outcome: (facts) => ({ choice: facts.answer('put lesson:x') === 'OK' ? 'one' : 'two', text }),
+        outcome: (facts) => ({
+          choice: facts.answer('put lesson:x') === 'OK' ? 'one' : 'two',
+          text,
+        }),
       },
     ],
   );
@@ -226,22 +283,34 @@ it('resumes by replaying the commands, without repeating the questions', async (
     react: choosing(1),
     progress: parseLessonProgress(JSON.parse(JSON.stringify(kept)), lesson),
   });
-  expect(again.pages.map(({ kind, step }) => `${kind} ${step}`)).toEqual(['busy 4', 'explain 4', 'outcome 5', 'end 5']);
+  expect(again.pages.map(({ kind, step }) => `${kind} ${step}`)).toEqual([
+    'busy 4',
+    'explain 4',
+    'outcome 5',
+    'end 5',
+  ]);
   expect(again.pages[2]).toMatchObject({ verdict: 'right', predicted: 'one' });
   expect(env.driver.status().faults.map(({ command }) => command)).toEqual(['isolate n2']);
 });
 
 it('offers a repetition after a timeout, and names the failed command', async () => {
   const never = lessonOf([{ type: 'observe', text, until: () => false }]);
-  await expect(learn(never, await open(), { react: choosing(0) })).rejects.toThrow('This step timed out');
+  await expect(learn(never, await open(), { react: choosing(0) })).rejects.toThrow(
+    'This step timed out',
+  );
   const refused = lessonOf([{ type: 'do', text, statements: ['heal 99'] }]);
-  await expect(learn(refused, await open(), { react: choosing(0) })).rejects.toThrow('Step failed: there is no');
+  await expect(learn(refused, await open(), { react: choosing(0) })).rejects.toThrow(
+    'Step failed: there is no',
+  );
 });
 
 it('says that it cannot compare when no event shows the outcome', async () => {
   const lesson = lessonOf([ASK, { type: 'compare', of: 'what', text, outcome: () => null }]);
   const { pages } = await learn(lesson, await open(), { react: choosing(0) });
-  expect(pages.find(({ kind }) => kind === 'outcome')).toMatchObject({ verdict: 'other', repeats: true });
+  expect(pages.find(({ kind }) => kind === 'outcome')).toMatchObject({
+    verdict: 'other',
+    repeats: true,
+  });
 });
 
 it('leaves no faults and no keys of the lesson behind', async () => {
@@ -261,7 +330,15 @@ it('leaves no faults and no keys of the lesson behind', async () => {
 
 it('ignores invalid fields in the progress file', () => {
   const lesson = lessonOf([ASK, ASK], [ASK]);
-  for (const json of [null, 7, 'x', [], { part: -1 }, { part: 5, step: 1.5 }, { part: '1', predictions: 3, verdicts: null }]) {
+  for (const json of [
+    null,
+    7,
+    'x',
+    [],
+    { part: -1 },
+    { part: 5, step: 1.5 },
+    { part: '1', predictions: 3, verdicts: null },
+  ]) {
     expect(parseLessonProgress(json, lesson)).toEqual(INITIAL_LESSON_PROGRESS);
   }
   const odd = {
@@ -290,7 +367,11 @@ it('uses the requested language, else that of the environment', () => {
 
 it('summarises in whole sentences for any number of right predictions', () => {
   const { score, allRight } = LESSON_INTERFACE_TEXTS;
-  expect([score(0, 1), score(0, 3), score(2, 3), score(1, 3), allRight(1), allRight(2)].map(({ en }) => en)).toEqual([
+  expect(
+    [score(0, 1), score(0, 3), score(2, 3), score(1, 3), allRight(1), allRight(2)].map(
+      ({ en }) => en,
+    ),
+  ).toEqual([
     '0 of 1 correct.',
     '0 of 3 correct.',
     '2 of 3 correct.',

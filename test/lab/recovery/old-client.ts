@@ -1,4 +1,7 @@
-/** A program that lives through a recovery or a restore. Each of its calls must then tell it to open a new client. */
+/**
+ * A program that lives through a recovery or a restore. Each of its calls must then tell it to open
+ * a new client.
+ */
 import { asNodeId } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import { hasRetry } from '../../../src/client/call-errors.ts';
@@ -23,7 +26,9 @@ const untilAborted = (signal: AbortSignal): Promise<never> =>
 const namesOtherCluster = (error: unknown): boolean =>
   isOtherCluster(error) || (error instanceof Error && namesOtherCluster(error.cause));
 
-/** The run calls `begin` while the old cluster serves, and `expectRefusals` once the new one does. */
+/**
+ * The run calls `begin` while the old cluster serves, and `expectRefusals` once the new one does.
+ */
 export class OldClient {
   readonly #world: World;
   readonly #program: SimProcess;
@@ -99,7 +104,8 @@ export class OldClient {
     this.#lease = await kv.lease({ ttlMs: TTL_MS });
     this.#start({ 'held lock': () => untilAborted(held.signal) });
     this.#startWaiting('waiting');
-    // The client learns the life of its cluster meanwhile, and so does not write to one that starts from empty disks.
+    // The client learns the life of its cluster meanwhile, and so does not write to one that starts
+    // from empty disks.
     await new Promise<void>((resolve) => world.queue.after(2_000, resolve));
     const cuts = world.machines.map(({ id }) => world.network.sever(id, MACHINE));
     const soon = { deadlineMs: 50 };
@@ -111,11 +117,15 @@ export class OldClient {
 
   async #leaveUnknown(name: string, write: Promise<unknown>): Promise<void> {
     const error = await write.catch((thrown: unknown) => thrown);
-    if (!hasRetry(error)) throw new Error(`the ${name} has an unknown outcome, but it gets: ${error}`);
+    if (!hasRetry(error))
+      throw new Error(`the ${name} has an unknown outcome, but it gets: ${error}`);
     this.#later[`retry of ${name}`] = async () => {
       const retried = await error.retry().catch((thrown: unknown) => thrown);
       const isUnknown = retried instanceof RpcError && retried.outcome === 'unknown';
-      this.#world.demand(isUnknown && !hasRetry(retried), `the ${name} stays unknown for good, but it gets: ${retried}`);
+      this.#world.demand(
+        isUnknown && !hasRetry(retried),
+        `the ${name} stays unknown for good, but it gets: ${retried}`,
+      );
       return retried;
     };
   }
@@ -144,7 +154,12 @@ export class OldClient {
     const { queue } = this.#world;
     await queue.advance(queue.now + 2 * TTL_MS, () => ![...this.#calls.values()].includes(null));
     const wrong = [...this.#calls].filter(([, call]) => !namesOtherCluster(call?.ended));
-    const lines = wrong.map(([name, call]) => `${name}: ${call === null ? 'has not ended' : call.ended}`);
-    if (lines.length > 0) throw new Error(['every call of an old client names the other cluster, except:', ...lines].join('\n'));
+    const lines = wrong.map(
+      ([name, call]) => `${name}: ${call === null ? 'has not ended' : call.ended}`,
+    );
+    if (lines.length > 0)
+      throw new Error(
+        ['every call of an old client names the other cluster, except:', ...lines].join('\n'),
+      );
   }
 }

@@ -2,7 +2,11 @@
 import { asRevision, asWallClockTime } from '../../../src/base/brand.ts';
 import { sleep } from '../../../src/base/clock.ts';
 import { ClusterError } from '../../../src/base/cluster-error.ts';
-import { type LiveOptions, type LiveRestore, recoverLive } from '../../../src/ops/cluster/recovery/live-recovery.ts';
+import {
+  type LiveOptions,
+  type LiveRestore,
+  recoverLive,
+} from '../../../src/ops/cluster/recovery/live-recovery.ts';
 import { MemberCalls } from '../../../src/ops/cluster/recovery/member-calls.ts';
 import { BackupEncoder } from '../../../src/store/storage/snapshots/backup-format.ts';
 import type { World } from './world.ts';
@@ -15,7 +19,9 @@ export interface Attempt {
   readonly command: Command;
   readonly number: number;
   readonly machine: string;
-  /** The command is interrupted after this time, or when this many of its calls have been answered. */
+  /**
+   * The command is interrupted after this time, or when this many of its calls have been answered.
+   */
   readonly lifetimeMs: number;
   readonly maxCalls: number;
   readonly onProgress: (text: string) => void;
@@ -28,7 +34,15 @@ const readBackup: LiveRestore['readBackup'] = async (send) => {
   const encoder = new BackupEncoder(revision, asWallClockTime(1));
   await send(encoder.begin());
   await send(
-    encoder.add(BACKUP_KEYS.map((key) => ({ key, value: 'v', createRevision: revision, modRevision: revision, version: 1 }))),
+    encoder.add(
+      BACKUP_KEYS.map((key) => ({
+        key,
+        value: 'v',
+        createRevision: revision,
+        modRevision: revision,
+        version: 1,
+      })),
+    ),
   );
   const { bytes, keysHash } = encoder.end();
   await send(bytes);
@@ -47,7 +61,8 @@ export async function operate(world: World, attempt: Attempt): Promise<string> {
     attempt: String(number).padStart(32, 'f'),
     destroyed: world.machines.filter(({ isDestroyed }) => isDestroyed).map(({ id }) => id),
     ...(command !== 'recover' && { restore: { readBackup, mode: command, advice: ADVICE } }),
-    confirm: () => sleep(program.clock, world.random.integer(0, world.pick([10, 400]))).then(() => true),
+    confirm: () =>
+      sleep(program.clock, world.random.integer(0, world.pick([10, 400]))).then(() => true),
     onProgress: (text) => {
       world.note(`${name}: ${text}`);
       attempt.onProgress(text);
@@ -55,7 +70,9 @@ export async function operate(world: World, attempt: Attempt): Promise<string> {
   };
   const run = async (): Promise<string> => {
     try {
-      return (await recoverLive(options, await calls.survey()))?.plan === null ? 'already done' : 'done';
+      return (await recoverLive(options, await calls.survey()))?.plan === null
+        ? 'already done'
+        : 'done';
     } catch (error) {
       if (!(error instanceof ClusterError)) world.queue.fail(error);
       return String(error);

@@ -1,7 +1,8 @@
 /**
- * One seed of `recover --live` or `restore --live`. Disks are lost, perhaps during a member change, and programs keep writing.
- * Operators then race through partitions, crashes and disk errors, or are interrupted after every step. After that, one repeated
- * command must bring everything back, and another must change nothing. Old machines boot later, and must stop no client.
+ * One seed of `recover --live` or `restore --live`. Disks are lost, perhaps during a member change,
+ * and programs keep writing. Operators then race through partitions, crashes and disk errors, or
+ * are interrupted after every step. After that, one repeated command must bring everything back,
+ * and another must change nothing. Old machines boot later, and must stop no client.
  */
 import { asNodeId } from '../../../src/base/brand.ts';
 import { sleep } from '../../../src/base/clock.ts';
@@ -18,7 +19,10 @@ import { type Machine, World } from './world.ts';
 /** No old cluster of a run reaches this revision, and every new one begins above it. */
 const NEW_REVISIONS = 1_000_000;
 
-/** From this seed on, a client lives through the change. Waiting for the end of its lease makes a run longer. */
+/**
+ * From this seed on, a client lives through the change. Waiting for the end of its lease makes a
+ * run longer.
+ */
 export const FIRST_SEED_WITH_OLD_CLIENT = 101;
 
 const LAST_ATTEMPT_MS = 30_000;
@@ -26,7 +30,8 @@ const LAST_ATTEMPT_MS = 30_000;
 const ALL_CALLS = 100;
 
 const has = ({ replica }: Machine, key: string): boolean => replica?.machine.get(key) != null;
-const isInNewCluster = ({ replica }: Machine): boolean => (replica?.machine.revision ?? 0) > NEW_REVISIONS;
+const isInNewCluster = ({ replica }: Machine): boolean =>
+  (replica?.machine.revision ?? 0) > NEW_REVISIONS;
 
 export class RecoveryRun {
   readonly world: World;
@@ -37,7 +42,10 @@ export class RecoveryRun {
   /** Those among them that the old cluster has acknowledged. `--replace` gives them up. */
   readonly #oldKeys = new Set<string>();
   #highestRevision = 0;
-  /** When the programs begin to write to the store that has started from empty disks. Until then, they expect the lost one. */
+  /**
+   * When the programs begin to write to the store that has started from empty disks. Until then,
+   * they expect the lost one.
+   */
   #writesFrom = 0;
   #attempts = 0;
   #operators = 0;
@@ -56,13 +64,17 @@ export class RecoveryRun {
     const { world } = this;
     const ids = createSimNodeIds(world.pick([1, 2, 3, 3, 3, 4, 4, 5]));
     for (const id of ids) void this.#write(world.add(id, ids, false));
-    await world.until('the first writes succeed', () => this.#keys.length > 2 && this.#serving.length === ids.length);
+    await world.until(
+      'the first writes succeed',
+      () => this.#keys.length > 2 && this.#serving.length === ids.length,
+    );
     const oldClient = this.#hasOldClient ? new OldClient(world) : null;
     await oldClient?.begin();
     if (this.#command === 'recover') await this.#loseMost();
     else await (this.#command === 'restore' ? this.#loseAll() : this.#loseOne());
     if (world.chance(0.25)) await this.#interruptEveryStep();
-    else for (let rounds = world.random.integer(1, 4); rounds > 0; rounds -= 1) await this.#struggle();
+    else
+      for (let rounds = world.random.integer(1, 4); rounds > 0; rounds -= 1) await this.#struggle();
     await this.#finish();
     const isNew = this.#serving.some(isInNewCluster);
     if (isNew) await oldClient?.expectRefusals();
@@ -77,14 +89,18 @@ export class RecoveryRun {
   }
 
   get #leader(): Machine | undefined {
-    return this.#alive.find(({ replica }) => replica?.isLeader === true && replica.notServing === null);
+    return this.#alive.find(
+      ({ replica }) => replica?.isLeader === true && replica.notServing === null,
+    );
   }
 
   /** The members that are left, if they all serve in a settled configuration; otherwise none. */
   get #serving(): readonly Machine[] {
     const configuration = this.#leader?.replica?.log.configuration;
     if (configuration === undefined || configuration.outgoing.length > 0) return [];
-    const members = this.#alive.filter(({ id }) => listMemberIds(configuration).includes(asNodeId(id)));
+    const members = this.#alive.filter(({ id }) =>
+      listMemberIds(configuration).includes(asNodeId(id)),
+    );
     const serves = ({ id, replica }: Machine): boolean =>
       replica?.notServing === null &&
       replica.disk.state === 'whole' &&
@@ -100,13 +116,19 @@ export class RecoveryRun {
     let connection: NodeConnection | null = null;
     for (let count = 0; ; count += 1) {
       await sleep(program.clock, world.random.integer(50, 900));
-      world.demand(new Set(BACKUP_KEYS.map((key) => has(machine, key))).size === 1, 'no node has half a restore');
+      world.demand(
+        new Set(BACKUP_KEYS.map((key) => has(machine, key))).size === 1,
+        'no node has half a restore',
+      );
       if (connection?.open !== true) connection = await world.connect(program).catch(() => null);
-      if (connection === null || (!isInNewCluster(machine) && world.queue.now < this.#writesFrom)) continue;
+      if (connection === null || (!isInNewCluster(machine) && world.queue.now < this.#writesFrom))
+        continue;
       const key = `${machine.id}/${count}`;
       const before = this.#highestRevision;
       const keys = this.#keys;
-      const reply = await connection.request('kv.put', { key, value: 'v', deadlineMs: 500 }, 1_000).catch(() => null);
+      const reply = await connection
+        .request('kv.put', { key, value: 'v', deadlineMs: 500 }, 1_000)
+        .catch(() => null);
       // A write that overlaps the loss of the disks may be lost with them.
       if (reply === null || keys !== this.#keys) continue;
       const { revision } = parseRpcResult('kv.put', reply);
@@ -123,7 +145,9 @@ export class RecoveryRun {
     const machine = world.add(id, [...this.#serving.map((member) => member.id), id], true);
     void world
       .connect(program)
-      .then((connection) => connection.request('cluster.addMember', { id, url: simUrlOf(id), learner }, 5_000))
+      .then((connection) =>
+        connection.request('cluster.addMember', { id, url: simUrlOf(id), learner }, 5_000),
+      )
       .catch((error) => world.note(`${id} is not added: ${error}`));
     return machine;
   }
@@ -156,7 +180,8 @@ export class RecoveryRun {
     const survivors = first.length > 3 ? [lagging, world.pick(first)] : [world.pick(first)];
     if (first.length > 1 && world.chance(0.5)) {
       const added = this.#addMember('added', world.chance(0.3));
-      const isJoint = (): boolean => (this.#leader?.replica?.log.configuration.outgoing.length ?? 0) > 0;
+      const isJoint = (): boolean =>
+        (this.#leader?.replica?.log.configuration.outgoing.length ?? 0) > 0;
       await world.queue.advance(world.queue.now + 1_500, isJoint);
       await world.pass(world.random.integer(0, 40));
       void this.#write(added);
@@ -185,9 +210,17 @@ export class RecoveryRun {
     for (const machine of this.#alive) {
       const { disk } = machine;
       if (world.chance(0.4))
-        machine.crashesAfter = world.pick([/format/, /data\/snap$/, /draft\/snap$/, /draft\/wal$/, /draft\/meta/]);
-      if (world.chance(0.15)) disk.armCrash(world.pick([/./, /recover/, /old-|meta|disk/]), random.integer(0, 70));
-      if (world.chance(0.1)) disk.failNext(world.pick(['rename', 'syncDir', 'create']), random.integer(0, 12));
+        machine.crashesAfter = world.pick([
+          /format/,
+          /data\/snap$/,
+          /draft\/snap$/,
+          /draft\/wal$/,
+          /draft\/meta/,
+        ]);
+      if (world.chance(0.15))
+        disk.armCrash(world.pick([/./, /recover/, /old-|meta|disk/]), random.integer(0, 70));
+      if (world.chance(0.1))
+        disk.failNext(world.pick(['rename', 'syncDir', 'create']), random.integer(0, 12));
     }
     for (const place of [side, otherSide].filter(({ length }) => length > 0)) {
       const lifetimeMs = world.chance(0.3) ? random.integer(20, 700) : 7_000;
@@ -203,8 +236,16 @@ export class RecoveryRun {
       if ((await this.#repeat(this.#command, maxCalls)) !== 'interrupted') return;
   }
 
-  /** Runs the command on a machine, and interrupts it after `lifetimeMs`. Resolves with what it has said. */
-  async #operate({ id }: Machine, command: Command, lifetimeMs: number, maxCalls = ALL_CALLS): Promise<string> {
+  /**
+   * Runs the command on a machine, and interrupts it after `lifetimeMs`. Resolves with what it has
+   * said.
+   */
+  async #operate(
+    { id }: Machine,
+    command: Command,
+    lifetimeMs: number,
+    maxCalls = ALL_CALLS,
+  ): Promise<string> {
     const { world } = this;
     this.#attempts += 1;
     this.#operators += 1;
@@ -213,7 +254,14 @@ export class RecoveryRun {
       if (founder !== undefined && lifetimeMs < LAST_ATTEMPT_MS && world.chance(0.4))
         world.queue.after(10, () => this.#cutOff(founder));
     };
-    const said = await operate(world, { command, number: this.#attempts, machine: id, lifetimeMs, maxCalls, onProgress });
+    const said = await operate(world, {
+      command,
+      number: this.#attempts,
+      machine: id,
+      lifetimeMs,
+      maxCalls,
+      onProgress,
+    });
     this.#hasRestored ||= command !== 'recover' && said.endsWith('done');
     this.#operators -= 1;
     return said;
@@ -225,7 +273,10 @@ export class RecoveryRun {
     return said;
   }
 
-  /** The new cluster begins where no other member hears of it, and another operator tries again among those. */
+  /**
+   * The new cluster begins where no other member hears of it, and another operator tries again
+   * among those.
+   */
   #cutOff(founder: Machine): void {
     this.world.partition([founder]);
     const other = this.#alive.find((machine) => machine !== founder);
@@ -250,10 +301,18 @@ export class RecoveryRun {
       this.#command = command;
       said = await this.#repeat(command);
     }
-    world.demand(/done$|needs no recovery/.test(said), `a repeated command succeeds, but it says: ${said}`);
+    world.demand(
+      /done$|needs no recovery/.test(said),
+      `a repeated command succeeds, but it says: ${said}`,
+    );
     await this.#expectAllKeys();
-    const again = await this.#repeat(command === 'recover' ? command : world.pick(['restore', 'replace']));
-    world.demand(/^already done$|needs no recovery/.test(again), `a command that has succeeded is recognized, but: ${again}`);
+    const again = await this.#repeat(
+      command === 'recover' ? command : world.pick(['restore', 'replace']),
+    );
+    world.demand(
+      /^already done$|needs no recovery/.test(again),
+      `a command that has succeeded is recognized, but: ${again}`,
+    );
     await this.#expectAllKeys();
   }
 
@@ -261,25 +320,43 @@ export class RecoveryRun {
     const { world } = this;
     const count = this.#keys.length;
     this.#writesFrom = 0;
-    await world.until('writes succeed', () => this.#keys.length > count && this.#leader !== undefined);
+    await world.until(
+      'writes succeed',
+      () => this.#keys.length > count && this.#leader !== undefined,
+    );
     const kept = this.#keys.filter((key) => this.#command !== 'replace' || !this.#oldKeys.has(key));
     const keys = [...(this.#hasRestored ? BACKUP_KEYS : []), ...kept];
     // The old cluster does not fill an empty disk while a member is silent.
-    const holders = (): readonly Machine[] => (this.#leader && !isInNewCluster(this.#leader) ? [this.#leader] : this.#serving);
-    await world.until('all members serve', () => holders().length > 0 && holders().every((each) => has(each, keys.at(-1) ?? '')));
+    const holders = (): readonly Machine[] =>
+      this.#leader && !isInNewCluster(this.#leader) ? [this.#leader] : this.#serving;
+    await world.until(
+      'all members serve',
+      () => holders().length > 0 && holders().every((each) => has(each, keys.at(-1) ?? '')),
+    );
     const lost = keys.filter((key) => !holders().every((machine) => has(machine, key)));
-    if (lost.length > 0) throw new Error(`no acknowledged write is lost, but these are: ${lost.join(', ')}`);
+    if (lost.length > 0)
+      throw new Error(`no acknowledged write is lost, but these are: ${lost.join(', ')}`);
   }
 
-  /** The new cluster refuses an old log, but takes empty volumes and new members, which all have the old id in node.json. */
+  /**
+   * The new cluster refuses an old log, but takes empty volumes and new members, which all have the
+   * old id in node.json.
+   */
   async #continue(): Promise<void> {
     const { world } = this;
     const members = this.#serving;
     const voters = this.#leader?.replica?.log.configuration.voters.length ?? 0;
     const returning = members.find((machine) => this.#lostVolumes.has(machine));
     const keeper = members.find((machine) => !this.#lostVolumes.has(machine)) ?? returning;
-    const others = members.filter((machine) => machine !== keeper && this.#lostVolumes.has(machine));
-    if (keeper !== undefined && keeper.id !== 'added' && 2 * others.length > voters && world.chance(0.5)) {
+    const others = members.filter(
+      (machine) => machine !== keeper && this.#lostVolumes.has(machine),
+    );
+    if (
+      keeper !== undefined &&
+      keeper.id !== 'added' &&
+      2 * others.length > voters &&
+      world.chance(0.5)
+    ) {
       // The volumes were only missing, and most of them come back.
       this.#keys = this.#keys.filter((key) => has(keeper, key));
       for (const machine of others) machine.mount(this.#lostVolumes.get(machine));
@@ -299,7 +376,10 @@ export class RecoveryRun {
     if (removed !== undefined) await this.#bootOldMachine(removed);
   }
 
-  /** Neither a client that has met the machine before it halted, nor a new one, may be stopped by it. */
+  /**
+   * Neither a client that has met the machine before it halted, nor a new one, may be stopped by
+   * it.
+   */
   async #bootOldMachine(machine: Machine): Promise<void> {
     const { world } = this;
     machine.isDestroyed = false;
@@ -335,6 +415,7 @@ export class RecoveryRun {
       },
     );
     await this.world.until('a client has its answer', () => outcome !== undefined);
-    if (outcome !== 'written') throw new Error(`a client reaches the serving cluster, but it gets: ${outcome}`);
+    if (outcome !== 'written')
+      throw new Error(`a client reaches the serving cluster, but it gets: ${outcome}`);
   }
 }

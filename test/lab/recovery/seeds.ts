@@ -1,4 +1,7 @@
-/** `node test/lab/recovery/seeds.ts FIRST [LAST]` runs these seeds. For a single one it prints the trace. */
+/**
+ * `node test/lab/recovery/seeds.ts FIRST [LAST]` runs these seeds. For a single one it prints the
+ * trace.
+ */
 import { RecoveryRun } from './run.ts';
 
 const [first = 1, last = first] = process.argv.slice(2).map(Number);

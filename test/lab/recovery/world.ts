@@ -1,6 +1,6 @@
 /**
- * Real nodes on the simulator's clocks, disks and network. The simulator's own cluster has monitors that know only one history, so
- * these runs assemble the machines themselves.
+ * Real nodes on the simulator's clocks, disks and network. The simulator's own cluster has monitors
+ * that know only one history, so these runs assemble the machines themselves.
  */
 
 import { asNodeId } from '../../../src/base/brand.ts';
@@ -35,8 +35,18 @@ export class World {
   constructor(seed: number) {
     this.random = createSeededRandom(seed);
     this.hasReadOnlyConfig = this.chance(0.5);
-    const unobserved = { distances: null, isFirewalled: () => false, onMessage: () => {}, deliverLate: () => {} };
-    this.network = new SimNetwork({ queue: this.queue, random: this.random.fork('network'), latencyMs: [0.2, 4], ...unobserved });
+    const unobserved = {
+      distances: null,
+      isFirewalled: () => false,
+      onMessage: () => {},
+      deliverLate: () => {},
+    };
+    this.network = new SimNetwork({
+      queue: this.queue,
+      random: this.random.fork('network'),
+      latencyMs: [0.2, 4],
+      ...unobserved,
+    });
   }
 
   chance(probability: number): boolean {
@@ -61,7 +71,8 @@ export class World {
   }
 
   async until(what: string, isDone: () => boolean, timeoutMs = 60_000): Promise<void> {
-    if (!(await this.queue.advance(this.queue.now + timeoutMs, isDone))) throw new Error(`it takes too long until ${what}`);
+    if (!(await this.queue.advance(this.queue.now + timeoutMs, isDone)))
+      throw new Error(`it takes too long until ${what}`);
   }
 
   add(id: string, members: readonly string[], joins: boolean): Machine {
@@ -88,7 +99,14 @@ export class World {
 
   connect(program: SimProcess): Promise<NodeConnection> {
     const { adminToken: token, ca, dial } = this.accessOf(program);
-    return dial({ url: simUrlOf(program.machine), token, ca, timeoutMs: 1_000, onNotification: () => {}, onClose: () => {} });
+    return dial({
+      url: simUrlOf(program.machine),
+      token,
+      ca,
+      timeoutMs: 1_000,
+      onNotification: () => {},
+      onClose: () => {},
+    });
   }
 
   /** A program that knows every machine, and not which cluster it wants. */
@@ -151,7 +169,13 @@ export class Machine {
         this.disk.armCrash(/./, random.integer(0, 16));
       },
     };
-    const options = { queue, random: random.fork(id), syncMs: [0.5, 6], now: () => queue.now, ...hooks } as const;
+    const options = {
+      queue,
+      random: random.fork(id),
+      syncMs: [0.5, 6],
+      now: () => queue.now,
+      ...hooks,
+    } as const;
     this.disk = new SimDisk(options, new SimFolder(asNodeId(id)));
   }
 
@@ -163,7 +187,11 @@ export class Machine {
     this.disk.failed = false;
     const probe: NodeProbe = {
       calls: null,
-      adjustStorage: (options) => ({ ...options, limits: { segmentBytes: 16_384, aheadBytes: 4_096 }, reserveBytes: 4_096 }),
+      adjustStorage: (options) => ({
+        ...options,
+        limits: { segmentBytes: 16_384, aheadBytes: 4_096 },
+        reserveBytes: 4_096,
+      }),
       adjustReplica: (options) => options,
       onAssembled: ({ replica }) => {
         if (self.isAlive) this.replica = replica;
@@ -178,10 +206,13 @@ export class Machine {
       ports: world.network.ports,
       disk: this.disk,
       random: world.random.fork(String(world.random.next())),
-      log: (_level, message, detail) => world.note(`${this.id}: ${message} ${JSON.stringify(detail)}`),
+      log: (_level, message, detail) =>
+        world.note(`${this.id}: ${message} ${JSON.stringify(detail)}`),
     });
     const onFatal = (error: Error): void =>
-      self.enter(() => (this.disk.failed && error.name === 'StorageError' ? this.crash() : world.queue.fail(error)));
+      self.enter(() =>
+        this.disk.failed && error.name === 'StorageError' ? this.crash() : world.queue.fail(error),
+      );
     const loaded = loadSimConfig(this.#json, host.files);
     const { folder: _, ...readOnly } = loaded;
     startNode(host, world.hasReadOnlyConfig ? readOnly : loaded, { onFatal }).catch(onFatal);

@@ -17,22 +17,38 @@ async function withoutN1(voters: number): Promise<ScenarioEnvironment> {
   await env.pass(1_000);
   await env.run(driver.act({ type: 'remove-member', node: asNodeId('n1'), force: false }));
   await env.pass(2_000);
-  await env.run(driver.act({ type: 'add-member', node: null, address: null, out: null, staysLearner: true, force: false }));
+  await env.run(
+    driver.act({
+      type: 'add-member',
+      node: null,
+      address: null,
+      out: null,
+      staysLearner: true,
+      force: false,
+    }),
+  );
   await env.pass(1_000);
   await env.poll();
   return env;
 }
 
 describe('a cluster without n1 and with a learner', () => {
-  it.each(['minority-write', 'figure-8', 'leader-removed', 'members-replaced'])('plays the scenario %s', async (name) => {
-    const { script } = readScenarioScript(name, null);
-    const shown: string[] = [];
-    const audience = { onSentence: ({ text }: { readonly text: string }) => void shown.push(text) };
-    const { failure } = await runScenarioScript(script, ({ nodes }) => withoutN1(nodes), { audience });
-    expect(failure).toBeNull();
-    expect(shown.join(' ')).toContain('led by n2');
-    expect(shown.join(' ')).not.toMatch(/\bn1\b/);
-  });
+  it.each(['minority-write', 'figure-8', 'leader-removed', 'members-replaced'])(
+    'plays the scenario %s',
+    async (name) => {
+      const { script } = readScenarioScript(name, null);
+      const shown: string[] = [];
+      const audience = {
+        onSentence: ({ text }: { readonly text: string }) => void shown.push(text),
+      };
+      const { failure } = await runScenarioScript(script, ({ nodes }) => withoutN1(nodes), {
+        audience,
+      });
+      expect(failure).toBeNull();
+      expect(shown.join(' ')).toContain('led by n2');
+      expect(shown.join(' ')).not.toMatch(/\bn1\b/);
+    },
+  );
 
   it.each(['minority-write', 'joint-consensus'])(
     'gives the lesson %s with the real names, and keeps the learner',
@@ -57,5 +73,7 @@ it('refuses to begin in a joint configuration', () => {
     {},
     { configuration: { voters: fakeIds(3), outgoing: fakeIds(2), learners: [] } },
   );
-  expect(() => assertVoterCount(status, 3, 'the lesson', '')).toThrow('a member change is in progress');
+  expect(() => assertVoterCount(status, 3, 'the lesson', '')).toThrow(
+    'a member change is in progress',
+  );
 });

@@ -4,7 +4,9 @@ import { parseScenarioScript } from '../../../src/lab/scenario/script.ts';
 import { VirtualEnvironment } from '../../../src/lab/scenario/virtual-environment.ts';
 
 const tell = (lines: readonly string[], seed = 1): Promise<ScenarioResult> =>
-  runScenarioScript(parseScenarioScript('a.txt', lines.join('\n')), (shape) => VirtualEnvironment.open(shape, seed));
+  runScenarioScript(parseScenarioScript('a.txt', lines.join('\n')), (shape) =>
+    VirtualEnvironment.open(shape, seed),
+  );
 
 describe('a scenario', () => {
   it('fails on unexpected output, and shows both versions', async () => {
@@ -29,13 +31,30 @@ describe('a scenario', () => {
   });
 
   it('takes the commands of redis-cli and etcdctl, as the shell does', async () => {
-    const { failure } = await tell(['cluster 1', 'set b 2 nx', 'get b --prefix', 'dbsize', 'exists b', '----', 'none']);
-    expect(failure?.message.split('\n').slice(-2)).toEqual(['  actual    (integer) 1', '  actual    (integer) 1']);
+    const { failure } = await tell([
+      'cluster 1',
+      'set b 2 nx',
+      'get b --prefix',
+      'dbsize',
+      'exists b',
+      '----',
+      'none',
+    ]);
+    expect(failure?.message.split('\n').slice(-2)).toEqual([
+      '  actual    (integer) 1',
+      '  actual    (integer) 1',
+    ]);
   });
 
   it('fails when a wait times out', async () => {
-    const { failure } = await tell(['cluster 3 led by n1', 'kill n2,n3', 'wait for a leader in n2,n3']);
-    expect(failure?.message).toContain('a.txt:3: wait for a leader in n2,n3: still false after 20 s');
+    const { failure } = await tell([
+      'cluster 3 led by n1',
+      'kill n2,n3',
+      'wait for a leader in n2,n3',
+    ]);
+    expect(failure?.message).toContain(
+      'a.txt:3: wait for a leader in n2,n3: still false after 20 s',
+    );
   });
 
   it.each([
@@ -54,7 +73,13 @@ describe('a scenario', () => {
   });
 
   it('prints "no answer" for every call that only reads', async () => {
-    const { outputs } = await tell(['cluster 1', 'kill n1', 'lease ls', 'claim a --owner', 'lease grant 5s']);
+    const { outputs } = await tell([
+      'cluster 1',
+      'kill n1',
+      'lease ls',
+      'claim a --owner',
+      'lease grant 5s',
+    ]);
     expect(outputs).toEqual([['no answer', 'no answer', 'refused: it did not happen']]);
   });
 
@@ -93,7 +118,9 @@ describe('a scenario', () => {
       'put x second',
       'finish w',
     ]);
-    expect(outputs).toEqual([['p: OK', 'OK', expect.stringContaining('first'), expect.stringContaining('second')]]);
+    expect(outputs).toEqual([
+      ['p: OK', 'OK', expect.stringContaining('first'), expect.stringContaining('second')],
+    ]);
   });
 
   it('fails when a command cannot be executed', async () => {
@@ -108,9 +135,24 @@ describe('a scenario', () => {
 
   it.each([1, 2, 3, 4, 5])('prints the same for any leader and timing: seed %i', async (seed) => {
     const { failure, outputs } = await tell(
-      ['cluster 5', 'put x 1', 'let old = leader', 'kill $old', 'wait for a leader', 'put x 2', 'restart $old']
+      [
+        'cluster 5',
+        'put x 1',
+        'let old = leader',
+        'kill $old',
+        'wait for a leader',
+        'put x 2',
+        'restart $old',
+      ]
         .concat(['wait until all agree', 'let new = leader', 'show roles', 'show log'])
-        .concat(['----', 'OK', 'OK', 'old: following new', 'new: leading in t2', 'the others: following new'])
+        .concat([
+          '----',
+          'OK',
+          'OK',
+          'old: following new',
+          'new: leading in t2',
+          'the others: following new',
+        ])
         .concat(['old', 'new', 'the others'].map((who) => `${who}: x=1@t1 -@t2 x=2@t2 |`)),
       seed,
     );
@@ -140,12 +182,15 @@ describe('a scenario', () => {
 
   it('returns the first response to a repeated request', async () => {
     const { failure } = await tell(
-      ['cluster 3 led by n1', 'begin w: at n1 put x 1', 'finish w', 'put x 2', 'retry w at n1', 'get x', '----'].concat([
-        'w: OK',
-        'OK',
-        'w: OK',
-        '"2"',
-      ]),
+      [
+        'cluster 3 led by n1',
+        'begin w: at n1 put x 1',
+        'finish w',
+        'put x 2',
+        'retry w at n1',
+        'get x',
+        '----',
+      ].concat(['w: OK', 'OK', 'w: OK', '"2"']),
     );
     expect(failure).toBeNull();
   });

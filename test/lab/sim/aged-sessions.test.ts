@@ -18,6 +18,12 @@ it('lets a session of an aged cluster expire only once it has had a large reply'
   const request = { session: cluster.referee.commitIndex, sequence: 1, acknowledged: 0 };
   await commit({ type: 'cas', key: 'a', expect: null, value: 'small', request });
   expect(() => cluster.referee.sessionExpired(request)).toThrow('a session in use does not expire');
-  await commit({ type: 'cas', key: 'b', expect: null, value: 'x'.repeat(100), request: { ...request, sequence: 2 } });
+  await commit({
+    type: 'cas',
+    key: 'b',
+    expect: null,
+    value: 'x'.repeat(100),
+    request: { ...request, sequence: 2 },
+  });
   expect(() => cluster.referee.sessionExpired(request)).not.toThrow();
 });

@@ -1,4 +1,7 @@
-/** Every step of every disk of a small cluster is a moment at which its process can die, or its power go. */
+/**
+ * Every step of every disk of a small cluster is a moment at which its process can die, or its
+ * power go.
+ */
 import { describe, expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
@@ -11,7 +14,9 @@ import { simCluster } from '../../support/sim-cluster.ts';
 
 const NODES = 3;
 const DOWN_MS = 60;
-/** Often, and with hardly anything left of the log, so that a node that was down needs a snapshot. */
+/**
+ * Often, and with hardly anything left of the log, so that a node that was down needs a snapshot.
+ */
 const SNAPSHOTS = { entries: 5, share: 0, tailEntries: 1, chunkBytes: 2_048 };
 /** A dozen of these do not fit into one segment. */
 const FILLER = 'x'.repeat(900);
@@ -55,28 +60,43 @@ class Story {
     });
   }
 
-  /** Boot, election, entries over the end of a segment, a tail that another leader replaces, and more entries. */
+  /**
+   * Boot, election, entries over the end of a segment, a tail that another leader replaces, and
+   * more entries.
+   */
   async run(): Promise<void> {
     const { cluster } = this;
     cluster.start();
-    await cluster.until(() => [...cluster.nodes.values()].every(({ replica }) => replica !== null), 500);
+    await cluster.until(
+      () => [...cluster.nodes.values()].every(({ replica }) => replica !== null),
+      500,
+    );
     cluster.nodes.get(asNodeId('n1'))?.replica?.campaign();
     for (let key = 0; key < 9; key += 1) await this.#put(`a${key}`);
     await this.#replaceTail();
     for (let key = 0; key < 2; key += 1) await this.#put(`c${key}`);
-    expect(await cluster.until(() => cluster.hasConverged(), 10_000), 'all nodes become equal').toBe(true);
+    expect(
+      await cluster.until(() => cluster.hasConverged(), 10_000),
+      'all nodes become equal',
+    ).toBe(true);
     for (const node of cluster.nodes.values()) {
       cluster.referee.checkLast(node);
-      for (const [key, value] of this.#acknowledged) expect(node.replica?.machine.get(key)?.value).toBe(value);
+      for (const [key, value] of this.#acknowledged)
+        expect(node.replica?.machine.get(key)?.value).toBe(value);
       expect(node.replica?.machine.get('lost')).toBeNull();
     }
   }
 
   async #replaceTail(): Promise<void> {
     const { cluster } = this;
-    // A node that died before its first write must hear from every member, so it could not help to replace an isolated leader.
-    const hasEntries = ({ replica }: SimNode): boolean => (replica?.coreStatus().durableIndex ?? 0) > 0;
-    expect(await cluster.until(() => [...cluster.nodes.values()].every(hasEntries), 10_000), 'all have joined').toBe(true);
+    // A node that died before its first write must hear from every member, so it could not help to
+    // replace an isolated leader.
+    const hasEntries = ({ replica }: SimNode): boolean =>
+      (replica?.coreStatus().durableIndex ?? 0) > 0;
+    expect(
+      await cluster.until(() => [...cluster.nodes.values()].every(hasEntries), 10_000),
+      'all have joined',
+    ).toBe(true);
     const old = await this.#leader();
     cluster.setLinks(createNodeIsolationFaults(old.id, [...cluster.nodes.keys()]));
     for (let count = 0; count < 3; count += 1) this.#propose(old, 'lost', String(count), () => {});
@@ -89,10 +109,15 @@ class Story {
     const { commitIndex = 0, durableIndex = 0 } = old.replica?.coreStatus() ?? {};
     this.lostTail = durableIndex - commitIndex;
     cluster.setLinks([]);
-    expect(await cluster.until(() => cluster.hasConverged(), 10_000), 'the tail is replaced').toBe(true);
+    expect(await cluster.until(() => cluster.hasConverged(), 10_000), 'the tail is replaced').toBe(
+      true,
+    );
   }
 
-  /** Retries until the write is acknowledged. Each try has a value of its own, since an earlier one may have succeeded. */
+  /**
+   * Retries until the write is acknowledged. Each try has a value of its own, since an earlier one
+   * may have succeeded.
+   */
   async #put(key: string): Promise<void> {
     for (let attempt = 0; attempt < 20; attempt += 1) {
       let outcome: boolean | null = null;
@@ -109,7 +134,12 @@ class Story {
     throw new Error(`nobody acknowledges ${key}`);
   }
 
-  #propose({ clock, replica }: SimNode, key: string, value: string, done: (ok: boolean) => void): void {
+  #propose(
+    { clock, replica }: SimNode,
+    key: string,
+    value: string,
+    done: (ok: boolean) => void,
+  ): void {
     const data = encodeKvCommand({ type: 'put', key, value, request: null });
     if (replica === null) done(false);
     else replica.propose(data, simDeadlineFromNow(clock, 1_000), ({ ok }) => done(ok));
@@ -138,7 +168,9 @@ const DEATHS: readonly Death[] = [
 ];
 
 describe('a cluster of three', () => {
-  const cases = ['n1', 'n2', 'n3'].flatMap((victim) => DEATHS.map((death) => ({ victim, ...death })));
+  const cases = ['n1', 'n2', 'n3'].flatMap((victim) =>
+    DEATHS.map((death) => ({ victim, ...death })),
+  );
   // Outside of `npm run prove`, each node dies in one way, at every ninth step.
   const stride = RUNS_LONG_SEARCHES ? 1 : 9;
   it.each(RUNS_LONG_SEARCHES ? cases : cases.filter((_, i) => i % 7 === 0))(
@@ -151,7 +183,10 @@ describe('a cluster of three', () => {
         try {
           await story.run();
         } catch (error) {
-          throw new Error(`before step ${steps}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+          throw new Error(
+            `before step ${steps}: ${error instanceof Error ? error.message : String(error)}`,
+            { cause: error },
+          );
         }
         steps += stride;
       } while (story.reached);

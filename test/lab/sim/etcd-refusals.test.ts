@@ -1,6 +1,6 @@
 /**
- * Seeds check the definite errors of etcd's puts. Here each kind of write goes to a follower that can send but not receive, either
- * while it still knows its leader or after it has lost it.
+ * Seeds check the definite errors of etcd's puts. Here each kind of write goes to a follower that
+ * can send but not receive, either while it still knows its leader or after it has lost it.
  */
 import { describe, expect, it } from 'vitest';
 import { isDefiniteEtcdError } from '../../../src/lab/sim/etcd/etcd-program.ts';
@@ -12,7 +12,10 @@ const TIMEOUT_MS = 20_000;
 const name = Buffer.from('lock');
 const key = Buffer.from('lock/holder');
 
-type Write = (client: SimEtcdClient, holder: { key: Buffer; lease: number; rev: number }) => Promise<unknown>;
+type Write = (
+  client: SimEtcdClient,
+  holder: { key: Buffer; lease: number; rev: number },
+) => Promise<unknown>;
 
 const WRITES: Readonly<Record<string, Write>> = {
   Put: (client) => client.unary('Put', { key }, TIMEOUT_MS),
@@ -38,7 +41,9 @@ async function check(world: ServedCluster, write: Write, isApplied: boolean): Pr
   const leader = world.find('leader');
   const follower = world.find('follower');
   const before = leader.replica?.coreStatus().lastIndex ?? 0;
-  cluster.setLinks([{ from: '*', to: follower.id, drop: 1, delayMs: [0, 0], duplicate: 0, until: null }]);
+  cluster.setLinks([
+    { from: '*', to: follower.id, drop: 1, delayMs: [0, 0], duplicate: 0, until: null },
+  ]);
   if (!isApplied) await world.sleep(3_000);
   const outcome = await write(world.etcd(follower), { key, lease, rev });
   cluster.setLinks([]);
@@ -51,6 +56,8 @@ async function check(world: ServedCluster, write: Write, isApplied: boolean): Pr
 }
 
 describe.each(Object.entries(WRITES))('a forwarded %s', (_, write) => {
-  it('has an unknown outcome if its response is lost', () => ServedCluster.run((world) => check(world, write, true)));
-  it('is never applied after a definite error', () => ServedCluster.run((world) => check(world, write, false)));
+  it('has an unknown outcome if its response is lost', () =>
+    ServedCluster.run((world) => check(world, write, true)));
+  it('is never applied after a definite error', () =>
+    ServedCluster.run((world) => check(world, write, false)));
 });

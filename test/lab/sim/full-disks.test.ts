@@ -45,7 +45,8 @@ class World {
   write(type: 'put' | 'delete', key: string, length = 10): Promise<string> {
     this.#writes += 1;
     const value = String(this.#writes).padEnd(length, 'x');
-    const command: KvCommand = type === 'put' ? { type, key, value, request: null } : { type, key, request: null };
+    const command: KvCommand =
+      type === 'put' ? { type, key, value, request: null } : { type, key, request: null };
     return this.#answer(({ clock, replica }, done) =>
       replica?.propose(
         encodeKvCommand(command),
@@ -58,7 +59,9 @@ class World {
 
   read(): Promise<string> {
     return this.#answer(({ clock, replica }, done) =>
-      replica?.read(simDeadlineFromNow(clock, ANSWER_MS), (outcome) => done(outcome.ok ? 'ok' : outcome.error)),
+      replica?.read(simDeadlineFromNow(clock, ANSWER_MS), (outcome) =>
+        done(outcome.ok ? 'ok' : outcome.error),
+      ),
     );
   }
 
@@ -87,16 +90,19 @@ class World {
 }
 
 describe('a leader whose disk is full', () => {
-  it.each([['n1'], ['n1', 'n2']])('hands over to a node with room, as long as a majority has (full: %s)', async (...full) => {
-    const env = await World.start(11, 5);
-    await env.transfer(asNodeId('n1'));
-    env.fill(true, full);
-    const { term: before = 0 } = (await env.leader()).replica?.coreStatus() ?? {};
-    for (let i = 0; i < 20; i += 1) await env.writeUntilOk('x', 20_000);
-    expect(full).not.toContain((await env.leader()).id);
-    expect((await env.leader()).replica?.coreStatus().term).toBeGreaterThan(before);
-    for (let i = 0; i < 20; i += 1) expect(await env.write('put', 'x', 20_000)).toBe('ok');
-  });
+  it.each([['n1'], ['n1', 'n2']])(
+    'hands over to a node with room, as long as a majority has (full: %s)',
+    async (...full) => {
+      const env = await World.start(11, 5);
+      await env.transfer(asNodeId('n1'));
+      env.fill(true, full);
+      const { term: before = 0 } = (await env.leader()).replica?.coreStatus() ?? {};
+      for (let i = 0; i < 20; i += 1) await env.writeUntilOk('x', 20_000);
+      expect(full).not.toContain((await env.leader()).id);
+      expect((await env.leader()).replica?.coreStatus().term).toBeGreaterThan(before);
+      for (let i = 0; i < 20; i += 1) expect(await env.write('put', 'x', 20_000)).toBe('ok');
+    },
+  );
 });
 
 describe('a cluster whose disks are all full', () => {
@@ -133,6 +139,10 @@ describe('a cluster whose disks are all full', () => {
     const { id } = await env.leader();
     const { elections } = env.cluster;
     await env.cluster.pass(60_000);
-    expect([(await env.leader()).id, env.cluster.elections - elections, await env.read()]).toEqual([id, 0, 'ok']);
+    expect([(await env.leader()).id, env.cluster.elections - elections, await env.read()]).toEqual([
+      id,
+      0,
+      'ok',
+    ]);
   });
 });

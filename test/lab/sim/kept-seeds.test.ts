@@ -40,11 +40,16 @@ describe('a kept seed', () => {
     for (const { kind } of kept.schedule ?? []) expect(SIM_FAULT_KINDS).toContain(kind);
   });
 
-  it.each(RUNS_LONG_SEARCHES ? FILES : searchCases(SHRUNK_FILES, searchSample(SHRUNK_FILES.slice(1), 3)))(
+  it.each(
+    RUNS_LONG_SEARCHES ? FILES : searchCases(SHRUNK_FILES, searchSample(SHRUNK_FILES.slice(1), 3)),
+  )(
     '%s violates no invariant, with its few faults and, in a long search, with all that the seed draws',
     async (file) => {
       const { seed, overrides, schedule } = read(file);
-      const chosen = overrides === null ? {} : { distant: false, folders: false, hardship: null, bursts: false, ...overrides };
+      const chosen =
+        overrides === null
+          ? {}
+          : { distant: false, folders: false, hardship: null, bursts: false, ...overrides };
       const options = generateSimOptions(seed, {
         aged: false,
         littleMemory: false,

@@ -31,7 +31,12 @@ function leaderWithLease() {
   const end = (): void => {
     state.isEnding = true;
     monitor.observe(node, replica, TERM);
-    monitor.ended(LEASE, TERM, { type: 'revoked', revoked: true, deleted: 1, revision: asRevision(9) });
+    monitor.ended(LEASE, TERM, {
+      type: 'revoked',
+      revoked: true,
+      deleted: 1,
+      revision: asRevision(9),
+    });
   };
   monitor.observe(node, replica, TERM);
   return { queue, clock, monitor, node, pass, end };
@@ -59,7 +64,9 @@ describe('the monitor of leases', () => {
     const late = leaderWithLease();
     late.pass(1_000);
     late.end();
-    expect(() => late.monitor.renewed(LEASE, TTL_MS, 100)).toThrow(/a lease lives for its whole time/);
+    expect(() => late.monitor.renewed(LEASE, TTL_MS, 100)).toThrow(
+      /a lease lives for its whole time/,
+    );
   });
 
   it('goes by the clock of the leader', () => {
@@ -87,8 +94,13 @@ describe('the monitor of leases', () => {
 
   it('rejects an expiry that no leader was seen to propose', () => {
     const { monitor } = leaderWithLease();
-    expect(() => monitor.ended(LEASE, TERM, { type: 'revoked', revoked: true, deleted: 0, revision: asRevision(1) })).toThrow(
-      /only a leader that tracks/,
-    );
+    expect(() =>
+      monitor.ended(LEASE, TERM, {
+        type: 'revoked',
+        revoked: true,
+        deleted: 0,
+        revision: asRevision(1),
+      }),
+    ).toThrow(/only a leader that tracks/);
   });
 });

@@ -1,14 +1,24 @@
-/** What leases owe to clocks: they hold exactly as far as their length allows for clocks that run apart. */
+/**
+ * What leases owe to clocks: they hold exactly as far as their length allows for clocks that run
+ * apart.
+ */
 import { describe, expect, it } from 'vitest';
 import { LIMITS } from '../../../src/base/limits.ts';
 import type { ScheduledSimFault } from '../../../src/lab/sim/faults/faults.ts';
 import { SIM_IMMEDIATE_FIRST_START } from '../../../src/lab/sim/faults/first-start.ts';
 import { SIM_EXTREME_CLOCK_RATES } from '../../../src/lab/sim/faults/kinds/clock.ts';
-import { generateSimOptions, type SimLeaderLeaseOptions, type SimOptions } from '../../../src/lab/sim/options.ts';
+import {
+  generateSimOptions,
+  type SimLeaderLeaseOptions,
+  type SimOptions,
+} from '../../../src/lab/sim/options.ts';
 import { simulateCluster } from '../../../src/lab/sim/run.ts';
 import { searchSize } from '../../support/search-size.ts';
 
-/** A leader is cut off again and again, and its clock runs slowly: it believes in its lease for longer than it should. */
+/**
+ * A leader is cut off again and again, and its clock runs slowly: it believes in its lease for
+ * longer than it should.
+ */
 const SCHEDULE: readonly ScheduledSimFault[] = Array.from({ length: 6 }, (_, i) => ({
   kind: 'isolate',
   node: 'leader',
@@ -50,10 +60,14 @@ async function firstBroken(leaseMs: number, seeds: number): Promise<string | nul
 
 describe('a leader whose clock runs slowly', { timeout: 60_000 }, () => {
   it('serves stale reads if its lease lasts as long as followers withhold their votes', async () => {
-    expect(await firstBroken(LIMITS.electionMs, 5)).toBe('a read sees all that ended before it began');
+    expect(await firstBroken(LIMITS.electionMs, 5)).toBe(
+      'a read sees all that ended before it began',
+    );
   });
 
   it('serves no stale read if its lease is shortened by the clock error', async () => {
-    expect(await firstBroken(LIMITS.electionMs * SIM_EXTREME_CLOCK_RATES.slowest, searchSize(5))).toBeNull();
+    expect(
+      await firstBroken(LIMITS.electionMs * SIM_EXTREME_CLOCK_RATES.slowest, searchSize(5)),
+    ).toBeNull();
   });
 });

@@ -17,7 +17,15 @@ const n1 = asNodeId('n1');
 const n2 = asNodeId('n2');
 const term = asTerm(1);
 const index = asLogIndex(1);
-const REPLY: AppendReply = { type: 'append-reply', from: n1, to: n2, term, matched: index, hint: { index, term }, readRound: 0 };
+const REPLY: AppendReply = {
+  type: 'append-reply',
+  from: n1,
+  to: n2,
+  term,
+  matched: index,
+  hint: { index, term },
+  readRound: 0,
+};
 
 it.each([
   ['a new leader holds everything committed before: {"leader":"n1"}', true],
@@ -25,11 +33,16 @@ it.each([
   ['entries are on the disk before they are acknowledged', false],
   ['a node that knows that its disk is old stays halted', false],
   ['a call ends by its deadline', false],
-])('a wrong folder excuses "%s": %s', (invariant, expected) => expect(isExcusable(invariant)).toBe(expected));
+])('a wrong folder excuses "%s": %s', (invariant, expected) =>
+  expect(isExcusable(invariant)).toBe(expected),
+);
 
 it.each([
   ['entries are on the disk', REPLY],
-  ['a vote is on disk', { type: 'vote-reply', from: n1, to: n2, term, preVote: false, granted: true, refusal: null }],
+  [
+    'a vote is on disk',
+    { type: 'vote-reply', from: n1, to: n2, term, preVote: false, granted: true, refusal: null },
+  ],
 ] as const)('a restart checks again that %s', (invariant, message) => {
   const referee = new SimInvariantMonitor(() => 0);
   referee.sent(message);
@@ -41,14 +54,23 @@ it.each([
     tornBytes: 0,
     damage: null,
   };
-  expect(() => referee.restarted(n1, { ...log, hardState: { term, votedFor: null, repairFrom: null } })).toThrow(invariant);
+  expect(() =>
+    referee.restarted(n1, { ...log, hardState: { term, votedFor: null, repairFrom: null } }),
+  ).toThrow(invariant);
 });
 
 it('a snapshot may replace the log only when its name is synced', () => {
   const memory = new CrashableMemoryDisk();
   const configuration = { voters: [n1], outgoing: [], learners: [] };
-  const reset = { last: { index, term }, time: asWallClockTime(0), configuration, sizeBytes: 0, hash: '' };
-  const check = (): void => checkSynced(memory, { hardState: null, reset, entries: [], commit: index }, false);
+  const reset = {
+    last: { index, term },
+    time: asWallClockTime(0),
+    configuration,
+    sizeBytes: 0,
+    hash: '',
+  };
+  const check = (): void =>
+    checkSynced(memory, { hardState: null, reset, entries: [], commit: index }, false);
   memory.create(`/data/snap/${snapshotFileName(index, term)}`, () => {});
   memory.run();
   expect(check).toThrow('a snapshot is synced');
@@ -71,7 +93,9 @@ it('a node may not acknowledge a stored entry that its leader lacks', async () =
   await longer.run(100);
   const monitor = new MessageMonitor(() => shorter.member(n1));
   monitor.sent(longer.member(n1), REPLY);
-  expect(() => monitor.sent(longer.member(n1), { ...REPLY, matched: asLogIndex(2) })).toThrow("only its leader's entries");
+  expect(() => monitor.sent(longer.member(n1), { ...REPLY, matched: asLogIndex(2) })).toThrow(
+    "only its leader's entries",
+  );
 });
 
 it('a leader may not commit by counting the copies of an older entry', async () => {

@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { asLogIndex, asMillis, asNodeId, asRevision, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import {
+  asLogIndex,
+  asMillis,
+  asNodeId,
+  asRevision,
+  asTerm,
+  asWallClockTime,
+} from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
 import { SIM_ALL_KEYS_QUERY } from '../../../src/lab/sim/clients/history.ts';
@@ -13,7 +20,11 @@ import { EventQueue } from '../../../src/lab/sim/machine/event-queue.ts';
 import { SimFolder } from '../../../src/lab/sim/machine/sim-folder.ts';
 import { SimTrace } from '../../../src/lab/sim/trace.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
-import type { KvCommand, SessionRequestId, TransactionOperation } from '../../../src/store/kv/commands.ts';
+import type {
+  KvCommand,
+  SessionRequestId,
+  TransactionOperation,
+} from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createEmptyParts } from '../../../src/store/kv/machine-parts.ts';
 import { BEFORE_FIRST_LOG_ENTRY } from '../../../src/store/raft/log/log.ts';
@@ -162,12 +173,17 @@ describe('a simulated disk', () => {
 
 describe('the durability check of a disk', () => {
   const batch = (entries: readonly LogEntry[], inTerm: number | null = null): RaftPersistBatch => ({
-    hardState: inTerm === null ? null : { term: asTerm(inTerm), votedFor: asNodeId('n1'), repairFrom: null },
+    hardState:
+      inTerm === null ? null : { term: asTerm(inTerm), votedFor: asNodeId('n1'), repairFrom: null },
     entries,
     commit: asLogIndex(0),
   });
   const recovered = (entries: readonly LogEntry[], inTerm: number): RecoveredNodeState => ({
-    hardState: { term: asTerm(inTerm), votedFor: inTerm === 0 ? null : asNodeId('n1'), repairFrom: null },
+    hardState: {
+      term: asTerm(inTerm),
+      votedFor: inTerm === 0 ? null : asNodeId('n1'),
+      repairFrom: null,
+    },
     snapshot: null,
     offset: BEFORE_FIRST_LOG_ENTRY,
     entries,
@@ -176,7 +192,10 @@ describe('the durability check of a disk', () => {
     damage: null,
   });
   /** Acknowledges the first `acknowledged` batches. */
-  const checkerAfter = (batches: readonly RaftPersistBatch[], acknowledged: number): DurabilityChecker => {
+  const checkerAfter = (
+    batches: readonly RaftPersistBatch[],
+    acknowledged: number,
+  ): DurabilityChecker => {
     const checker = new DurabilityChecker('n1');
     let left = acknowledged;
     const store: RaftLogStore = {
@@ -201,15 +220,21 @@ describe('the durability check of a disk', () => {
       [entry(1), entry(2, 2)],
       [entry(1), entry(2, 2), entry(3, 2)],
     ])
-      expect(() => checkerAfter(history, 1).checkRecovered(recovered(entries, 1), false)).not.toThrow();
+      expect(() =>
+        checkerAfter(history, 1).checkRecovered(recovered(entries, 1), false),
+      ).not.toThrow();
   });
 
   it('detects a missing entry, replacement or vote', () => {
-    expect(() => checkerAfter(history, 1).checkRecovered(recovered([entry(1)], 1), false)).toThrow(/what the disk acknowledged/);
-    expect(() => checkerAfter(history, 2).checkRecovered(recovered([entry(1), entry(2)], 2), false)).toThrow(
+    expect(() => checkerAfter(history, 1).checkRecovered(recovered([entry(1)], 1), false)).toThrow(
       /what the disk acknowledged/,
     );
-    expect(() => checkerAfter(history, 2).checkRecovered(recovered([entry(1), entry(2, 2)], 1), false)).toThrow(/term and vote/);
+    expect(() =>
+      checkerAfter(history, 2).checkRecovered(recovered([entry(1), entry(2)], 2), false),
+    ).toThrow(/what the disk acknowledged/);
+    expect(() =>
+      checkerAfter(history, 2).checkRecovered(recovered([entry(1), entry(2, 2)], 1), false),
+    ).toThrow(/term and vote/);
   });
 
   it('accepts a lost end of the log only after bit rot, and only in a new term', () => {
@@ -219,21 +244,27 @@ describe('the durability check of a disk', () => {
       hardState: { term: asTerm(inTerm), votedFor: null, repairFrom: asTerm(inTerm) },
       damage,
     });
-    const check = (found: RecoveredNodeState, isCorrupted = true) => checkerAfter(history, 3).checkRecovered(found, isCorrupted);
+    const check = (found: RecoveredNodeState, isCorrupted = true) =>
+      checkerAfter(history, 3).checkRecovered(found, isCorrupted);
     for (const entries of [[], [entry(1)], [entry(1), entry(2)], [entry(1), entry(2, 2)]])
       expect(() => check(repairing(entries, 3))).not.toThrow();
     expect(() => check(repairing([entry(1)], 3), false)).toThrow(/only rot damages a log/);
     expect(() => check(repairing([entry(1)], 2))).toThrow(/a repair begins in a new term/);
-    expect(() => check({ ...recovered([entry(1)], 3), damage })).toThrow(/a repair begins in a new term/);
+    expect(() => check({ ...recovered([entry(1)], 3), damage })).toThrow(
+      /a repair begins in a new term/,
+    );
     expect(() => check(repairing([entry(1, 2)], 3))).toThrow(/what remains of a damaged log/);
-    // What was replaced stands in the file still: a second damage, before its replacement, brings it back.
+    // What was replaced stands in the file still: a second damage, before its replacement, brings
+    // it back.
     const twice = checkerAfter(history, 3);
     twice.checkRecovered(repairing([entry(1), entry(2, 2)], 3), true);
-    expect(() => twice.checkRecovered(repairing([entry(1), entry(2, 2), entry(3, 2)], 4), true)).toThrow(
+    expect(() =>
+      twice.checkRecovered(repairing([entry(1), entry(2, 2), entry(3, 2)], 4), true),
+    ).toThrow(/what remains of a damaged log/);
+    expect(() => twice.checkRecovered(repairing([entry(1), entry(2)], 4), true)).not.toThrow();
+    expect(() => twice.checkRecovered(repairing([entry(1), entry(2, 2)], 5), true)).toThrow(
       /what remains of a damaged log/,
     );
-    expect(() => twice.checkRecovered(repairing([entry(1), entry(2)], 4), true)).not.toThrow();
-    expect(() => twice.checkRecovered(repairing([entry(1), entry(2, 2)], 5), true)).toThrow(/what remains of a damaged log/);
   });
 });
 
@@ -251,15 +282,27 @@ function extendedCommand({ random, index, key, current, request }: ExtendedComma
   const lease = random.next() < 0.5 ? null : random.integer(1, index);
   if (kind < 0.2) return { type: 'grant-lease', ttlMs: random.integer(1, 9), request };
   if (kind < 0.3) return { type: 'revoke-lease', lease: lease ?? index, request };
-  if (kind < 0.35) return { type: 'compact', revision: asRevision(random.integer(0, index >> 1)), request };
+  if (kind < 0.35)
+    return { type: 'compact', revision: asRevision(random.integer(0, index >> 1)), request };
   const operations = (list: number): TransactionOperation[] =>
     Array.from({ length: random.integer(0, 4) }, (_, place): TransactionOperation => {
       const start = `k${random.integer(0, 5)}`;
       const end = random.next() < 0.2 ? null : `k${random.integer(0, 5)}~`;
       if (random.next() < 0.2) return { type: 'delete', start, end };
-      const query = { ...SIM_ALL_KEYS_QUERY, start, end, limit: random.integer(0, 3), reverse: random.next() < 0.3 };
+      const query = {
+        ...SIM_ALL_KEYS_QUERY,
+        start,
+        end,
+        limit: random.integer(0, 3),
+        reverse: random.next() < 0.3,
+      };
       if (random.next() < 0.3) return { type: 'range', query };
-      return { type: 'put', key: `k${random.integer(0, 5)}`, value: `v${index}.${list}.${place}`, lease };
+      return {
+        type: 'put',
+        key: `k${random.integer(0, 5)}`,
+        value: `v${index}.${list}.${place}`,
+        lease,
+      };
     });
   const compares = [valueEquals(key, current)].slice(random.integer(0, 2));
   return { type: 'transaction', compares, success: operations(0), failure: operations(1), request };
@@ -278,14 +321,20 @@ describe('the model of the store', () => {
         const request =
           random.next() < 0.3
             ? null
-            : { session: random.integer(1, 20), sequence: random.integer(1, 40), acknowledged: random.integer(0, 20) };
+            : {
+                session: random.integer(1, 20),
+                sequence: random.integer(1, 40),
+                acknowledged: random.integer(0, 20),
+              };
         const kind = random.integer(0, 12);
         const value = `v${index}`;
-        const current = random.next() < 0.6 ? (machine.get(key)?.value.toString() ?? null) : 'other';
+        const current =
+          random.next() < 0.6 ? (machine.get(key)?.value.toString() ?? null) : 'other';
         let data: string;
         if (kind === 0) data = encodeKvCommand({ type: 'open-session' });
         else if (kind < 4) data = encodeKvCommand({ type: 'put', key, value, request });
-        else if (kind < 6) data = encodeKvCommand({ type: 'cas', key, expect: current, value, request });
+        else if (kind < 6)
+          data = encodeKvCommand({ type: 'cas', key, expect: current, value, request });
         else if (kind < 8) data = encodeKvCommand({ type: 'delete', key, request });
         else data = encodeKvCommand(extendedCommand({ random, index, key, current, request }));
         model.apply(entry(index, 1, data));
@@ -310,7 +359,9 @@ describe('the trace', () => {
     };
     const many = Array.from({ length: 200 }, (_, i) => `line ${i}`);
     expect(traced(many).hash()).toBe(traced(many).hash());
-    expect(traced(many).hash()).not.toBe(traced([...many.slice(0, 100), 'another', ...many.slice(101)]).hash());
+    expect(traced(many).hash()).not.toBe(
+      traced([...many.slice(0, 100), 'another', ...many.slice(101)]).hash(),
+    );
     expect(
       traced(many)
         .last(3)

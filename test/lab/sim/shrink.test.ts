@@ -13,7 +13,12 @@ describe('shrinking', () => {
     for (let seed = SEEDS.first; seed <= SEEDS.last; seed += 1) {
       // Without strays of the clients' own, so that only the faults can bring a retry about.
       const options = {
-        ...generateSimOptions(seed, { seconds: 2, hardship: null, bursts: false, shortPauses: false }),
+        ...generateSimOptions(seed, {
+          seconds: 2,
+          hardship: null,
+          bursts: false,
+          shortPauses: false,
+        }),
         strayShare: 0,
         ailment: null,
         lastCrash: false,

@@ -1,6 +1,7 @@
 /**
- * One of three voters, or a learner, has a fault while clients use it. Within ten seconds, each of them is served or gets an error on
- * which it tries another node. If the node is still ready by then, it serves all of them. Otherwise it fires an alert.
+ * One of three voters, or a learner, has a fault while clients use it. Within ten seconds, each of
+ * them is served or gets an error on which it tries another node. If the node is still ready by
+ * then, it serves all of them. Otherwise it fires an alert.
  */
 import { describe, expect, it, vi } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
@@ -11,7 +12,12 @@ import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
 import type { LinkFault } from '../../../src/store/fault/plan.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { CODES, EtcdError, etcdError } from '../../../src/store/net/etcd-api/errors.ts';
-import { HALT_CAUSES, type Halt, isVerdict, RECOVERY_HALTS } from '../../../src/store/replica/halt.ts';
+import {
+  HALT_CAUSES,
+  type Halt,
+  isVerdict,
+  RECOVERY_HALTS,
+} from '../../../src/store/replica/halt.ts';
 import { MAX_LAG_MS } from '../../../src/store/replica/lag-timer.ts';
 import { frequentSnapshotPolicy } from '../../../src/store/replica/snapshotter.ts';
 import { MESSAGE_KINDS } from '../../../src/store/replica/trace.ts';
@@ -32,15 +38,32 @@ type Inject = (node: SimNode, world: ServedCluster) => void;
 
 interface Fault {
   readonly inject: Inject;
-  /** A silent node cannot answer at all. One that is cut off keeps the waits that require no leader, as etcd does. */
+  /**
+   * A silent node cannot answer at all. One that is cut off keeps the waits that require no leader,
+   * as etcd does.
+   */
   readonly exception?: 'silent' | 'cut-off';
   readonly options?: Partial<SimClusterOptions>;
 }
 
-function link(directions: readonly ('from' | 'to')[], ...effects: readonly Partial<LinkFault>[]): Inject {
-  const rule: LinkFault = { from: '*', to: '*', drop: 0, delayMs: [0, 0], duplicate: 0, until: null };
+function link(
+  directions: readonly ('from' | 'to')[],
+  ...effects: readonly Partial<LinkFault>[]
+): Inject {
+  const rule: LinkFault = {
+    from: '*',
+    to: '*',
+    drop: 0,
+    delayMs: [0, 0],
+    duplicate: 0,
+    until: null,
+  };
   return ({ id }, { cluster }) =>
-    cluster.setLinks(directions.flatMap((direction) => effects.map((effect) => ({ ...rule, ...effect, [direction]: id }))));
+    cluster.setLinks(
+      directions.flatMap((direction) =>
+        effects.map((effect) => ({ ...rule, ...effect, [direction]: id })),
+      ),
+    );
 }
 
 const firewall: Inject = ({ id }, { cluster, nodes }) => {
@@ -50,7 +73,10 @@ const firewall: Inject = ({ id }, { cluster, nodes }) => {
   }
 };
 
-/** The halt has no real cause, so the monitor that asks for one is turned off. The tests of the disk guard cover the causes. */
+/**
+ * The halt has no real cause, so the monitor that asks for one is turned off. The tests of the disk
+ * guard cover the causes.
+ */
 function halt(reason: Halt): Fault {
   const inject: Inject = (node, world) => {
     vi.spyOn(world.cluster.folders, 'halted').mockReturnValue();
@@ -62,7 +88,10 @@ function halt(reason: Halt): Fault {
   return { inject };
 }
 
-/** The node is down for two seconds, and then needs a snapshot, of which it gets 2 KB in a second. The history repeats the value. */
+/**
+ * The node is down for two seconds, and then needs a snapshot, of which it gets 2 KB in a second.
+ * The history repeats the value.
+ */
 function returnFarBehind(valueBytes: number): Required<Omit<Fault, 'exception'>> {
   const inject: Inject = (node, world) => {
     node.crash();
@@ -71,13 +100,19 @@ function returnFarBehind(valueBytes: number): Required<Omit<Fault, 'exception'>>
     world.cluster.queue.after(2_000, () => node.start());
   };
   const limits = { snapshotPieceBytes: 200, inflightPieces: 1, maxInflightPieces: 1 };
-  return { inject, options: { snapshotPolicy: frequentSnapshotPolicy(10), replicaSettings: { limits } } };
+  return {
+    inject,
+    options: { snapshotPolicy: frequentSnapshotPolicy(10), replicaSettings: { limits } },
+  };
 }
 
 /** Names matter only for new connections, so the node restarts. */
 function slowNames(whose: 'own' | 'all', delay: number | 'never'): Fault {
   const inject: Inject = (node, { cluster, nodes }) => {
-    delayNames(cluster, Object.fromEntries((whose === 'own' ? [node] : nodes).map(({ id }) => [id, delay])));
+    delayNames(
+      cluster,
+      Object.fromEntries((whose === 'own' ? [node] : nodes).map(({ id }) => [id, delay])),
+    );
     node.crash();
     node.start();
   };
@@ -96,9 +131,14 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   'cut links': { inject: link(['from', 'to'], { drop: 1 }), exception: 'cut-off' },
   'cut incoming links': { inject: link(['to'], { drop: 1 }), exception: 'cut-off' },
   'cut outgoing links': { inject: link(['from'], { drop: 1 }) },
-  'links that pass heartbeats but no entries to it': { inject: link(['to'], { drop: 1, only: 'append' }) },
-  // Forwarded calls are spared, since no node could serve a write that is lost on its way and must not be repeated.
-  'lossy links': { inject: link(['from', 'to'], ...MESSAGE_KINDS.map((only) => ({ drop: 0.1, only }))) },
+  'links that pass heartbeats but no entries to it': {
+    inject: link(['to'], { drop: 1, only: 'append' }),
+  },
+  // Forwarded calls are spared, since no node could serve a write that is lost on its way and must
+  // not be repeated.
+  'lossy links': {
+    inject: link(['from', 'to'], ...MESSAGE_KINDS.map((only) => ({ drop: 0.1, only }))),
+  },
   'slow links': { inject: link(['from', 'to'], { delayMs: [50, 150] }) },
   'links that repeat messages': { inject: link(['from', 'to'], { duplicate: 0.5 }) },
   'a crash': { inject: (node) => node.crash() },
@@ -128,9 +168,19 @@ const FAULTS: Readonly<Record<string, Fault>> = {
     },
   },
   ...Object.fromEntries(HALT_CAUSES.map((cause) => [`the halt ${cause}`, halt({ cause })])),
-  ...Object.fromEntries(RECOVERY_HALTS.map((recovery) => [`the halt ${recovery}`, halt({ cause: 'log-conflict', recovery })])),
+  ...Object.fromEntries(
+    RECOVERY_HALTS.map((recovery) => [
+      `the halt ${recovery}`,
+      halt({ cause: 'log-conflict', recovery }),
+    ]),
+  ),
 };
-const QUICK_FAULTS = ['a full disk', 'a crash while all disks are slow', 'a return from far behind', 'the halt replaced-cluster'];
+const QUICK_FAULTS = [
+  'a full disk',
+  'a crash while all disks are slow',
+  'a return from far behind',
+  'the halt replaced-cluster',
+];
 
 /** Each resolves with a result or an error. */
 type Calls = Readonly<Record<string, Promise<unknown>>>;
@@ -143,7 +193,11 @@ function isServedOrSentOn(outcome: unknown): boolean {
 }
 
 /** Returns the calls whose outcome after LIMIT_MS is not accepted. */
-async function findFailures(world: ServedCluster, calls: Calls, accepts: (outcome: unknown) => boolean): Promise<string[]> {
+async function findFailures(
+  world: ServedCluster,
+  calls: Calls,
+  accepts: (outcome: unknown) => boolean,
+): Promise<string[]> {
   const timeout = world.sleep(LIMIT_MS).then(() => new Error('no response'));
   const failures = Object.entries(calls).map(async ([name, call]) => {
     const outcome = await Promise.race([call.catch((error: unknown) => error), timeout]);
@@ -154,7 +208,11 @@ async function findFailures(world: ServedCluster, calls: Calls, accepts: (outcom
 
 /** The store's own client changes nodes by itself, so it must be served. */
 function callOwnPort({ kv }: ServedCluster): Calls {
-  return { put: kv.put('own', ''), get: kv.get(BUSY_KEY), 'get from any node': kv.get(BUSY_KEY, { readFrom: 'any' }) };
+  return {
+    put: kv.put('own', ''),
+    get: kv.get(BUSY_KEY),
+    'get from any node': kv.get(BUSY_KEY, { readFrom: 'any' }),
+  };
 }
 
 function callEtcdPort(world: ServedCluster, node: SimNode, lease: number): Calls {
@@ -164,22 +222,38 @@ function callEtcdPort(world: ServedCluster, node: SimNode, lease: number): Calls
   renewals.send({ ID: lease });
   return {
     Put: world.etcd(node).unary('Put', { key }, LONG_MS),
-    'Txn with a leader': world.etcd(node, true).unary('Txn', { success: [{ request_put: { key } }] }, LONG_MS),
+    'Txn with a leader': world
+      .etcd(node, true)
+      .unary('Txn', { success: [{ request_put: { key } }] }, LONG_MS),
     Range: world.etcd(node).unary('Range', { key }, LONG_MS),
     LeaseKeepAlive: Promise.race([renewed, renewals.ended]),
   };
 }
 
-function watchEtcdPort(world: ServedCluster, node: SimNode, needsLeader: boolean): Promise<unknown> {
+function watchEtcdPort(
+  world: ServedCluster,
+  node: SimNode,
+  needsLeader: boolean,
+): Promise<unknown> {
   const { promise, resolve } = Promise.withResolvers();
-  const watch = world.etcd(node, needsLeader).start('Watch', LONG_MS, ({ events }) => events.length > 0 && resolve(events));
+  const watch = world
+    .etcd(node, needsLeader)
+    .start('Watch', LONG_MS, ({ events }) => events.length > 0 && resolve(events));
   watch.send({ create_request: { key: Buffer.from('lock/holder') } });
   return Promise.race([promise, watch.ended]);
 }
 
 /** Begins the calls that end when the key `lock/holder` is deleted. */
-function beginWaits(world: ServedCluster, node: SimNode, lease: number, { exception }: Fault): Calls {
-  const watch = world.kv.watch({ key: 'lock/holder' }, { firstNode: node.id })[Symbol.asyncIterator]().next();
+function beginWaits(
+  world: ServedCluster,
+  node: SimNode,
+  lease: number,
+  { exception }: Fault,
+): Calls {
+  const watch = world.kv
+    .watch({ key: 'lock/holder' }, { firstNode: node.id })
+    [Symbol.asyncIterator]()
+    .next();
   if (exception === 'silent') return { watch };
   const withLeader = { watch, 'Watch with a leader': watchEtcdPort(world, node, true) };
   if (exception === 'cut-off') return withLeader;
@@ -196,12 +270,16 @@ async function checkClients(world: ServedCluster, sick: SimNode, fault: Fault): 
   await world.sleep(200);
   const answering = nodes.filter((node) => node !== sick || fault.exception !== 'silent');
   const callAll = (accepts: (outcome: unknown, node: SimNode) => boolean): Promise<string[]>[] =>
-    answering.map((node) => findFailures(world, callEtcdPort(world, node, lease), (outcome) => accepts(outcome, node)));
+    answering.map((node) =>
+      findFailures(world, callEtcdPort(world, node, lease), (outcome) => accepts(outcome, node)),
+    );
 
   fault.inject(sick, world);
   // A leader with a full disk refuses writes until it has handed over.
   const isFromFullLeader = (outcome: unknown): boolean =>
-    sick.replica?.isLeader === true && outcome instanceof Error && outcome.message === etcdError('noSpace').message;
+    sick.replica?.isLeader === true &&
+    outcome instanceof Error &&
+    outcome.message === etcdError('noSpace').message;
   const atOnce = callAll((outcome) => isServedOrSentOn(outcome) || isFromFullLeader(outcome));
   await world.keepWriting(3_000);
   await kv.delete('lock/holder');
@@ -214,10 +292,19 @@ async function checkClients(world: ServedCluster, sick: SimNode, fault: Fault): 
   expect((await Promise.all(early)).flat()).toEqual([]);
 
   expect(nodes.filter((node) => node !== sick && !isReady(node)).map(({ id }) => id)).toEqual([]);
-  const late = callAll((outcome, node) => (isReady(node) ? isServed(outcome) : isServedOrSentOn(outcome)));
-  expect((await Promise.all([...late, findFailures(world, callOwnPort(world), isServed)])).flat()).toEqual([]);
-  if (sick.replica !== null && (sick.replica.isStuck || sick.replica.isLagging || sick.replica.notServing !== null))
-    expect(await world.etcd(sick, true).unary('Put', { key: Buffer.of(1) }, 100)).toMatchObject({ message: REPEATED_BY_CLIENTS });
+  const late = callAll((outcome, node) =>
+    isReady(node) ? isServed(outcome) : isServedOrSentOn(outcome),
+  );
+  expect(
+    (await Promise.all([...late, findFailures(world, callOwnPort(world), isServed)])).flat(),
+  ).toEqual([]);
+  if (
+    sick.replica !== null &&
+    (sick.replica.isStuck || sick.replica.isLagging || sick.replica.notServing !== null)
+  )
+    expect(await world.etcd(sick, true).unary('Put', { key: Buffer.of(1) }, 100)).toMatchObject({
+      message: REPEATED_BY_CLIENTS,
+    });
 }
 
 async function addLearner(world: ServedCluster): Promise<void> {
@@ -225,29 +312,39 @@ async function addLearner(world: ServedCluster): Promise<void> {
   while (!world.nodes.every(isReady)) await world.sleep(100);
 }
 
-async function scrapeUnderLoad(world: ServedCluster, count: number, intervalMs: number): Promise<Scrape[]> {
+async function scrapeUnderLoad(
+  world: ServedCluster,
+  count: number,
+  intervalMs: number,
+): Promise<Scrape[]> {
   const scrapes: Scrape[] = [];
-  for (; scrapes.length < count; await world.keepWriting(intervalMs, 500)) scrapes.push(scrape(world.nodes));
+  for (; scrapes.length < count; await world.keepWriting(intervalMs, 500))
+    scrapes.push(scrape(world.nodes));
   return scrapes;
 }
 
 describe.each(ROLES)('the clients of a %s are not held up by', (role) => {
   const names = searchCases(Object.keys(FAULTS), QUICK_FAULTS);
-  it.each(Object.entries(FAULTS).filter(([name]) => names.includes(name)))('%s', async (_, fault) => {
-    for (let seed = 1; seed <= searchSize(5); seed += 1) {
-      // Small segments leave a full disk little room.
-      const options = { random: createSeededRandom(seed), segmentBytes: 8_192, ...fault.options };
-      const unready = new Map<string, readonly Scrape[]>();
-      await ServedCluster.run(async (world) => {
-        if (role === 'learner') await addLearner(world);
-        const sick = world.find(role);
-        await checkClients(world, sick, fault);
-        if (!isReady(sick) || fault.exception === 'silent') unready.set(sick.id, await scrapeUnderLoad(world, 4, 500));
-      }, options);
-      // The state lasts, so each scrape stands for a minute.
-      if (HAS_PROMTOOL) for (const [id, scrapes] of unready) await expectAlertFor(id, scrapes, 60);
-    }
-  });
+  it.each(Object.entries(FAULTS).filter(([name]) => names.includes(name)))(
+    '%s',
+    async (_, fault) => {
+      for (let seed = 1; seed <= searchSize(5); seed += 1) {
+        // Small segments leave a full disk little room.
+        const options = { random: createSeededRandom(seed), segmentBytes: 8_192, ...fault.options };
+        const unready = new Map<string, readonly Scrape[]>();
+        await ServedCluster.run(async (world) => {
+          if (role === 'learner') await addLearner(world);
+          const sick = world.find(role);
+          await checkClients(world, sick, fault);
+          if (!isReady(sick) || fault.exception === 'silent')
+            unready.set(sick.id, await scrapeUnderLoad(world, 4, 500));
+        }, options);
+        // The state lasts, so each scrape stands for a minute.
+        if (HAS_PROMTOOL)
+          for (const [id, scrapes] of unready) await expectAlertFor(id, scrapes, 60);
+      }
+    },
+  );
 });
 
 it('fires no alert for a restart that catches up within a minute', needs('promtool'), async () => {
@@ -258,7 +355,9 @@ it('fires no alert for a restart that catches up within a minute', needs('promto
     await world.keepWriting(1_900);
     scrapes = await scrapeUnderLoad(world, 14, 5_000);
   }, options);
-  const isBehind = scrapes.map((statuses) => [...statuses.values()].some((status) => status?.isCatchingUp));
+  const isBehind = scrapes.map((statuses) =>
+    [...statuses.values()].some((status) => status?.isCatchingUp),
+  );
   expect([isBehind[10], isBehind[12]]).toEqual([true, false]);
   await expectAlertFor(null, scrapes, 5);
 });
@@ -307,7 +406,8 @@ it('keeps all nodes ready during a delete that takes longer than a follower may 
       }
       const startedAt = cluster.queue.now;
       const deleted = kv.deleteRange({ prefix: 'large/' }, { deadlineMs: 30_000 }).then(() => true);
-      while (!(await Promise.race([deleted, world.sleep(100)]))) expect(nodes.map(isReady)).toEqual([true, true, true]);
+      while (!(await Promise.race([deleted, world.sleep(100)])))
+        expect(nodes.map(isReady)).toEqual([true, true, true]);
       expect(cluster.queue.now - startedAt).toBeGreaterThan(MAX_LAG_MS + 1_000);
     },
     { replicaSettings: { applySlice: 1 } },

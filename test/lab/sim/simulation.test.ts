@@ -20,10 +20,14 @@ function simulateOnce(options: SimOptions): Promise<SimResult> {
 }
 
 describe('a simulated cluster', () => {
-  // Each seed has its own time limit, since one limit for all of them would measure the load of the machine.
-  it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))('violates no invariant with seed %i', async (seed) => {
-    expect((await simulateOnce(generateSimOptions(seed))).failure).toBeNull();
-  });
+  // Each seed has its own time limit, since one limit for all of them would measure the load of the
+  // machine.
+  it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
+    'violates no invariant with seed %i',
+    async (seed) => {
+      expect((await simulateOnce(generateSimOptions(seed))).failure).toBeNull();
+    },
+  );
 
   it('keeps every invariant under faults, and recovers when they are healed', async () => {
     const results: SimResult[] = [];
@@ -34,7 +38,8 @@ describe('a simulated cluster', () => {
       // An excused seed ends at a loss that no node could prevent, so another takes its place.
       if (!result.figures.excuse) results.push(result);
     }
-    const sum = (part: (result: SimResult) => number): number => results.reduce((total, result) => total + part(result), 0);
+    const sum = (part: (result: SimResult) => number): number =>
+      results.reduce((total, result) => total + part(result), 0);
     // Runs in which nothing happens would prove nothing.
     expect(sum(({ figures }) => figures.operations.ok)).toBeGreaterThan(SEEDS * 150);
     expect(sum(({ figures }) => figures.operations.unknown)).toBeGreaterThan(0);
@@ -52,7 +57,8 @@ describe('a simulated cluster', () => {
         const options = generateSimOptions(seed);
         const schedule = randomFaultSchedule(options, createSeededRandom(seed).fork('nemesis'));
         if (!schedule.some(({ kind }) => missing.has(kind))) continue;
-        for (const kind of Object.keys((await simulateOnce(options)).figures.faults)) missing.delete(kind);
+        for (const kind of Object.keys((await simulateOnce(options)).figures.faults))
+          missing.delete(kind);
       }
       expect([...missing]).toEqual([]);
     },
@@ -61,9 +67,20 @@ describe('a simulated cluster', () => {
 
   it('lets transactions change several keys at once, and leases expire', async () => {
     const done = new Map<string, number>();
-    const names = ['transaction true', 'transaction false', 'grant-lease', 'keep-alive', 'revoke-lease', 'compact'];
+    const names = [
+      'transaction true',
+      'transaction false',
+      'grant-lease',
+      'keep-alive',
+      'revoke-lease',
+      'compact',
+    ];
     const listRare = (): readonly string[] => names.filter((name) => (done.get(name) ?? 0) <= 5);
-    for (let seed = 1; seed <= 12 && (seed <= searchSize(6, 3) || listRare().length > 0); seed += 1) {
+    for (
+      let seed = 1;
+      seed <= 12 && (seed <= searchSize(6, 3) || listRare().length > 0);
+      seed += 1
+    ) {
       // A hardship begins when the load is over. The first test has those of these seeds.
       const { failure, figures, operations } = await simulateOnce(
         generateSimOptions(seed, { transactions: true, hardship: null, bursts: false }),
@@ -71,7 +88,10 @@ describe('a simulated cluster', () => {
       expect(failure, `seed ${seed}`).toBeNull();
       expect(figures.historyChecked).toBe(true);
       for (const { action, result } of operations) {
-        const name = result.outcome === 'ok' && result.type === 'transaction' ? `transaction ${result.succeeded}` : action.type;
+        const name =
+          result.outcome === 'ok' && result.type === 'transaction'
+            ? `transaction ${result.succeeded}`
+            : action.type;
         if (result.outcome === 'ok') done.set(name, (done.get(name) ?? 0) + 1);
       }
     }
@@ -82,7 +102,9 @@ describe('a simulated cluster', () => {
     'runs with %i nodes',
     async (nodes) => {
       for (let seed = 1; seed <= 2; seed += 1) {
-        const { failure, figures } = await simulateCluster({ options: generateSimOptions(seed, { nodes, seconds: 4 }) });
+        const { failure, figures } = await simulateCluster({
+          options: generateSimOptions(seed, { nodes, seconds: 4 }),
+        });
         expect(failure, `seed ${seed}`).toBeNull();
         expect(figures.operations.ok).toBeGreaterThan(0);
       }
@@ -93,25 +115,33 @@ describe('a simulated cluster', () => {
   it('is deterministic for a seed', async () => {
     const lines: string[] = [];
     const options = generateSimOptions(7, { seconds: 6 });
-    const first = await simulateCluster({ options, onTrace: (line) => lines.push(JSON.stringify(line)) });
+    const first = await simulateCluster({
+      options,
+      onTrace: (line) => lines.push(JSON.stringify(line)),
+    });
     let place = 0;
     const second = await simulateCluster({
       options,
       onTrace: (line) => {
-        if (JSON.stringify(line) !== lines[place]) throw new Error(`step ${place} differs: ${lines[place]}`);
+        if (JSON.stringify(line) !== lines[place])
+          throw new Error(`step ${place} differs: ${lines[place]}`);
         place += 1;
       },
     });
     expect(second).toEqual(first);
     expect(place).toBe(first.figures.steps);
-    expect((await simulateCluster({ options: generateSimOptions(8, { seconds: 6 }) })).hash).not.toBe(first.hash);
+    expect(
+      (await simulateCluster({ options: generateSimOptions(8, { seconds: 6 }) })).hash,
+    ).not.toBe(first.hash);
   }, 30_000);
 
   it('damages the disks of at most a minority, for any seed', () => {
     for (let seed = 1; seed <= 200; seed += 1) {
       const options = { ...generateSimOptions(seed), faultKinds: ['bit-rot' as const] };
       const schedule = randomFaultSchedule(options, createSeededRandom(seed));
-      const isCorrupted = new Set(schedule.flatMap((fault) => (fault.kind === 'bit-rot' ? [fault.node] : [])));
+      const isCorrupted = new Set(
+        schedule.flatMap((fault) => (fault.kind === 'bit-rot' ? [fault.node] : [])),
+      );
       expect(isCorrupted.size).toBeLessThanOrEqual((options.nodes - 1) >> 1);
     }
   });

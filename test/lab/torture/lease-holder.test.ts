@@ -10,9 +10,10 @@ import { FakeStore, fakeBackend } from '../../support/fake-kv.ts';
 const LEASE = 1;
 
 /** Holds one lease on a store that loses its key at the `lostAt`-th read. */
-async function hold(
-  lostAt: number,
-): Promise<{ readonly operations: readonly RecordedOperation[]; readonly keys: readonly string[] }> {
+async function hold(lostAt: number): Promise<{
+  readonly operations: readonly RecordedOperation[];
+  readonly keys: readonly string[];
+}> {
   const store = new FakeStore();
   const { promise: hasRead, resolve } = Promise.withResolvers<void>();
   let reads = 0;
@@ -30,7 +31,10 @@ async function hold(
   const holder = new LeaseHolder({ kv, recorder, prefix: 'k' });
   await hasRead;
   await holder.stop();
-  return { operations: operations.map((operation) => ({ ...operation, revision: null })), keys: holder.keys };
+  return {
+    operations: operations.map((operation) => ({ ...operation, revision: null })),
+    keys: holder.keys,
+  };
 }
 
 describe('a holder of leases', () => {

@@ -4,7 +4,10 @@ import type { WatchOptions, WatchQuery } from '../../../src/client/kv-types.ts';
 import { LongLivedClients } from '../../../src/lab/torture/long-lived-clients.ts';
 import { startStore } from '../../support/start-store.ts';
 
-async function start(flaw: (client: ClusterClient) => Partial<ClusterClient>, checkMs?: number): Promise<LongLivedClients> {
+async function start(
+  flaw: (client: ClusterClient) => Partial<ClusterClient>,
+  checkMs?: number,
+): Promise<LongLivedClients> {
   const { connect } = await startStore();
   const clients = new LongLivedClients(() => Object.assign(connect(), flaw(connect())), checkMs);
   onTestFinished(() => clients.stop());
@@ -26,7 +29,9 @@ it('finds nothing wrong with the real client', async () => {
 });
 
 it('reports a repeated event', async () => {
-  expect(await (await start(repeating(2))).check()).toContainEqual(expect.stringContaining('version 1 after 1'));
+  expect(await (await start(repeating(2))).check()).toContainEqual(
+    expect.stringContaining('version 1 after 1'),
+  );
 });
 
 it('reports silent watches, and locks that are not handed on', async () => {

@@ -13,9 +13,15 @@ describe('who looks on while a cluster is tortured', () => {
     expect(observer.invariants.length).toBeGreaterThan(0);
     expect(observer.violations).toEqual([]);
     driver.setChecks(
-      fakeChecks({ 'one-vote': 'n3 voted twice' }, { verdict: 'not-linearizable', detail: 'a read misses a put' }),
+      fakeChecks(
+        { 'one-vote': 'n3 voted twice' },
+        { verdict: 'not-linearizable', detail: 'a read misses a put' },
+      ),
     );
-    expect(observer.violations).toEqual(['one-vote: n3 voted twice', 'not linearizable: a read misses a put']);
+    expect(observer.violations).toEqual([
+      'one-vote: n3 voted twice',
+      'not linearizable: a read misses a put',
+    ]);
     observer.stop();
   });
 
@@ -23,7 +29,11 @@ describe('who looks on while a cluster is tortured', () => {
     const driver = new FakeDriver();
     const observer = new TortureObserver(driver);
     for (const state of ['taken', 'sending', 'installed', 'taken'] as const)
-      driver.emit({ text: state, time: Date.now(), raft: { type: 'snapshot', index: asLogIndex(7), state, peer: null } });
+      driver.emit({
+        text: state,
+        time: Date.now(),
+        raft: { type: 'snapshot', index: asLogIndex(7), state, peer: null },
+      });
     expect(observer.snapshots).toEqual({ taken: 2, installed: 1 });
     observer.stop();
   });

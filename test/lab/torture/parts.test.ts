@@ -1,8 +1,14 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
 import type { RecordedOperation } from '../../../src/check/history.ts';
-import { findConvergenceObstacle, findStateHashMismatches } from '../../../src/lab/torture/convergence.ts';
-import { allowedFinalValues, describeUnexpectedValues } from '../../../src/lab/torture/final-values.ts';
+import {
+  findConvergenceObstacle,
+  findStateHashMismatches,
+} from '../../../src/lab/torture/convergence.ts';
+import {
+  allowedFinalValues,
+  describeUnexpectedValues,
+} from '../../../src/lab/torture/final-values.ts';
 import { OperationRateMeter } from '../../../src/lab/torture/operation-rate-meter.ts';
 import type { TortureEpochReport } from '../../../src/lab/torture/progress.ts';
 import { createTortureReport, tortureReportRows } from '../../../src/lab/torture/report.ts';
@@ -10,7 +16,11 @@ import type { TortureResult } from '../../../src/lab/torture/result.ts';
 import { fakeChecks } from '../../support/fake-checks.ts';
 import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
-const put = (key: string, value: string, outcome: RecordedOperation['outcome']): RecordedOperation => ({
+const put = (
+  key: string,
+  value: string,
+  outcome: RecordedOperation['outcome'],
+): RecordedOperation => ({
   op: 'put',
   key,
   value,
@@ -79,7 +89,9 @@ describe('a healed cluster', () => {
     expect(findConvergenceObstacle(level, 4)).toBe('n1 has applied 3 of 4');
     expect(findConvergenceObstacle({ ...level, leader: null }, 3)).toBe('there is no leader');
     expect(findConvergenceObstacle(withNode(level, 'n2', { state: 'down' }), 3)).toBe('n2 is down');
-    expect(findConvergenceObstacle(withNode(level, 'n3', {}, { repairing: true }), 3)).toBe('n3 repairs its log');
+    expect(findConvergenceObstacle(withNode(level, 'n3', {}, { repairing: true }), 3)).toBe(
+      'n3 repairs its log',
+    );
   });
 
   it('is compared at one index, by the hash of the state there', () => {
@@ -87,9 +99,13 @@ describe('a healed cluster', () => {
       withNode(status, id, {}, { checkpoints: [{ index: asLogIndex(3), hash }] });
     expect(findStateHashMismatches(level)).toBeNull();
     expect(findStateHashMismatches(at('n3', 9, at('n2', 9, at('n1', 9))))).toEqual([]);
-    expect(findStateHashMismatches(at('n3', 8, at('n2', 9, at('n1', 9))))).toEqual(['at index 3 n3 has state 8, n1 has 9']);
+    expect(findStateHashMismatches(at('n3', 8, at('n2', 9, at('n1', 9))))).toEqual([
+      'at index 3 n3 has state 8, n1 has 9',
+    ]);
     expect(
-      findStateHashMismatches(withNode(at('n3', 9, at('n2', 9, at('n1', 9))), 'n2', {}, { appliedIndex: asLogIndex(2) })),
+      findStateHashMismatches(
+        withNode(at('n3', 9, at('n2', 9, at('n1', 9))), 'n2', {}, { appliedIndex: asLogIndex(2) }),
+      ),
     ).toBeNull();
   });
 });

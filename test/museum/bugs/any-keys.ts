@@ -7,9 +7,17 @@ export const ANY_KEYS_BUGS: readonly Bug[] = [
     title: 'A watch resumes although a key of its range was created and deleted meanwhile',
     source: 'decision 21: deletions are noted',
     edits: [
-      { file: 'store/kv/dropped-puts.ts', find: 'if (deletedRanges.mayHaveDeletion(range, from)) return null;', replace: '' },
+      {
+        file: 'store/kv/dropped-puts.ts',
+        find: 'if (deletedRanges.mayHaveDeletion(range, from)) return null;',
+        replace: '',
+      },
     ],
-    caught: { by: 'test', file: 'store/kv/dropped-puts.test.ts', name: 'proves that a range is unchanged' },
+    caught: {
+      by: 'test',
+      file: 'store/kv/dropped-puts.test.ts',
+      name: 'proves that a range is unchanged',
+    },
   },
   {
     name: 'bound-rounded-past-a-pending-key',
@@ -22,13 +30,23 @@ export const ANY_KEYS_BUGS: readonly Bug[] = [
         replace: 'hasBinaryKeys(data))) return false;',
       },
     ],
-    caught: { by: 'test', file: 'store/replica/any-keys.test.ts', name: 'keeps a binary bound exact' },
+    caught: {
+      by: 'test',
+      file: 'store/replica/any-keys.test.ts',
+      name: 'keeps a binary bound exact',
+    },
   },
   {
     name: 'key-codes-pass-an-escaped-byte',
     title: 'The skip list takes keys with the same escaped byte for neighbours',
     source: 'decision 22: order',
-    edits: [{ file: 'store/kv/key-code.ts', find: 'unit > ESCAPE_BASE &&', replace: 'unit < 0 &&' }],
-    caught: { by: 'test', file: 'store/kv/binary-keys.test.ts', name: 'keeps keys in the order of their bytes' },
+    edits: [
+      { file: 'store/kv/key-code.ts', find: 'unit > ESCAPE_BASE &&', replace: 'unit < 0 &&' },
+    ],
+    caught: {
+      by: 'test',
+      file: 'store/kv/binary-keys.test.ts',
+      name: 'keeps keys in the order of their bytes',
+    },
   },
 ];

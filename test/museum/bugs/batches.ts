@@ -8,22 +8,53 @@ export const BATCH_BUGS: readonly Bug[] = [
     name: 'batch-shares-one-reply',
     title: 'Every write of a batch gets the reply to its first write',
     source: 'decision 19: each write keeps its own result',
-    edits: [{ file: 'store/replica/pending-replies.ts', find: 'replies[position];', replace: 'replies[0];' }],
-    caught: { by: 'test', file: TESTS, name: 'writes that leave a client together > share a log entry' },
+    edits: [
+      {
+        file: 'store/replica/pending-replies.ts',
+        find: 'replies[position];',
+        replace: 'replies[0];',
+      },
+    ],
+    caught: {
+      by: 'test',
+      file: TESTS,
+      name: 'writes that leave a client together > share a log entry',
+    },
   },
   {
     name: 'batch-before-all-support-it',
     title: 'The leader appends a batch although a member runs an older release',
     source: 'decision 19: batches wait for all members',
-    edits: [{ file: 'store/replica/call-queue.ts', find: 'this.#core.memberWithout(BATCH_FEATURE) === null', replace: 'true' }],
-    caught: { by: 'test', file: TESTS, name: 'beside a node of release 0.4.0 > each write has its own entry' },
+    edits: [
+      {
+        file: 'store/replica/call-queue.ts',
+        find: 'this.#core.memberWithout(BATCH_FEATURE) === null',
+        replace: 'true',
+      },
+    ],
+    caught: {
+      by: 'test',
+      file: TESTS,
+      name: 'beside a node of release 0.4.0 > each write has its own entry',
+    },
   },
   {
     name: 'batch-sent-to-an-older-node',
-    title: 'A node that has gone back to an older release is refilled with entries that it would skip',
+    title:
+      'A node that has gone back to an older release is refilled with entries that it would skip',
     source: 'decision 19: an older member gets a snapshot',
-    edits: [{ file: 'store/replica/entry-gate.ts', find: 'return { ...message, entries: [] };', replace: 'return message;' }],
-    caught: { by: 'test', file: TESTS, name: 'beside a node of release 0.4.0 > that node gets a snapshot' },
+    edits: [
+      {
+        file: 'store/replica/entry-gate.ts',
+        find: 'return { ...message, entries: [] };',
+        replace: 'return message;',
+      },
+    ],
+    caught: {
+      by: 'test',
+      file: TESTS,
+      name: 'beside a node of release 0.4.0 > that node gets a snapshot',
+    },
   },
   {
     name: 'batch-passes-a-refused-write',
@@ -46,7 +77,8 @@ export const BATCH_BUGS: readonly Bug[] = [
   },
   {
     name: 'quota-refuses-a-whole-batch',
-    title: 'A batch with one put beyond the quota is reported as refused, although its deletes are applied',
+    title:
+      'A batch with one put beyond the quota is reported as refused, although its deletes are applied',
     source: 'decision 19: each write keeps its own error',
     edits: [
       {
@@ -65,9 +97,20 @@ export const BATCH_BUGS: readonly Bug[] = [
   },
   {
     name: 'one-refusal-refuses-a-batch',
-    title: 'A batch is reported as refused if any of its writes was, although others may be applied',
+    title:
+      'A batch is reported as refused if any of its writes was, although others may be applied',
     source: 'decision 19: each write keeps its own error',
-    edits: [{ file: 'store/net/api/batch-api.ts', find: 'refusals.length === validCount', replace: 'refusals.length > 0' }],
-    caught: { by: 'test', file: 'store/net/api/batch-api.test.ts', name: 'refuses a batch as a whole only' },
+    edits: [
+      {
+        file: 'store/net/api/batch-api.ts',
+        find: 'refusals.length === validCount',
+        replace: 'refusals.length > 0',
+      },
+    ],
+    caught: {
+      by: 'test',
+      file: 'store/net/api/batch-api.test.ts',
+      name: 'refuses a batch as a whole only',
+    },
   },
 ];

@@ -4,7 +4,8 @@ import type { Bug } from '../bug.ts';
 export const CHECKER_BUGS: readonly Bug[] = [
   {
     name: 'checker-ignores-real-time',
-    title: 'The checker accepts the order of revisions, although it puts an operation before one that had already returned',
+    title:
+      'The checker accepts the order of revisions, although it puts an operation before one that had already returned',
     source: 'the definition of linearizability',
     edits: [
       {
@@ -13,13 +14,27 @@ export const CHECKER_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'test', file: 'check/suggested-order.test.ts', name: 'accepts only what brute force accepts' },
+    caught: {
+      by: 'test',
+      file: 'check/suggested-order.test.ts',
+      name: 'accepts only what brute force accepts',
+    },
   },
   {
     name: 'checker-accepts-when-giving-up',
     title: 'The checker accepts a history when its search around the order of revisions gives up',
     source: 'the definition of linearizability',
-    edits: [{ file: 'check/suggested-order.ts', find: "=== 'linearizable';", replace: "!== 'not-linearizable';" }],
-    caught: { by: 'test', file: 'check/suggested-order.test.ts', name: 'does not accept a history on which its search gives up' },
+    edits: [
+      {
+        file: 'check/suggested-order.ts',
+        find: "=== 'linearizable';",
+        replace: "!== 'not-linearizable';",
+      },
+    ],
+    caught: {
+      by: 'test',
+      file: 'check/suggested-order.test.ts',
+      name: 'does not accept a history on which its search gives up',
+    },
   },
 ];

@@ -8,7 +8,13 @@ export const CLIENT_BUGS: readonly Bug[] = [
     name: 'retry-of-another-write',
     title: 'retryUnknown() repeats the newest write, whichever its caller means',
     source: 'release 0.4.0',
-    edits: [{ file: 'client/write/exactly-once-writer.ts', find: '{ takesNewest = false,', replace: '{ takesNewest = true,' }],
+    edits: [
+      {
+        file: 'client/write/exactly-once-writer.ts',
+        find: '{ takesNewest = false,',
+        replace: '{ takesNewest = true,',
+      },
+    ],
     caught: { by: 'simulation', breaks: /retryUnknown\(\) resolves the write/, programs: 'none' },
   },
   {
@@ -29,7 +35,11 @@ export const CLIENT_BUGS: readonly Bug[] = [
     title: 'The search for the leader gives each node 500 ms, however slow the link is',
     source: 'release 0.4.0',
     edits: [
-      { file: 'client/role-probes.ts', find: 'PROBE_TIMEOUT_MS = LIMITS.requestDeadlineMs;', replace: 'PROBE_TIMEOUT_MS = 500;' },
+      {
+        file: 'client/role-probes.ts',
+        find: 'PROBE_TIMEOUT_MS = LIMITS.requestDeadlineMs;',
+        replace: 'PROBE_TIMEOUT_MS = 500;',
+      },
     ],
     caught: { by: 'simulation', breaks: NO_PROGRESS, programs: 'slow links and a new leader' },
   },
@@ -50,7 +60,13 @@ export const CLIENT_BUGS: readonly Bug[] = [
     name: 'lease-lost-at-its-grant',
     title: 'A slow grant yields a lease whose time has already run out',
     source: 'release 0.4.0',
-    edits: [{ file: 'client/kept-leases.ts', find: 'MAX_GRANT_SHARE = 1 / 2;', replace: 'MAX_GRANT_SHARE = Infinity;' }],
+    edits: [
+      {
+        file: 'client/kept-leases.ts',
+        find: 'MAX_GRANT_SHARE = 1 / 2;',
+        replace: 'MAX_GRANT_SHARE = Infinity;',
+      },
+    ],
     caught: { by: 'simulation', breaks: /not lost when it is granted/, programs: 'outage' },
   },
   {
@@ -58,15 +74,29 @@ export const CLIENT_BUGS: readonly Bug[] = [
     title: 'A node refuses the delete with which the client of a limited token cancels a write',
     source: 'release 0.6.0',
     edits: [
-      { file: 'store/net/access/limited-calls.ts', find: 'if (isCancellation(method, params) &&', replace: 'if (false &&' },
+      {
+        file: 'store/net/access/limited-calls.ts',
+        find: 'if (isCancellation(method, params) &&',
+        replace: 'if (false &&',
+      },
     ],
-    caught: { by: 'simulation', breaks: /beyond its window|makes progress|a token may do/, variesClients: true },
+    caught: {
+      by: 'simulation',
+      breaks: /beyond its window|makes progress|a token may do/,
+      variesClients: true,
+    },
   },
   {
     name: 'abort-hides-silence',
     title: 'A client stays with a hung leader if its calls end by a signal',
     source: 'release 0.6.0',
-    edits: [{ file: 'client/caller.ts', find: '? this.#silences.isSilent(endpoint) :', replace: '? false :' }],
+    edits: [
+      {
+        file: 'client/caller.ts',
+        find: '? this.#silences.isSilent(endpoint) :',
+        replace: '? false :',
+      },
+    ],
     caught: {
       by: 'simulation',
       breaks: /one faulty part makes progress/,

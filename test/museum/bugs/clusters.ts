@@ -4,7 +4,8 @@ import type { Bug } from '../bug.ts';
 export const CLUSTER_BUGS: readonly Bug[] = [
   {
     name: 'unsynced-control-file',
-    title: 'The tokens and the file of a cluster are not synced, and a power failure leaves them empty',
+    title:
+      'The tokens and the file of a cluster are not synced, and a power failure leaves them empty',
     source: 'a power failure 3 s after a start, on ext4, XFS and btrfs',
     edits: [
       {
@@ -13,11 +14,16 @@ export const CLUSTER_BUGS: readonly Bug[] = [
         replace: 'await file.writeFile(text);',
       },
     ],
-    caught: { by: 'test', file: 'ops/cluster/power-failure.test.ts', name: 'a new cluster survives a power failure' },
+    caught: {
+      by: 'test',
+      file: 'ops/cluster/power-failure.test.ts',
+      name: 'a new cluster survives a power failure',
+    },
   },
   {
     name: 'process-by-pid-file',
-    title: 'A process is taken for the node of a folder because a file in it says so, though the file was copied',
+    title:
+      'A process is taken for the node of a folder because a file in it says so, though the file was copied',
     source: 'cp -a of a running cluster, whose copy then stopped the nodes of the original',
     edits: [
       {
@@ -26,6 +32,10 @@ export const CLUSTER_BUGS: readonly Bug[] = [
         replace: 'recorded.pid > 0',
       },
     ],
-    caught: { by: 'test', file: 'ops/cluster/processes/processes.test.ts', name: 'the process of a node' },
+    caught: {
+      by: 'test',
+      file: 'ops/cluster/processes/processes.test.ts',
+      name: 'the process of a node',
+    },
   },
 ];

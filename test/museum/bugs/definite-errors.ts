@@ -4,7 +4,10 @@ const source = 'Maelstrom: a definite error means that the operation never happe
 const BY_NODE = /^an attempt that a node has refused is never applied/;
 const BY_CLIENT = /^a call with a definite error changes nothing/;
 
-/** Callers that share batches, and wait until their writes succeed. Their results then show nothing of a false refusal. */
+/**
+ * Callers that share batches, and wait until their writes succeed. Their results then show nothing
+ * of a false refusal.
+ */
 const PATIENT_BATCHES = {
   clients: 4,
   clientsPerSession: 4,
@@ -17,7 +20,10 @@ const PATIENT_BATCHES = {
   lostDisks: 'none',
 } as const;
 
-/** Errors that claim that nothing was changed. The client's next attempt usually succeeds, and hides those of a node. */
+/**
+ * Errors that claim that nothing was changed. The client's next attempt usually succeeds, and hides
+ * those of a node.
+ */
 export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
   {
     name: 'batch-hides-an-unknown-outcome',
@@ -27,7 +33,8 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
       {
         file: 'store/net/api/batch-api.ts',
         find: 'buildRpcErrorResponse(null, error.kind,',
-        replace: "buildRpcErrorResponse(null, error.kind === 'UNKNOWN_OUTCOME' ? 'NO_QUORUM' : error.kind,",
+        replace:
+          "buildRpcErrorResponse(null, error.kind === 'UNKNOWN_OUTCOME' ? 'NO_QUORUM' : error.kind,",
       },
     ],
     caught: {
@@ -49,11 +56,17 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
         replace: "of writes) reject(new RpcError('NO_QUORUM'));",
       },
     ],
-    caught: { by: 'simulation', breaks: BY_NODE, seconds: 3, options: { ...PATIENT_BATCHES, strayShare: 0.05, faults: 0 } },
+    caught: {
+      by: 'simulation',
+      breaks: BY_NODE,
+      seconds: 3,
+      options: { ...PATIENT_BATCHES, strayShare: 0.05, faults: 0 },
+    },
   },
   {
     name: 'late-member-change-is-refused',
-    title: 'A change of the members gets a definite error at its deadline, although it is in the log',
+    title:
+      'A change of the members gets a definite error at its deadline, although it is in the log',
     source,
     edits: [
       {
@@ -89,7 +102,8 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
       {
         file: 'client/caller.ts',
         find: 'if (this.#call.changes && this.#maybeApplied) {',
-        replace: "if (this.#call.changes && this.#maybeApplied && this.#call.method !== 'lease.grant') {",
+        replace:
+          "if (this.#call.changes && this.#maybeApplied && this.#call.method !== 'lease.grant') {",
       },
     ],
     caught: {
@@ -102,7 +116,8 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
   },
   {
     name: 'retried-release-is-refused',
-    title: 'The retry() of a release reports a definite error, although the first attempt was applied',
+    title:
+      'The retry() of a release reports a definite error, although the first attempt was applied',
     source: 'release 0.7.0',
     edits: [
       {
@@ -111,7 +126,8 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
         replace: 'retryAfterCloseError() : error;',
       },
     ],
-    // A seed would need an outage of two default deadlines that begins between the release and its response.
+    // A seed would need an outage of two default deadlines that begins between the release and its
+    // response.
     caught: {
       by: 'test',
       file: 'client/call-errors.test.ts',
@@ -136,12 +152,20 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
       programs: 'none',
       nodes: 3,
       seconds: 60,
-      options: { clients: 1, thinkMs: [500, 1_000], syncMs: [80, 100], faults: 0, storm: null, ailment: null },
+      options: {
+        clients: 1,
+        thinkMs: [500, 1_000],
+        syncMs: [80, 100],
+        faults: 0,
+        storm: null,
+        ailment: null,
+      },
     },
   },
   {
     name: 'retry-trusts-an-earlier-term',
-    title: 'A retry waits for a proposal of an earlier term, which another leader may have replaced',
+    title:
+      'A retry waits for a proposal of an earlier term, which another leader may have replaced',
     source: 'Raft \u00a75.3: a leader overwrites conflicting entries',
     edits: [
       {
@@ -150,11 +174,16 @@ export const DEFINITE_ERROR_BUGS: readonly Bug[] = [
         replace: 'return waiting;',
       },
     ],
-    caught: { by: 'test', file: 'store/replica/pending-replies.test.ts', name: 'replies owed to proposals > trusts a proposal' },
+    caught: {
+      by: 'test',
+      file: 'store/replica/pending-replies.test.ts',
+      name: 'replies owed to proposals > trusts a proposal',
+    },
   },
   {
     name: 'snapshot-refuses-waiting-writes',
-    title: 'A waiting write is refused when a snapshot covers its entry, although the snapshot may hold it',
+    title:
+      'A waiting write is refused when a snapshot covers its entry, although the snapshot may hold it',
     source: 'A definite error means that the write was not applied',
     edits: [
       {

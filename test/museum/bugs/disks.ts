@@ -1,26 +1,45 @@
 import type { Aim, Bug } from '../bug.ts';
 
 /** A follower that has the lost write halts when the leader contradicts it. */
-const LOSES_A_WRITE = /holds everything committed|holds what is committed|all commit the same entry|intact disk does not halt/;
+const LOSES_A_WRITE =
+  /holds everything committed|holds what is committed|all commit the same entry|intact disk does not halt/;
 
-/** One follower lags. The other gets the oldest copy of its folder, while the leader is down for longer than an election takes. */
+/**
+ * One follower lags. The other gets the oldest copy of its folder, while the leader is down for
+ * longer than an election takes.
+ */
 const RESTORE_IN_BARE_QUORUM: Aim = {
   folders: 'minority',
   nodes: 3,
-  options: { faultKinds: ['isolate'], faults: 3, storm: null, lostDisks: 'none', aimsFaults: false, ailment: null },
+  options: {
+    faultKinds: ['isolate'],
+    faults: 3,
+    storm: null,
+    lostDisks: 'none',
+    aimsFaults: false,
+    ailment: null,
+  },
   suits: ({ firstStart }, schedule) => {
     const restore = schedule.find(({ when }) => when === 'bare-quorum');
     const isOldest = restore?.kind === 'restore-folder' && restore.keepsFlag && restore.age < 0.3;
     if (!isOldest || !firstStart.isConfirmed) return false;
-    const [crash, cut] = schedule.filter((fault) => fault !== restore && fault.kind !== 'copy-folder');
+    const [crash, cut] = schedule.filter(
+      (fault) => fault !== restore && fault.kind !== 'copy-folder',
+    );
     const isOtherCutOff = cut?.kind === 'isolate' && cut.node !== restore.node && cut.atMs > 1_500;
-    return isOtherCutOff && crash?.kind === 'crash' && crash.downMs > 1_500 && crash.downMs > cut.forMs;
+    return (
+      isOtherCutOff && crash?.kind === 'crash' && crash.downMs > 1_500 && crash.downMs > cut.forMs
+    );
   },
 };
 
 /** The verdict on a disk ends like the one on a second process. */
 const VERDICT_EXPIRES: Bug['edits'] = [
-  { file: 'store/node/guard/disk-guard.ts', find: 'if (isOutdated && !this.#overruled.has(peer))', replace: 'if (false)' },
+  {
+    file: 'store/node/guard/disk-guard.ts',
+    find: 'if (isOutdated && !this.#overruled.has(peer))',
+    replace: 'if (false)',
+  },
   {
     file: 'store/node/guard/disk-guard.ts',
     find: "isSecondCopy ? { cause: 'second-copy',",
@@ -50,7 +69,8 @@ export const DISK_BUGS: readonly Bug[] = [
   },
   {
     name: 'first-start-image-votes',
-    title: 'A node that is restored to an image of its first start votes, although a running peer knows better',
+    title:
+      'A node that is restored to an image of its first start votes, although a running peer knows better',
     source: 'release 0.4.0',
     edits: [
       {
@@ -86,7 +106,8 @@ export const DISK_BUGS: readonly Bug[] = [
   },
   {
     name: 'verdict-never-ends',
-    title: 'One folder from a rehearsal halts the intact nodes, and they stay halted when it is gone',
+    title:
+      'One folder from a rehearsal halts the intact nodes, and they stay halted when it is gone',
     source: 'release 0.4.0',
     edits: [
       {
@@ -95,11 +116,16 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: '!isServing',
       },
     ],
-    caught: { by: 'simulation', breaks: /does not halt a node that can tell/, folders: 'rehearsal' },
+    caught: {
+      by: 'simulation',
+      breaks: /does not halt a node that can tell/,
+      folders: 'rehearsal',
+    },
   },
   {
     name: 'refused-disk-votes-later',
-    title: 'A restored disk is refused, and votes five seconds after the peer that refused it has begun to hang',
+    title:
+      'A restored disk is refused, and votes five seconds after the peer that refused it has begun to hang',
     source: 'release 0.5.0',
     edits: VERDICT_EXPIRES,
     caught: { by: 'simulation', breaks: /knows that its disk is old/, folders: 'one', nodes: 3 },
@@ -109,23 +135,48 @@ export const DISK_BUGS: readonly Bug[] = [
     title: 'Two restored disks serve their old data while the intact node reboots',
     source: 'release 0.5.0',
     edits: VERDICT_EXPIRES,
-    caught: { by: 'simulation', breaks: /knows that its disk is old/, folders: 'majority', nodes: 3 },
+    caught: {
+      by: 'simulation',
+      breaks: /knows that its disk is old/,
+      folders: 'majority',
+      nodes: 3,
+    },
   },
   {
     name: 'rehearsal-overwrites-intact-nodes',
-    title: "After two disks were replaced, a rehearsal's folder is admitted, and its data replace those of an intact node",
+    title:
+      "After two disks were replaced, a rehearsal's folder is admitted, and its data replace those of an intact node",
     source: 'release 0.5.0',
     edits: [
-      { file: 'store/net/peers/lineage.ts', find: 'return own.some(', replace: 'return false && own.some(' },
-      { file: 'store/net/peers/disk-judge.ts', find: 'known.index === 0 || storesVerdicts(claim)', replace: 'true' },
+      {
+        file: 'store/net/peers/lineage.ts',
+        find: 'return own.some(',
+        replace: 'return false && own.some(',
+      },
+      {
+        file: 'store/net/peers/disk-judge.ts',
+        find: 'known.index === 0 || storesVerdicts(claim)',
+        replace: 'true',
+      },
     ],
-    caught: { by: 'simulation', breaks: /commit|same state|no difference/, folders: 'rehearsal', nodes: 3 },
+    caught: {
+      by: 'simulation',
+      breaks: /commit|same state|no difference/,
+      folders: 'rehearsal',
+      nodes: 3,
+    },
   },
   {
     name: 'lost-files-unnoticed',
     title: 'A node continues to acknowledge writes after its folder is gone',
     source: 'release 0.3.0',
-    edits: [{ file: 'store/node/guard/disk-guard.ts', find: 'if (halt !== null) this.#replica.halt(halt);', replace: '' }],
+    edits: [
+      {
+        file: 'store/node/guard/disk-guard.ts',
+        find: 'if (halt !== null) this.#replica.halt(halt);',
+        replace: '',
+      },
+    ],
     caught: {
       by: 'simulation',
       breaks: /notices that its files are gone/,
@@ -150,18 +201,34 @@ export const DISK_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'simulation', breaks: /a majority with room accepts writes/, hardship: 'full-disks' },
+    caught: {
+      by: 'simulation',
+      breaks: /a majority with room accepts writes/,
+      hardship: 'full-disks',
+    },
   },
   {
     name: 'damaged-snapshot-sent-forever',
-    title: 'A leader whose snapshot is damaged sends it again and again, although it has the data in memory',
+    title:
+      'A leader whose snapshot is damaged sends it again and again, although it has the data in memory',
     source: 'release 0.4.0',
-    edits: [{ file: 'store/replica/snapshot-sender.ts', find: 'this.#damaged = snapshot.last;', replace: '' }],
-    caught: { by: 'simulation', breaks: /with a damaged file fills a new disk/, hardship: 'rot-in-use' },
+    edits: [
+      {
+        file: 'store/replica/snapshot-sender.ts',
+        find: 'this.#damaged = snapshot.last;',
+        replace: '',
+      },
+    ],
+    caught: {
+      by: 'simulation',
+      breaks: /with a damaged file fills a new disk/,
+      hardship: 'rot-in-use',
+    },
   },
   {
     name: 'elections-faster-than-disks',
-    title: 'Election timers expire while the votes are being stored, so nodes with slow disks never elect a leader',
+    title:
+      'Election timers expire while the votes are being stored, so nodes with slow disks never elect a leader',
     source: 'release 0.4.0',
     edits: [
       {

@@ -11,7 +11,14 @@ export const EDGE_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks: /nodes become equal|makes progress/,
       changeMembers: true,
-      options: { faults: 0, memberChanges: 1, aimsFaults: false, lostDisks: 'none', lastCrash: false, ailment: null },
+      options: {
+        faults: 0,
+        memberChanges: 1,
+        aimsFaults: false,
+        lostDisks: 'none',
+        lastCrash: false,
+        ailment: null,
+      },
       suits: (_, schedule) => schedule.some(({ kind }) => kind === 'isolate'),
     },
   },
@@ -39,7 +46,18 @@ export const EDGE_BUGS: readonly Bug[] = [
     name: 'entry-larger-than-a-frame',
     title: 'A value of zeros is accepted, though its JSON fits into no frame between nodes',
     source: 'release 0.2.0',
-    edits: [{ file: 'store/wire/raft-frames.ts', find: 'return fits ?', replace: 'return fits || roomBytes > 0 ?' }],
-    caught: { by: 'simulation', breaks: /fits into a frame/, options: { faults: 2 }, suits: ({ drawsEdges }) => drawsEdges },
+    edits: [
+      {
+        file: 'store/wire/raft-frames.ts',
+        find: 'return fits ?',
+        replace: 'return fits || roomBytes > 0 ?',
+      },
+    ],
+    caught: {
+      by: 'simulation',
+      breaks: /fits into a frame/,
+      options: { faults: 2 },
+      suits: ({ drawsEdges }) => drawsEdges,
+    },
   },
 ];

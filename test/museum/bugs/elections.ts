@@ -110,7 +110,11 @@ export const ELECTION_BUGS: readonly Bug[] = [
     title: 'A newer term does not take the old vote back',
     source: '#4: Raft figure 2, rules for all servers',
     edits: [
-      { file: 'store/raft/state.ts', find: 'this.#term = newer;\n    this.#votedFor = null;', replace: 'this.#term = newer;' },
+      {
+        file: 'store/raft/state.ts',
+        find: 'this.#term = newer;\n    this.#votedFor = null;',
+        replace: 'this.#term = newer;',
+      },
     ],
     caught: { by: 'simulation', breaks: /^one vote a term/ },
   },
@@ -159,7 +163,11 @@ export const ELECTION_BUGS: readonly Bug[] = [
         find: "if (message.type !== 'vote-reply' || !message.preVote) return;",
         replace: "if (message.type !== 'vote-reply') return;",
       },
-      { file: 'store/raft/roles/candidate.ts', find: 'if (reply.granted && reply.term !== electionTerm) return;', replace: '' },
+      {
+        file: 'store/raft/roles/candidate.ts',
+        find: 'if (reply.granted && reply.term !== electionTerm) return;',
+        replace: '',
+      },
     ],
     caught: {
       by: 'simulation',
@@ -183,7 +191,10 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'assert(candidate !== undefined,',
       },
     ],
-    caught: { by: 'simulation', breaks: /^one vote per term|^one leader per term|^one leader a term/ },
+    caught: {
+      by: 'simulation',
+      breaks: /^one vote per term|^one leader per term|^one leader a term/,
+    },
   },
   {
     name: 'half-is-a-majority',
@@ -296,7 +307,11 @@ export const ELECTION_BUGS: readonly Bug[] = [
         replace: 'if (a.since >= 0) return false;',
       },
     ],
-    caught: { by: 'test', file: 'store/raft/members/admission.test.ts', name: 'refuses a member whose list contradicts' },
+    caught: {
+      by: 'test',
+      file: 'store/raft/members/admission.test.ts',
+      name: 'refuses a member whose list contradicts',
+    },
   },
   {
     name: 'transfer-without-end',
@@ -313,7 +328,8 @@ export const ELECTION_BUGS: readonly Bug[] = [
   },
   {
     name: 'timeouts-without-chance',
-    title: 'All nodes have the same election timeout, so that their votes are split again and again',
+    title:
+      'All nodes have the same election timeout, so that their votes are split again and again',
     source: 'Raft §5.2: timeouts are random',
     edits: [
       {

@@ -4,7 +4,8 @@ import type { Bug } from '../bug.ts';
 export const ETCD_API_BUGS: readonly Bug[] = [
   {
     name: 'etcd-lock-skips-the-queue',
-    title: 'A waiter takes the lock when the key before its own is deleted, although an older one is left',
+    title:
+      'A waiter takes the lock when the key before its own is deleted, although an older one is left',
     source: "ZooKeeper's recipe for locks",
     edits: [
       {

@@ -15,7 +15,11 @@ export const EXPIRING_LEASE_BUGS: readonly Bug[] = [
         replace: 'confirmLeadership: (_, done) => done({ ok: true }),',
       },
     ],
-    caught: { by: 'test', file: CLUSTER_TEST, name: 'a lease of a cluster > is not kept alive by a leader that is deposed' },
+    caught: {
+      by: 'test',
+      file: CLUSTER_TEST,
+      name: 'a lease of a cluster > is not kept alive by a leader that is deposed',
+    },
   },
   {
     name: 'put-with-an-unknown-lease',

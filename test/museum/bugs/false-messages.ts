@@ -20,7 +20,11 @@ export const FALSE_MESSAGE_BUGS: readonly Bug[] = [
     title: 'A follower acknowledges the entries for which its disk has no room',
     source: 'Raft figure 2, persistent state',
     edits: [
-      { file: 'store/raft/roles/follower.ts', find: 'mayReplyBeforeSync || durability.lacksRoom', replace: 'mayReplyBeforeSync' },
+      {
+        file: 'store/raft/roles/follower.ts',
+        find: 'mayReplyBeforeSync || durability.lacksRoom',
+        replace: 'mayReplyBeforeSync',
+      },
     ],
     caught: { by: 'simulation', breaks: /^entries are on the disk/, hardship: 'full-disks' },
   },
@@ -61,14 +65,28 @@ export const FALSE_MESSAGE_BUGS: readonly Bug[] = [
         replace: 'else outbox.send(promise);',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a promise to withhold a vote/, suits: ({ leases }) => leases !== null },
+    caught: {
+      by: 'simulation',
+      breaks: /^a promise to withhold a vote/,
+      suits: ({ leases }) => leases !== null,
+    },
   },
   {
     name: 'witness-before-durable',
     title: 'A member tells a repairing node of a term that it has not stored',
     source: 'docs/decisions/0005-repair.md',
-    edits: [{ file: 'store/raft/hello-exchange.ts', find: 'outbox.sendAfterPersist(hello);', replace: 'outbox.send(hello);' }],
-    caught: { by: 'simulation', breaks: /^a term is on disk before a repairing/, suits: ({ lostDisks }) => lostDisks !== 'none' },
+    edits: [
+      {
+        file: 'store/raft/hello-exchange.ts',
+        find: 'outbox.sendAfterPersist(hello);',
+        replace: 'outbox.send(hello);',
+      },
+    ],
+    caught: {
+      by: 'simulation',
+      breaks: /^a term is on disk before a repairing/,
+      suits: ({ lostDisks }) => lostDisks !== 'none',
+    },
   },
   {
     name: 'report-ahead-of-the-disk',
@@ -126,7 +144,13 @@ export const FALSE_MESSAGE_BUGS: readonly Bug[] = [
     name: 'verdict-not-stored',
     title: 'A node keeps the verdict that its disk is old only in memory',
     source: 'docs/decisions/0017-one-disk.md',
-    edits: [{ file: 'store/node/guard/disk-guard.ts', find: 'halt, outdated: this.#outdated }', replace: 'halt }' }],
+    edits: [
+      {
+        file: 'store/node/guard/disk-guard.ts',
+        find: 'halt, outdated: this.#outdated }',
+        replace: 'halt }',
+      },
+    ],
     caught: {
       by: 'simulation',
       breaks: /^a node that knows that its disk is old stores/,
@@ -137,9 +161,16 @@ export const FALSE_MESSAGE_BUGS: readonly Bug[] = [
   },
   {
     name: 'ack-outlives-a-refused-write',
-    title: 'A follower acknowledges entries that arrive just before it learns that its disk is full',
+    title:
+      'A follower acknowledges entries that arrive just before it learns that its disk is full',
     source: 'release 0.6.0',
-    edits: [{ file: 'store/raft/durability.ts', find: 'this.onRefused(this.#durableIndex);', replace: '' }],
+    edits: [
+      {
+        file: 'store/raft/durability.ts',
+        find: 'this.onRefused(this.#durableIndex);',
+        replace: '',
+      },
+    ],
     caught: { by: 'simulation', breaks: /^entries are on the disk/, isOrdinary: true },
   },
 ];

@@ -2,7 +2,10 @@ import type { Bug } from '../bug.ts';
 
 const STALE = /^a read sees all|^no node votes while/;
 
-/** Reads without asking: what a leader may conclude from answers, and what those who answered owe it. */
+/**
+ * Reads without asking: what a leader may conclude from answers, and what those who answered owe
+ * it.
+ */
 export const LEASE_BUGS: readonly Bug[] = [
   {
     name: 'lease-from-the-answer',
@@ -12,7 +15,8 @@ export const LEASE_BUGS: readonly Bug[] = [
       {
         file: 'store/raft/roles/leader.ts',
         find: 'this.#lease.onPromise(promise,',
-        replace: 'this.#lease.onRoundSent(promise.readRound, this.#state.now);\n    this.#lease.onPromise(promise,',
+        replace:
+          'this.#lease.onRoundSent(promise.readRound, this.#state.now);\n    this.#lease.onPromise(promise,',
       },
     ],
     caught: { by: 'simulation', breaks: STALE, scenario: 'lease-late-answer' },
@@ -21,7 +25,13 @@ export const LEASE_BUGS: readonly Bug[] = [
     name: 'lease-of-a-restarted-voter',
     title: 'A voter that was restarted forgets that it has just answered a leader',
     source: '#16: dissertation §6.4.1',
-    edits: [{ file: 'store/raft/roles/lease.ts', find: 'this.#until = this.#earlierUntil;', replace: 'this.#until = now;' }],
+    edits: [
+      {
+        file: 'store/raft/roles/lease.ts',
+        find: 'this.#until = this.#earlierUntil;',
+        replace: 'this.#until = now;',
+      },
+    ],
     caught: { by: 'simulation', breaks: STALE, scenario: 'lease-restarted-voter' },
   },
   {
@@ -58,12 +68,19 @@ export const LEASE_BUGS: readonly Bug[] = [
     name: 'lease-kept-on-transfer',
     title: 'A leader keeps its lease though it has told another to campaign',
     source: '#16: dissertation §3.10, §6.4.1',
-    edits: [{ file: 'store/raft/roles/leader.ts', find: '() => this.#lease.giveUp()', replace: '() => {}' }],
+    edits: [
+      {
+        file: 'store/raft/roles/leader.ts',
+        find: '() => this.#lease.giveUp()',
+        replace: '() => {}',
+      },
+    ],
     caught: { by: 'simulation', breaks: STALE, scenario: 'lease-transfer' },
   },
   {
     name: 'lease-ends-with-connection',
-    title: 'A voter whose leader seems to be gone votes at once, though that leader may still hold a lease',
+    title:
+      'A voter whose leader seems to be gone votes at once, though that leader may still hold a lease',
     source: '#16: dissertation §6.4.1',
     edits: [
       {
@@ -113,6 +130,10 @@ export const LEASE_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'test', file: 'store/net/etcd-api/consistency.test.ts', name: 'a leader that no majority confirms' },
+    caught: {
+      by: 'test',
+      file: 'store/net/etcd-api/consistency.test.ts',
+      name: 'a leader that no majority confirms',
+    },
   },
 ];

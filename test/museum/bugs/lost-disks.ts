@@ -1,7 +1,14 @@
-/** Mistakes where a lost disk meets a change of the members, or a long round trip (docs/decisions/0005-repair.md). */
+/**
+ * Mistakes where a lost disk meets a change of the members, or a long round trip
+ * (docs/decisions/0005-repair.md).
+ */
 import type { Bug, Catcher, Edit } from '../bug.ts';
 
-const byTest = (name: string): Catcher => ({ by: 'test', file: 'store/raft/members/lost-disks.test.ts', name });
+const byTest = (name: string): Catcher => ({
+  by: 'test',
+  file: 'store/raft/members/lost-disks.test.ts',
+  name,
+});
 
 const LEAVING_NOT_ASKED: Edit = {
   file: 'store/raft/answers.ts',
@@ -28,17 +35,21 @@ const TERM_NOT_RAISED: Edit = {
 export const LOST_DISK_BUGS: readonly Bug[] = [
   {
     name: 'leaving-member-forgotten',
-    title: 'A node with an empty disk takes no account of a member that is being removed, and votes twice in a term',
+    title:
+      'A node with an empty disk takes no account of a member that is being removed, and votes twice in a term',
     source: 'our own rule',
     edits: [LEAVING_NOT_ASKED, REMOVED_GETS_VOTES, WITNESS_OF_ANY_TERM, TERM_NOT_RAISED],
     caught: { by: 'walks', breaks: /^one vote per term|^one leader/ },
   },
   {
     name: 'leaving-member-not-asked',
-    title: 'A node with an empty disk does not ask a member of whose removal some voter does not know',
+    title:
+      'A node with an empty disk does not ask a member of whose removal some voter does not know',
     source: 'our own rule',
     edits: [LEAVING_NOT_ASKED],
-    caught: byTest('a node with an empty disk, while a member is removed > waits for the leaving member'),
+    caught: byTest(
+      'a node with an empty disk, while a member is removed > waits for the leaving member',
+    ),
   },
   {
     name: 'removed-member-gets-votes',
@@ -52,7 +63,11 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
     title: 'A leader that removes itself reads by its lease, while the last voter elects itself',
     source: 'our own rule',
     edits: [
-      { file: 'store/raft/roles/leader.ts', find: 'this.#state.isVoter && this.#lease.holds', replace: 'this.#lease.holds' },
+      {
+        file: 'store/raft/roles/leader.ts',
+        find: 'this.#state.isVoter && this.#lease.holds',
+        replace: 'this.#lease.holds',
+      },
       {
         file: 'store/raft/state.ts',
         find: 'this.isAlone && this.membership.since <= this.#commitIndex ?',
@@ -69,7 +84,8 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
       {
         file: 'store/raft/empty-disk.ts',
         find: 'return newestConfiguration(answers) ?? membership',
-        replace: 'this.#heard = newestConfiguration(answers) ?? this.#heard;\n    return this.#heard ?? membership',
+        replace:
+          'this.#heard = newestConfiguration(answers) ?? this.#heard;\n    return this.#heard ?? membership',
       },
       {
         file: 'store/raft/empty-disk.ts',
@@ -87,17 +103,23 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
       {
         file: 'store/raft/roles/progress.ts',
         find: 'if (readRound <= this.#doubt.readRound) return this.#readRoundSent <= this.#doubt.readRound;',
-        replace: 'if (readRound <= this.#doubt.readRound || readRound < this.#readRoundSent) return true;',
+        replace:
+          'if (readRound <= this.#doubt.readRound || readRound < this.#readRoundSent) return true;',
       },
     ],
     caught: { by: 'simulation', breaks: /^a healed cluster|^healed nodes/, distant: true },
   },
   {
     name: 'empty-disks-refuse-each-other',
-    title: 'Two nodes with empty disks keep the member lists with which they were started, and refuse each other',
+    title:
+      'Two nodes with empty disks keep the member lists with which they were started, and refuse each other',
     source: 'found by the simulator',
     edits: [
-      { file: 'store/raft/state.ts', find: 'if (this.emptyDisk.contacts.ids.length === 0) return own;', replace: 'return own;' },
+      {
+        file: 'store/raft/state.ts',
+        find: 'if (this.emptyDisk.contacts.ids.length === 0) return own;',
+        replace: 'return own;',
+      },
     ],
     caught: {
       by: 'test',
@@ -107,14 +129,16 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
   },
   {
     name: 'witness-of-an-old-term',
-    title: 'A voter counts as a witness while it can still acknowledge entries of a leader that was not asked',
+    title:
+      'A voter counts as a witness while it can still acknowledge entries of a leader that was not asked',
     source: 'our own rule',
     edits: [WITNESS_OF_ANY_TERM],
     caught: byTest('a node with an empty disk, while a member is removed > elects no log'),
   },
   {
     name: 'first-start-of-any-process',
-    title: 'A leader confirms a first start to a later process of the learner than the one that asked',
+    title:
+      'A leader confirms a first start to a later process of the learner than the one that asked',
     source: 'our own rule',
     edits: [
       {
@@ -136,6 +160,10 @@ export const LOST_DISK_BUGS: readonly Bug[] = [
         replace: 'this.#options.onMessage(message);',
       },
     ],
-    caught: { by: 'test', file: 'store/net/peers/peer-transport.test.ts', name: 'two members > hold votes back' },
+    caught: {
+      by: 'test',
+      file: 'store/net/peers/peer-transport.test.ts',
+      name: 'two members > hold votes back',
+    },
   },
 ];

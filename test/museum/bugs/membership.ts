@@ -31,7 +31,8 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
       breaks: /new voters elects/,
       changeMembers: true,
       options: { faults: 6 },
-      suits: (_, schedule) => schedule.some(({ kind, when }) => when === 'joint-configuration' && kind === 'split'),
+      suits: (_, schedule) =>
+        schedule.some(({ kind, when }) => when === 'joint-configuration' && kind === 'split'),
     },
   },
   {
@@ -76,7 +77,8 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
       breaks: /newest configuration in its log/,
       changeMembers: true,
       options: { faults: 6 },
-      suits: (_, schedule) => schedule.some(({ kind, when }) => when === 'uncommitted-configuration' && kind === 'split'),
+      suits: (_, schedule) =>
+        schedule.some(({ kind, when }) => when === 'uncommitted-configuration' && kind === 'split'),
     },
   },
   {
@@ -96,7 +98,8 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
       breaks: /completes its change/,
       changeMembers: true,
       options: { faults: 6 },
-      suits: (_, schedule) => schedule.some(({ kind, when }) => when === 'joint-configuration' && kind === 'crash'),
+      suits: (_, schedule) =>
+        schedule.some(({ kind, when }) => when === 'joint-configuration' && kind === 'crash'),
     },
   },
   {
@@ -120,7 +123,8 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
   },
   {
     name: 'leaving-voter-never-stands',
-    title: 'A node that is not in its newest configuration never stands, though no other has the entry that removes it',
+    title:
+      'A node that is not in its newest configuration never stands, though no other has the entry that removes it',
     source: 'dissertation §4.2.2',
     edits: [
       {
@@ -129,11 +133,18 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
         replace: 'this.isVoter;',
       },
     ],
-    caught: { by: 'simulation', breaks: /makes progress/, nodes: 2, changeMembers: true, options: { faults: 6 } },
+    caught: {
+      by: 'simulation',
+      breaks: /makes progress/,
+      nodes: 2,
+      changeMembers: true,
+      options: { faults: 6 },
+    },
   },
   {
     name: 'former-member-returns',
-    title: 'The name of a removed member is given to a node with an empty disk, which may vote twice',
+    title:
+      'The name of a removed member is given to a node with an empty disk, which may vote twice',
     source: '#27: a wiped node that joins under its old id',
     edits: [
       {
@@ -165,7 +176,8 @@ export const MEMBERSHIP_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks: /holds everything committed/,
       nodes: 3,
-      suits: (_, schedule) => schedule.some(({ kind, when }) => when === 'bare-quorum' && kind === 'new-disk'),
+      suits: (_, schedule) =>
+        schedule.some(({ kind, when }) => when === 'bare-quorum' && kind === 'new-disk'),
     },
   },
 ];

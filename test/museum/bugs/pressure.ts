@@ -32,20 +32,37 @@ export const PRESSURE_BUGS: readonly Bug[] = [
     name: 'ended-clients-keep-their-replies',
     title: 'The last replies of ended clients fill the room for retries for good',
     source: 'release 0.8.0',
-    edits: [{ file: 'store/replica/reply-room.ts', find: 'if (claim.units <= 0) return [];', replace: 'return [];' }],
-    caught: { by: 'simulation', breaks: /^ended clients leave room/, isOrdinary: true, suits: ({ aged }) => aged === true },
+    edits: [
+      {
+        file: 'store/replica/reply-room.ts',
+        find: 'if (claim.units <= 0) return [];',
+        replace: 'return [];',
+      },
+    ],
+    caught: {
+      by: 'simulation',
+      breaks: /^ended clients leave room/,
+      isOrdinary: true,
+      suits: ({ aged }) => aged === true,
+    },
   },
   {
     name: 'trim-forgets-deletions',
-    title: 'A node that is short of memory drops revisions without noting their deletions, so quiet watches miss them',
+    title:
+      'A node that is short of memory drops revisions without noting their deletions, so quiet watches miss them',
     source: 'docs/decisions/0021-quiet-watches.md',
     edits: [
       {
         file: 'store/kv/history.ts',
         find: 'while (this.#units > limits.units || this.bytes > maxBytes) this.#raiseFloor();',
-        replace: 'while (this.#units > limits.units || this.bytes > maxBytes) this.#raiseFloor(this.#units <= limits.units);',
+        replace:
+          'while (this.#units > limits.units || this.bytes > maxBytes) this.#raiseFloor(this.#units <= limits.units);',
       },
-      { file: 'store/kv/history.ts', find: '  #raiseFloor(): void {', replace: '  #raiseFloor(isTrim = false): void {' },
+      {
+        file: 'store/kv/history.ts',
+        find: '  #raiseFloor(): void {',
+        replace: '  #raiseFloor(isTrim = false): void {',
+      },
       {
         file: 'store/kv/history.ts',
         find: 'this.#noteDeletedRanges(at, count);',

@@ -1,6 +1,10 @@
 import type { Bug } from '../bug.ts';
 
-const BY_SEEDS = { by: 'test', file: 'lab/recovery/recovery.test.ts', name: 'a recovery over the network' } as const;
+const BY_SEEDS = {
+  by: 'test',
+  file: 'lab/recovery/recovery.test.ts',
+  name: 'a recovery over the network',
+} as const;
 
 const JOIN_TESTS = 'ops/cluster/recovery/join/join-disks.test.ts';
 const MEMORY_TESTS = 'ops/cluster/recovery/memory.test.ts';
@@ -11,21 +15,35 @@ export const RECOVERY_BUGS: readonly Bug[] = [
     name: 'recovery-ignores-silent-members',
     title: 'Each side of a partition recovers into a cluster of its own',
     source: 'decision 13: over the network',
-    edits: [{ file: 'ops/cluster/recovery/live-plan.ts', find: 'unknown.length === 0 || isMajority', replace: 'true' }],
+    edits: [
+      {
+        file: 'ops/cluster/recovery/live-plan.ts',
+        find: 'unknown.length === 0 || isMajority',
+        replace: 'true',
+      },
+    ],
     caught: BY_SEEDS,
   },
   {
     name: 'recovery-takes-the-shortest-log',
     title: 'A recovery continues from a survivor that had fallen behind',
     source: 'decision 13: why that log',
-    edits: [{ file: 'ops/cluster/recovery/plan.ts', find: 'hasMore(b, a)', replace: 'hasMore(a, b)' }],
+    edits: [
+      { file: 'ops/cluster/recovery/plan.ts', find: 'hasMore(b, a)', replace: 'hasMore(a, b)' },
+    ],
     caught: BY_SEEDS,
   },
   {
     name: 'recovery-links-across-a-hole',
     title: 'A recovery continues an entry that a record in the hole has replaced',
     source: 'decision 13: damaged logs',
-    edits: [{ file: 'store/storage/wal/salvage.ts', find: 'if (followsHole) this.#terms = [];', replace: '' }],
+    edits: [
+      {
+        file: 'store/storage/wal/salvage.ts',
+        find: 'if (followsHole) this.#terms = [];',
+        replace: '',
+      },
+    ],
     caught: {
       by: 'test',
       file: JOIN_TESTS,
@@ -43,14 +61,23 @@ export const RECOVERY_BUGS: readonly Bug[] = [
         replace: 'commitIndex >= this.base.index - 1 ?',
       },
     ],
-    caught: { by: 'test', file: JOIN_TESTS, name: "a log in small segments > is not linked to another disk's snapshot" },
+    caught: {
+      by: 'test',
+      file: JOIN_TESTS,
+      name: "a log in small segments > is not linked to another disk's snapshot",
+    },
   },
   {
     name: 'damaged-header-keeps-the-chain',
-    title: 'A recovery takes the entries after an installed snapshot for a contradiction, and drops them',
+    title:
+      'A recovery takes the entries after an installed snapshot for a contradiction, and drops them',
     source: 'decision 13: damaged logs',
     edits: [{ file: 'store/storage/wal/salvage.ts', find: 'chain.break();', replace: '' }],
-    caught: { by: 'test', file: JOIN_TESTS, name: 'a log in small segments > continues after an installed snapshot' },
+    caught: {
+      by: 'test',
+      file: JOIN_TESTS,
+      name: 'a log in small segments > continues after an installed snapshot',
+    },
   },
   {
     name: 'one-sided-refusal-spoils-both',
@@ -63,11 +90,16 @@ export const RECOVERY_BUGS: readonly Bug[] = [
         replace: 'refuses(folder, other) || refuses(other, folder)',
       },
     ],
-    caught: { by: 'test', file: 'ops/cluster/recovery/survivors.test.ts', name: 'the plan of a recovery > judges two disks' },
+    caught: {
+      by: 'test',
+      file: 'ops/cluster/recovery/survivors.test.ts',
+      name: 'the plan of a recovery > judges two disks',
+    },
   },
   {
     name: 'recovery-takes-the-oldest-memory',
-    title: 'Of the nodes that a stop has saved, a recovery takes the one that has applied the least',
+    title:
+      'Of the nodes that a stop has saved, a recovery takes the one that has applied the least',
     source: 'decision 13: saved memory',
     edits: [
       {
@@ -76,41 +108,75 @@ export const RECOVERY_BUGS: readonly Bug[] = [
         replace: 'a.applied.index - b.applied.index',
       },
     ],
-    caught: { by: 'test', file: MEMORY_TESTS, name: 'saved memory > is used from the node that has applied the most' },
+    caught: {
+      by: 'test',
+      file: MEMORY_TESTS,
+      name: 'saved memory > is used from the node that has applied the most',
+    },
   },
   {
     name: 'unapplied-entries-count-as-saved',
     title: 'A recovery prefers saved memory to a log that continues it',
     source: 'decision 13: saved memory',
-    edits: [{ file: 'ops/cluster/recovery/memory.ts', find: '.best !== facts) continue;', replace: '.best === null) continue;' }],
-    caught: { by: 'test', file: MEMORY_TESTS, name: 'saved memory > gives way to a disk that has entries' },
+    edits: [
+      {
+        file: 'ops/cluster/recovery/memory.ts',
+        find: '.best !== facts) continue;',
+        replace: '.best === null) continue;',
+      },
+    ],
+    caught: {
+      by: 'test',
+      file: MEMORY_TESTS,
+      name: 'saved memory > gives way to a disk that has entries',
+    },
   },
   {
     name: 'old-backups-belong-to-a-new-cluster',
     title: 'A new cluster is told to restore the keys of a deleted one with the same name',
     source: 'decision 13: saved memory',
-    edits: [{ file: 'ops/cluster/saving/saved-files.ts', find: 'fileStamp(createdAt)', replace: 'fileStamp(0 * createdAt)' }],
+    edits: [
+      {
+        file: 'ops/cluster/saving/saved-files.ts',
+        find: 'fileStamp(createdAt)',
+        replace: 'fileStamp(0 * createdAt)',
+      },
+    ],
     caught: { by: 'test', file: MEMORY_TESTS, name: 'the folder .saved' },
   },
   {
     name: 'stop-advises-the-oldest-copy',
     title: 'A restart names the backup with the lowest revision',
     source: 'decision 13: saved memory',
-    edits: [{ file: 'ops/cluster/saving/next-steps.ts', find: 'b.revision - a.revision', replace: 'a.revision - b.revision' }],
+    edits: [
+      {
+        file: 'ops/cluster/saving/next-steps.ts',
+        find: 'b.revision - a.revision',
+        replace: 'a.revision - b.revision',
+      },
+    ],
     caught: { by: 'test', file: HOLD_TESTS, name: 'names the newest backup' },
   },
   {
     name: 'stop-saves-while-writes-continue',
     title: 'The saved memory lacks the writes that a node acknowledges until it stops',
     source: 'decision 13: saved memory',
-    edits: [{ file: 'ops/cluster/saving/write-hold.ts', find: 'hang: true', replace: 'hang: false' }],
+    edits: [
+      { file: 'ops/cluster/saving/write-hold.ts', find: 'hang: true', replace: 'hang: false' },
+    ],
     caught: { by: 'test', file: HOLD_TESTS, name: 'holds the writes of programs and of commands' },
   },
   {
     name: 'old-log-joins-recovered-cluster',
     title: 'A node gives up its data for a new cluster, although no operator has asked it to leave',
     source: 'decision 13: over the network',
-    edits: [{ file: 'store/node/recovery/node-recovery.ts', find: '!isLater || !isFree', replace: '!isLater' }],
+    edits: [
+      {
+        file: 'store/node/recovery/node-recovery.ts',
+        find: '!isLater || !isFree',
+        replace: '!isLater',
+      },
+    ],
     caught: BY_SEEDS,
   },
 ];

@@ -1,4 +1,6 @@
-/** Mistakes in what a node does whose log lost entries to damage (docs/decisions/0005-repair.md). */
+/**
+ * Mistakes in what a node does whose log lost entries to damage (docs/decisions/0005-repair.md).
+ */
 import type { Bug } from '../bug.ts';
 
 const LOST =
@@ -7,7 +9,8 @@ const LOST =
 export const REPAIR_BUGS: readonly Bug[] = [
   {
     name: 'damage-cut-away',
-    title: 'A damaged log is cut at the damage, and the node goes on as if it had never been longer',
+    title:
+      'A damaged log is cut at the damage, and the node goes on as if it had never been longer',
     source: 'PAR (FAST 2018); Jepsen NATS 2.12.1',
     edits: [
       {
@@ -37,7 +40,11 @@ export const REPAIR_BUGS: readonly Bug[] = [
     source: 'PAR (FAST 2018)',
     edits: [
       { file: 'store/raft/eligibility.ts', find: '    !state.lacksVote &&\n', replace: '' },
-      { file: 'store/raft/core.ts', find: 'mayBeNeededAsLeader || state.lacksVote)', replace: 'mayBeNeededAsLeader)' },
+      {
+        file: 'store/raft/core.ts',
+        find: 'mayBeNeededAsLeader || state.lacksVote)',
+        replace: 'mayBeNeededAsLeader)',
+      },
       {
         file: 'store/raft/roles/candidate.ts',
         find: 'state.mayBeNeededAsLeader && !state.lacksVote',
@@ -92,7 +99,8 @@ export const REPAIR_BUGS: readonly Bug[] = [
   },
   {
     name: 'repair-in-the-old-term',
-    title: 'A repair begins in the term that the node was in, so that its leader counts entries that are gone',
+    title:
+      'A repair begins in the term that the node was in, so that its leader counts entries that are gone',
     source: 'our own rule',
     edits: [
       {
@@ -141,7 +149,11 @@ export const REPAIR_BUGS: readonly Bug[] = [
           'if (hellos.answers.some(({ term }) => term > 0)) return this.#beginRepair(hello.term);\n    if (hellos.answers.length > 0 && this.#unanswered(configuration).length === 0) {',
       },
     ],
-    caught: { by: 'test', file: 'store/raft/empty-disk.test.ts', name: 'a node with an empty disk' },
+    caught: {
+      by: 'test',
+      file: 'store/raft/empty-disk.test.ts',
+      name: 'a node with an empty disk',
+    },
   },
   {
     name: 'empty-disk-takes-entries',
@@ -154,7 +166,11 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: "if (state.emptyDisk.isHeldBack && message.type === 'vote-request') return;",
       },
     ],
-    caught: { by: 'test', file: 'store/raft/empty-disk.test.ts', name: 'a node with an empty disk' },
+    caught: {
+      by: 'test',
+      file: 'store/raft/empty-disk.test.ts',
+      name: 'a node with an empty disk',
+    },
   },
   {
     name: 'empty-disk-votes-before-it-is-filled',
@@ -180,7 +196,11 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'witnesses.length > 0',
       },
     ],
-    caught: { by: 'test', file: 'store/raft/empty-disk-storms.test.ts', name: 'Nodes that come back with an empty disk' },
+    caught: {
+      by: 'test',
+      file: 'store/raft/empty-disk-storms.test.ts',
+      name: 'Nodes that come back with an empty disk',
+    },
   },
   {
     name: 'empty-disk-asks-once',
@@ -193,13 +213,21 @@ export const REPAIR_BUGS: readonly Bug[] = [
         replace: 'if (processes !== null)',
       },
     ],
-    caught: { by: 'test', file: 'store/raft/empty-disk.test.ts', name: 'a node with an empty disk' },
+    caught: {
+      by: 'test',
+      file: 'store/raft/empty-disk.test.ts',
+      name: 'a node with an empty disk',
+    },
   },
   {
     name: 'damaged-cluster-taken-for-new',
     title: 'A cluster is taken for new when damage has left no member with an entry',
     source: 'our own rule',
     edits: [{ file: 'store/raft/empty-disk.ts', find: " || disk === 'repairing'", replace: '' }],
-    caught: { by: 'test', file: 'store/raft/empty-disk.test.ts', name: 'a cluster in which damage has left no entry' },
+    caught: {
+      by: 'test',
+      file: 'store/raft/empty-disk.test.ts',
+      name: 'a cluster in which damage has left no entry',
+    },
   },
 ];

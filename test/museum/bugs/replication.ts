@@ -32,7 +32,8 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^all commit the same|^a leader of a later term|holds everything committed|agrees with what is committed/,
+      breaks:
+        /^all commit the same|^a leader of a later term|holds everything committed|agrees with what is committed/,
     },
   },
   {
@@ -43,7 +44,8 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       {
         file: 'store/raft/roles/leader.ts',
         find: 'const { commitIndex: commit, id, log, outbox, term } = this.#state;',
-        replace: 'const { lastIndex: commit } = this.#state.log;\n    const { id, log, outbox, term } = this.#state;',
+        replace:
+          'const { lastIndex: commit } = this.#state.log;\n    const { id, log, outbox, term } = this.#state;',
       },
     ],
     caught: {
@@ -82,12 +84,14 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       {
         file: 'store/raft/roles/follower.ts',
         find: 'const { lastIndex } = state.log;',
-        replace: 'const { lastIndex } = state.log;\n    let suffix: ReturnType<typeof state.log.slice> = [];',
+        replace:
+          'const { lastIndex } = state.log;\n    let suffix: ReturnType<typeof state.log.slice> = [];',
       },
       {
         file: 'store/raft/roles/follower.ts',
         find: 'if (entry !== undefined) state.append(entry);\n    }',
-        replace: 'if (entry !== undefined) state.append(entry);\n    }\n    for (const entry of suffix) state.append(entry);',
+        replace:
+          'if (entry !== undefined) state.append(entry);\n    }\n    for (const entry of suffix) state.append(entry);',
       },
       {
         file: 'store/raft/log/log.ts',
@@ -108,7 +112,8 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       {
         file: 'store/raft/core.ts',
         find: 'if (message.term > state.term && !isGrantedPreVote) {',
-        replace: "if (message.term > state.term && !isGrantedPreVote && message.type !== 'append-reply') {",
+        replace:
+          "if (message.term > state.term && !isGrantedPreVote && message.type !== 'append-reply') {",
       },
     ],
     caught: {
@@ -125,7 +130,8 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       {
         file: 'store/raft/core.ts',
         find: "if (message.type !== 'vote-reply' || !message.preVote) return;",
-        replace: "if (message.type !== 'append-reply' && (message.type !== 'vote-reply' || !message.preVote)) return;",
+        replace:
+          "if (message.type !== 'append-reply' && (message.type !== 'vote-reply' || !message.preVote)) return;",
       },
     ],
     caught: {
@@ -148,13 +154,15 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^only what is in the log is durable|^what a node counts as durable|^entries are on the disk|^what the disk/,
+      breaks:
+        /^only what is in the log is durable|^what a node counts as durable|^entries are on the disk|^what the disk/,
       scenario: 'aba-append-race',
     },
   },
   {
     name: 'replacement-not-written',
-    title: 'Truncated entries come back after a restart, since what replaced them was never written',
+    title:
+      'Truncated entries come back after a restart, since what replaced them was never written',
     source: '#9: rabbitmq/ra#644',
     edits: [
       {
@@ -203,7 +211,13 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks: /^a majority of the voters commits/,
       nodes: 1,
-      options: { faultKinds: ['power-loss', 'slow-disk'], faults: 12, memberChanges: 0, syncMs: [10, 40], thinkMs: [3, 25] },
+      options: {
+        faultKinds: ['power-loss', 'slow-disk'],
+        faults: 12,
+        memberChanges: 0,
+        syncMs: [10, 40],
+        thinkMs: [3, 25],
+      },
       suits: ({ clients }) => clients < 8,
     },
   },
@@ -269,8 +283,18 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     name: 'late-refusal-believed',
     title: 'A late refusal takes nextIndex back behind what is known to match',
     source: '#34: Raft §5.3',
-    edits: [{ file: 'store/raft/roles/progress.ts', find: 'if (agree < this.#matchIndex) {', replace: 'if (agree < 0) {' }],
-    caught: { by: 'simulation', breaks: /^matchIndex </, options: { faultKinds: ['echo', 'reordering', 'loss', 'duplication'] } },
+    edits: [
+      {
+        file: 'store/raft/roles/progress.ts',
+        find: 'if (agree < this.#matchIndex) {',
+        replace: 'if (agree < 0) {',
+      },
+    ],
+    caught: {
+      by: 'simulation',
+      breaks: /^matchIndex </,
+      options: { faultKinds: ['echo', 'reordering', 'loss', 'duplication'] },
+    },
   },
   {
     name: 'late-refusal-taken-for-a-lost-disk',
@@ -314,7 +338,8 @@ export const REPLICATION_BUGS: readonly Bug[] = [
   },
   {
     name: 'lost-disk-not-believed',
-    title: 'A follower with an empty disk waits until the log is compacted past what its leader remembers of it',
+    title:
+      'A follower with an empty disk waits until the log is compacted past what its leader remembers of it',
     source: 'seen in our own benchmarks',
     edits: [
       {
@@ -355,7 +380,10 @@ export const REPLICATION_BUGS: readonly Bug[] = [
           'const isBusy = (each: Progress): boolean => each !== progress && each.status(this.#state.now).inflight > 0;\n      while (![...this.#followers.byId.values()].some(isBusy) && canSendEntries(this.#state, progress, this.#throttle)) {',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a cluster with one|^a leader that a majority hears|^a healed/ },
+    caught: {
+      by: 'simulation',
+      breaks: /^a cluster with one|^a leader that a majority hears|^a healed/,
+    },
   },
   {
     name: 'hung-disk-leads-on',
@@ -379,7 +407,11 @@ export const REPLICATION_BUGS: readonly Bug[] = [
     title: 'A node that cannot write stands for election, again and again',
     source: '#22: hashicorp/raft#614',
     edits: [
-      { file: 'store/raft/roles/follower.ts', find: 'if (mayStandForElection(state)) {', replace: 'if (state.now >= 0) {' },
+      {
+        file: 'store/raft/roles/follower.ts',
+        find: 'if (mayStandForElection(state)) {',
+        replace: 'if (state.now >= 0) {',
+      },
       {
         file: 'store/raft/roles/candidate.ts',
         find: 'if (!mayStandForElection(state)) {',
@@ -396,14 +428,16 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       {
         file: 'store/raft/roles/follower-reads.ts',
         find: "outbox.send({ type: 'read-index-request', from, to, term, read });",
-        replace: 'this.answered({ from: to, index: this.#state.commitIndex, read } as ReadIndexReply);',
+        replace:
+          'this.answered({ from: to, index: this.#state.commitIndex, read } as ReadIndexReply);',
       },
     ],
     caught: { by: 'simulation', breaks: /^a read sees all/ },
   },
   {
     name: 'follower-read-before-applied',
-    title: 'a follower answers a read when the leader has named the index, not when it has applied that far',
+    title:
+      'a follower answers a read when the leader has named the index, not when it has applied that far',
     source: 'dissertation §6.4, step 4',
     edits: [
       {
@@ -416,7 +450,8 @@ export const REPLICATION_BUGS: readonly Bug[] = [
   },
   {
     name: 'question-asked-twice',
-    title: 'a follower numbers its questions from nought in each life, so that an answer to an earlier life is believed',
+    title:
+      'a follower numbers its questions from nought in each life, so that an answer to an earlier life is believed',
     source: 'etcd#20418',
     edits: [
       {
@@ -446,7 +481,13 @@ export const REPLICATION_BUGS: readonly Bug[] = [
       by: 'simulation',
       breaks: /^a majority of the voters commits/,
       nodes: 1,
-      options: { faultKinds: ['power-loss', 'slow-disk'], faults: 12, memberChanges: 0, syncMs: [10, 40], thinkMs: [3, 25] },
+      options: {
+        faultKinds: ['power-loss', 'slow-disk'],
+        faults: 12,
+        memberChanges: 0,
+        syncMs: [10, 40],
+        thinkMs: [3, 25],
+      },
       suits: ({ clients }) => clients < 8,
     },
   },

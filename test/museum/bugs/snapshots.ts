@@ -1,7 +1,11 @@
-/** Mistakes with snapshots: what they hold, when they count, and what becomes of the log (docs/decisions/0006-snapshots.md). */
+/**
+ * Mistakes with snapshots: what they hold, when they count, and what becomes of the log
+ * (docs/decisions/0006-snapshots.md).
+ */
 import type { Bug } from '../bug.ts';
 
-const OTHER_STATE = /^the same applied index is the same state|^what was ever committed|^a write takes effect at most once/;
+const OTHER_STATE =
+  /^the same applied index is the same state|^what was ever committed|^a write takes effect at most once/;
 const OTHER_LOG =
   /^all commit the same|^the same index and term|^a (?:new leader|leader of a later term) holds|^the leader agrees/;
 
@@ -24,7 +28,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^a snapshot never takes the state back|^only what|^compaction does not pass|back in time/,
+      breaks:
+        /^a snapshot never takes the state back|^only what|^compaction does not pass|back in time/,
       options: {
         faultKinds: ['duplication', 'isolate', 'slow-disk'],
         storm: 'echo',
@@ -135,14 +140,21 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^only rot damages a snapshot|the state does not match the snapshot|^the same applied/,
+      breaks:
+        /^only rot damages a snapshot|the state does not match the snapshot|^the same applied/,
     },
   },
   {
     name: 'snapshot-configuration-stays',
     title: 'After an install the old configuration is still in force',
     source: 'openraft#1808',
-    edits: [{ file: 'store/raft/state.ts', find: '    this.membership.restore(snapshot);\n', replace: '' }],
+    edits: [
+      {
+        file: 'store/raft/state.ts',
+        find: '    this.membership.restore(snapshot);\n',
+        replace: '',
+      },
+    ],
     caught: {
       by: 'test',
       file: 'store/raft/snapshots.test.ts',
@@ -159,7 +171,11 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         find: 'const request = this.#withoutCompactedEntries(received);',
         replace: 'const request = received;',
       },
-      { file: 'store/raft/log/log.ts', find: '(entry) => !this.agreesWith(entry)', replace: '(entry) => !this.holds(entry)' },
+      {
+        file: 'store/raft/log/log.ts',
+        find: '(entry) => !this.agreesWith(entry)',
+        replace: '(entry) => !this.holds(entry)',
+      },
     ],
     caught: {
       by: 'test',
@@ -169,7 +185,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
   },
   {
     name: 'log-removed-too-early',
-    title: 'The log behind the newest snapshot goes at once, so that the older one is worth nothing',
+    title:
+      'The log behind the newest snapshot goes at once, so that the older one is worth nothing',
     source: 'the rule of two snapshots (decisions/0006)',
     edits: [
       {
@@ -205,7 +222,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
       {
         file: 'store/kv/snapshot.ts',
         find: 'versions.restore(key, record, chunk);',
-        replace: 'versions.restore(key, { ...record, valueAt: record.valueAt - key.length, valueBytes: key.length }, chunk);',
+        replace:
+          'versions.restore(key, { ...record, valueAt: record.valueAt - key.length, valueBytes: key.length }, chunk);',
       },
     ],
     caught: { by: 'simulation', breaks: /the state does not match the snapshot/ },
@@ -274,7 +292,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
   },
   {
     name: 'log-taken-from-a-straggler',
-    title: 'A leader that takes a snapshot forgets what a follower has not got yet, which then needs another snapshot, and so on',
+    title:
+      'A leader that takes a snapshot forgets what a follower has not got yet, which then needs another snapshot, and so on',
     source: 'seen in the code when a follower with an empty disk came back to a million keys',
     edits: [
       {
@@ -291,7 +310,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
   },
   {
     name: 'vote-without-a-log',
-    title: 'A node whose whole log is in a snapshot compares votes with index 0, and votes for anyone',
+    title:
+      'A node whose whole log is in a snapshot compares votes with index 0, and votes for anyone',
     source: 'dissertation §5.1',
     edits: [
       {
@@ -305,7 +325,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
   },
   {
     name: 'snapshot-sessions-reordered',
-    title: 'A restored snapshot has the sessions in another order, so that replicas forget different ones',
+    title:
+      'A restored snapshot has the sessions in another order, so that replicas forget different ones',
     source: 'dissertation §6.3: sessions expire alike',
     edits: [
       {
@@ -323,7 +344,8 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
   },
   {
     name: 'snapshot-waits-for-an-idle-disk',
-    title: 'A snapshot waits until the disk has every applied entry, which a steady writer prevents',
+    title:
+      'A snapshot waits until the disk has every applied entry, which a steady writer prevents',
     source: 'release 0.5.0',
     edits: [
       {
@@ -332,6 +354,10 @@ export const SNAPSHOT_BUGS: readonly Bug[] = [
         replace: 'if (!this.#isTaking && appliedIndex <= log.durableIndex) this.#pinIfDue',
       },
     ],
-    caught: { by: 'simulation', breaks: /a snapshot that is due is taken/, hardship: 'steady-writer' },
+    caught: {
+      by: 'simulation',
+      breaks: /a snapshot that is due is taken/,
+      hardship: 'steady-writer',
+    },
   },
 ];

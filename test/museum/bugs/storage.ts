@@ -12,7 +12,11 @@ export const STORAGE_BUGS: readonly Bug[] = [
         find: 'file.writeDurably(bytes, this.#end, written)',
         replace: 'file.write(bytes, this.#end, written)',
       },
-      { file: 'store/storage/open-log-store.ts', find: 'file.sync(synced)', replace: 'synced(null)' },
+      {
+        file: 'store/storage/open-log-store.ts',
+        find: 'file.sync(synced)',
+        replace: 'synced(null)',
+      },
     ],
     caught: {
       by: 'simulation',
@@ -40,12 +44,14 @@ export const STORAGE_BUGS: readonly Bug[] = [
       {
         file: 'store/storage/disk.ts',
         find: 'if (error === null) file.sync(done);',
-        replace: 'if (error === null) file.sync((failed) => (failed === null ? done(null) : file.sync(done)));',
+        replace:
+          'if (error === null) file.sync((failed) => (failed === null ? done(null) : file.sync(done)));',
       },
     ],
     caught: {
       by: 'simulation',
-      breaks: /^what the disk acknowledged|^term and vote|^a vote is|^entries are|^only rot damages|^\/data/,
+      breaks:
+        /^what the disk acknowledged|^term and vote|^a vote is|^entries are|^only rot damages|^\/data/,
       options: { faultKinds: ['sync-error', 'power-loss'], faults: 16 },
     },
   },
@@ -65,13 +71,15 @@ export const STORAGE_BUGS: readonly Bug[] = [
   },
   {
     name: 'vote-in-one-copy',
-    title: 'The two copies of the vote are written in turn, so that one rotten sector revives the vote before',
+    title:
+      'The two copies of the vote are written in turn, so that one rotten sector revives the vote before',
     source: 'LogCabin: metadata1 and metadata2',
     edits: [
       {
         file: 'store/storage/hard-state.ts',
         find: 'runInSequence(this.#files.map(copy), done);',
-        replace: 'runInSequence(this.#files.filter((_, i) => i === this.#sequence % 2).map(copy), done);',
+        replace:
+          'runInSequence(this.#files.filter((_, i) => i === this.#sequence % 2).map(copy), done);',
       },
     ],
     caught: {
@@ -105,10 +113,15 @@ export const STORAGE_BUGS: readonly Bug[] = [
       {
         file: 'store/storage/lock.ts',
         find: "'description' in folder) throw heldBy(folder, dir, purpose);",
-        replace: "'description' in folder) return { release: async () => {}, coversContainers: true };",
+        replace:
+          "'description' in folder) return { release: async () => {}, coversContainers: true };",
       },
     ],
-    caught: { by: 'test', file: 'store/storage/lock.test.ts', name: 'the lock of a directory > is held by one' },
+    caught: {
+      by: 'test',
+      file: 'store/storage/lock.test.ts',
+      name: 'the lock of a directory > is held by one',
+    },
   },
   {
     name: 'unreadable-taken-for-empty',
@@ -118,7 +131,8 @@ export const STORAGE_BUGS: readonly Bug[] = [
       {
         file: 'store/storage/wal/read-segments.ts',
         find: 'disk.read(file, done)',
-        replace: 'disk.read(file, (error, bytes) => done(null, error === null ? bytes : Buffer.alloc(0)))',
+        replace:
+          'disk.read(file, (error, bytes) => done(null, error === null ? bytes : Buffer.alloc(0)))',
       },
     ],
     caught: {
@@ -141,8 +155,14 @@ export const STORAGE_BUGS: readonly Bug[] = [
     ],
     caught: {
       by: 'simulation',
-      breaks: /^only rot damages a log|^\/data|^what the disk acknowledged|^a node with an intact disk does not halt/,
-      options: { faultKinds: ['crash'], faults: 6, segmentBytes: 1_024, snapshotEntries: 1_000_000 },
+      breaks:
+        /^only rot damages a log|^\/data|^what the disk acknowledged|^a node with an intact disk does not halt/,
+      options: {
+        faultKinds: ['crash'],
+        faults: 6,
+        segmentBytes: 1_024,
+        snapshotEntries: 1_000_000,
+      },
       suits: (_, schedule) => schedule.filter(({ kind }) => kind === 'rename-error').length >= 4,
     },
   },
@@ -157,6 +177,10 @@ export const STORAGE_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'test', file: 'store/node/log/node-log.test.ts', name: 'the log of a node > costs a node lines at most' },
+    caught: {
+      by: 'test',
+      file: 'store/node/log/node-log.test.ts',
+      name: 'the log of a node > costs a node lines at most',
+    },
   },
 ];

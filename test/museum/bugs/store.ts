@@ -13,7 +13,11 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: 'if (log.termAt(commitIndex) !== term && now < 0) {',
       },
     ],
-    caught: { by: 'simulation', breaks: /^a read sees all|^a read index is an entry/, scenario: 'read-before-own-term' },
+    caught: {
+      by: 'simulation',
+      breaks: /^a read sees all|^a read index is an entry/,
+      scenario: 'read-before-own-term',
+    },
   },
   {
     name: 'read-round-reused',
@@ -43,7 +47,8 @@ export const STORE_BUGS: readonly Bug[] = [
   },
   {
     name: 'lease-by-own-clock',
-    title: 'A leader answers reads for an election timeout after it last heard a majority, by its own clock',
+    title:
+      'A leader answers reads for an election timeout after it last heard a majority, by its own clock',
     source: '#16: lease reads under clock skew and pauses',
     edits: [
       {
@@ -69,7 +74,13 @@ export const STORE_BUGS: readonly Bug[] = [
     caught: {
       by: 'simulation',
       breaks: /^a read sees all/,
-      options: { faultKinds: ['isolate', 'partition'], faults: 10, attemptMs: 1_500, storm: null, readsAnywhere: 1 },
+      options: {
+        faultKinds: ['isolate', 'partition'],
+        faults: 10,
+        attemptMs: 1_500,
+        storm: null,
+        readsAnywhere: 1,
+      },
     },
   },
   {
@@ -105,7 +116,10 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: 'this.#index = commitHint;',
       },
     ],
-    caught: { by: 'simulation', breaks: /^the same applied index|^a read|^the answer is|^a write comes after/ },
+    caught: {
+      by: 'simulation',
+      breaks: /^the same applied index|^a read|^the answer is|^a write comes after/,
+    },
   },
   {
     name: 'leader-taken-for-right',
@@ -130,7 +144,11 @@ export const STORE_BUGS: readonly Bug[] = [
     title: 'A repeated request is applied again',
     source: '#12: dissertation §6.3',
     edits: [
-      { file: 'store/kv/session-table.ts', find: 'if (earlier !== undefined) return earlier;', replace: 'void earlier;' },
+      {
+        file: 'store/kv/session-table.ts',
+        find: 'if (earlier !== undefined) return earlier;',
+        replace: 'void earlier;',
+      },
       // Like a leader of release 0.5.0, this one appends the retries of inherited writes.
       { file: 'store/replica/call-queue.ts', find: 'this.#inheritWrites();', replace: 'void 0;' },
     ],
@@ -190,7 +208,8 @@ export const STORE_BUGS: readonly Bug[] = [
         replace: "for (const { done } of late) done({ ok: false, error: 'NO_QUORUM' });",
       },
     ],
-    // The client's own deadline nearly always ends the call before this answer arrives, so few seeds see it.
+    // The client's own deadline nearly always ends the call before this answer arrives, so few
+    // seeds see it.
     caught: {
       by: 'test',
       file: 'store/replica/pending-replies.test.ts',

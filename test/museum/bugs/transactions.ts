@@ -13,7 +13,8 @@ export const TRANSACTION_BUGS: readonly Bug[] = [
       {
         file: 'store/replica/lease-keeper.ts',
         find: 'for (const id of this.#options.leases().keys()) this.#restartTime(id, now);',
-        replace: 'for (const [id, { ttlMs }] of this.#options.leases()) this.#restartTime(id, asMillis(now - ttlMs));',
+        replace:
+          'for (const [id, { ttlMs }] of this.#options.leases()) this.#restartTime(id, asMillis(now - ttlMs));',
       },
     ],
     caught: { by: 'simulation', breaks: EARLY_END, transactions: true },

@@ -19,8 +19,18 @@ export const WIRE_BUGS: readonly Bug[] = [
     name: 'half-characters-stored',
     title: 'Two different lone surrogates become one key on the disk',
     source: '#38: JavaScript',
-    edits: [{ file: 'store/kv/key-order.ts', find: 'if (!text.isWellFormed()) return', replace: 'if (text.length < 0) return' }],
-    caught: { by: 'test', file: 'store/kv/key-order.test.ts', name: 'what may be stored > refuses half characters' },
+    edits: [
+      {
+        file: 'store/kv/key-order.ts',
+        find: 'if (!text.isWellFormed()) return',
+        replace: 'if (text.length < 0) return',
+      },
+    ],
+    caught: {
+      by: 'test',
+      file: 'store/kv/key-order.test.ts',
+      name: 'what may be stored > refuses half characters',
+    },
   },
   {
     name: 'unsafe-integers-read',
@@ -50,14 +60,22 @@ export const WIRE_BUGS: readonly Bug[] = [
         replace: "return typeof value === 'object' && !Array.isArray(value);",
       },
     ],
-    caught: { by: 'test', file: 'store/wire/guard.test.ts', name: 'a frame > never makes the guard throw' },
+    caught: {
+      by: 'test',
+      file: 'store/wire/guard.test.ts',
+      name: 'a frame > never makes the guard throw',
+    },
   },
   {
     name: 'unknown-members-merged',
     title: 'A call is copied member by member, `__proto__` among them',
     source: '#40: JavaScript, prototype pollution',
     edits: [
-      { file: 'store/wire/guard.ts', find: "return 'a call has only jsonrpc, method, id and params';", replace: 'break;' },
+      {
+        file: 'store/wire/guard.ts',
+        find: "return 'a call has only jsonrpc, method, id and params';",
+        replace: 'break;',
+      },
       {
         file: 'store/wire/guard.ts',
         find: 'calls.push(item as JsonRpcRequest);',
@@ -82,7 +100,11 @@ export const WIRE_BUGS: readonly Bug[] = [
         replace: '',
       },
     ],
-    caught: { by: 'test', file: 'store/raft/hostile.test.ts', name: 'whatever a peer sends > an append with a gap' },
+    caught: {
+      by: 'test',
+      file: 'store/raft/hostile.test.ts',
+      name: 'whatever a peer sends > an append with a gap',
+    },
   },
   {
     name: 'retry-under-a-new-name',
@@ -104,7 +126,8 @@ export const WIRE_BUGS: readonly Bug[] = [
   },
   {
     name: 'last-error-is-the-outcome',
-    title: 'The client calls a write refused when the last attempt was, though an earlier one may have been applied',
+    title:
+      'The client calls a write refused when the last attempt was, though an earlier one may have been applied',
     source: '#44: Jepsen, indeterminate outcomes',
     edits: [
       {

@@ -6,7 +6,9 @@ import { loadBackupFile, verifyBackupFile } from '../../../src/ops/backup/backup
 import { BackupEncoder } from '../../../src/store/storage/snapshots/backup-format.ts';
 
 it('says which folders can be restored', async () => {
-  await expect(loadBackupFile(import.meta.dirname, { input: Readable.from([]), err: process.stderr })).rejects.toMatchObject({
+  await expect(
+    loadBackupFile(import.meta.dirname, { input: Readable.from([]), err: process.stderr }),
+  ).rejects.toMatchObject({
     name: 'UsageError',
     next: expect.stringContaining('data folder'),
   });
@@ -23,9 +25,9 @@ it('reads a gzipped backup that arrives byte by byte, and refuses a truncated on
     async (part) => void forwarded.push(part),
   );
   expect([found.revision, Buffer.concat(forwarded)]).toEqual([7, plain]);
-  await expect(loadBackupFile('-', { input: Readable.from(bytes.slice(0, -4)), err: process.stderr })).rejects.toThrow(
-    'gzip: unexpected end of file',
-  );
+  await expect(
+    loadBackupFile('-', { input: Readable.from(bytes.slice(0, -4)), err: process.stderr }),
+  ).rejects.toThrow('gzip: unexpected end of file');
 });
 
 it.each([
@@ -34,6 +36,9 @@ it.each([
   ['bzip2', 'BZh91AY&SY'],
 ])('names %s', async (name, head) => {
   await expect(
-    verifyBackupFile('-', { input: Readable.from([Buffer.from(head, 'latin1')]), err: process.stderr }),
+    verifyBackupFile('-', {
+      input: Readable.from([Buffer.from(head, 'latin1')]),
+      err: process.stderr,
+    }),
   ).rejects.toThrow(`compressed with ${name}`);
 });

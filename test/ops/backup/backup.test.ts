@@ -30,17 +30,31 @@ describe('backup', () => {
   it('is the store at one revision, whatever is written meanwhile', async () => {
     const store = changingStore(50_000, (write, page) => {
       // Keys move between pages that are read and pages that are yet to come.
-      for (const key of ['k00000', 'k02400', 'k01200x']) write(key, page % 2 === 0 ? null : `${page}`);
+      for (const key of ['k00000', 'k02400', 'k01200x'])
+        write(key, page % 2 === 0 ? null : `${page}`);
     });
     fill(store.write, 2_500);
     const whole = store.machine.hash();
     const run = await cli(['backup', file, '--json'], { cluster: store.cluster });
     const made = JSON.parse(run.out);
-    expect(made).toMatchObject({ file, keys: 2_500, revision: 2_500, hash: expect.stringMatching(/^[0-9a-f]{14}$/) });
+    expect(made).toMatchObject({
+      file,
+      keys: 2_500,
+      revision: 2_500,
+      hash: expect.stringMatching(/^[0-9a-f]{14}$/),
+    });
     expect(store.machine.hash()).not.toBe(whole);
     const checked = JSON.parse((await cli(['backup', '--verify', file, '--json'])).out);
-    expect(checked).toMatchObject({ valid: true, keys: 2_500, revision: 2_500, hash: made.hash, time: made.time });
-    const again = await cli(['backup', `${file}2`, '--rev', '2500', '--json'], { cluster: store.cluster });
+    expect(checked).toMatchObject({
+      valid: true,
+      keys: 2_500,
+      revision: 2_500,
+      hash: made.hash,
+      time: made.time,
+    });
+    const again = await cli(['backup', `${file}2`, '--rev', '2500', '--json'], {
+      cluster: store.cluster,
+    });
     expect(JSON.parse(again.out)).toMatchObject({ keys: 2_500, revision: 2_500, hash: made.hash });
   });
 
@@ -55,7 +69,10 @@ describe('backup', () => {
       for (const keys of [3, 3]) expect(await backUp(keys)).toMatchObject({ exit: 0, err: '' });
       const good = readFileSync(file);
       const { err, exit, out } = await backUp(0);
-      expect([exit, JSON.parse(out)]).toMatchObject([0, { keys: 0, kept: { keys: 3, revision: 3 } }]);
+      expect([exit, JSON.parse(out)]).toMatchObject([
+        0,
+        { keys: 0, kept: { keys: 3, revision: 3 } },
+      ]);
       expect(err).toContain(name);
       expect(readFileSync(join(dir, name))).toEqual(good);
     }
@@ -76,36 +93,58 @@ describe('backup', () => {
     expect(run).toMatchObject({ exit: 1, err: expect.stringContaining('is compacted') });
     expect([readFileSync(file).equals(old), readdirSync(dir)]).toEqual([true, ['a.backup']]);
     const piped = await cli(['backup', '-'], { cluster: always.cluster });
-    expect(piped).toMatchObject({ exit: 1, err: expect.stringContaining('the backup is incomplete') });
+    expect(piped).toMatchObject({
+      exit: 1,
+      err: expect.stringContaining('the backup is incomplete'),
+    });
   });
 
-  it.each(['backup', 'export'])('%s does not blame the cluster for Ctrl-C, and leaves no file', async (command) => {
-    const { cluster, write } = changingStore(10, () => {
-      process.emit('SIGINT', 'SIGINT');
-      throw toAbortError(new RpcError('NO_QUORUM', { detail: 'Cancelled; nothing was changed.' }));
-    });
-    fill(write, 1_500);
-    const run = await cli([command, join(dir, 'keys'), '--quiet'], { cluster });
-    expect(run).toMatchObject({ exit: 4, err: 'raftkv-tui: Cancelled; nothing was changed.\n' });
-    expect(readdirSync(dir)).toEqual([]);
-  });
+  it.each(['backup', 'export'])(
+    '%s does not blame the cluster for Ctrl-C, and leaves no file',
+    async (command) => {
+      const { cluster, write } = changingStore(10, () => {
+        process.emit('SIGINT', 'SIGINT');
+        throw toAbortError(
+          new RpcError('NO_QUORUM', { detail: 'Cancelled; nothing was changed.' }),
+        );
+      });
+      fill(write, 1_500);
+      const run = await cli([command, join(dir, 'keys'), '--quiet'], { cluster });
+      expect(run).toMatchObject({ exit: 4, err: 'raftkv-tui: Cancelled; nothing was changed.\n' });
+      expect(readdirSync(dir)).toEqual([]);
+    },
+  );
 
   it('saves values of any bytes, and the leases with which keys end', async () => {
     const { cluster, machine } = changingStore(10, () => {});
-    const apply = (index: number, command: KvCommand) => machine.apply(asLogIndex(index), encodeKvCommand(command));
-    for (const index of [3, 5, 7]) apply(index, { type: 'grant-lease', ttlMs: index * 1_000, request: null });
-    const success = [3, 7].map((lease) => ({ type: 'put' as const, key: `lock/${lease}`, value: '\udcff', lease }));
+    const apply = (index: number, command: KvCommand) =>
+      machine.apply(asLogIndex(index), encodeKvCommand(command));
+    for (const index of [3, 5, 7])
+      apply(index, { type: 'grant-lease', ttlMs: index * 1_000, request: null });
+    const success = [3, 7].map((lease) => ({
+      type: 'put' as const,
+      key: `lock/${lease}`,
+      value: '\udcff',
+      lease,
+    }));
     apply(8, { type: 'transaction', compares: [], success, failure: [], request: null });
     const listLeases: typeof cluster.kv.listLeases = async ({ after = 0 } = {}) => {
       const rest = [...machine.leases.values()].filter(({ id }) => id > after);
-      const leases = rest.slice(0, 1).map(({ id, ttlMs }) => ({ id, ttlMs, remainingMs: 1, keyCount: 1 }));
+      const leases = rest
+        .slice(0, 1)
+        .map(({ id, ttlMs }) => ({ id, ttlMs, remainingMs: 1, keyCount: 1 }));
       return { leases, more: rest.length > 1, count: machine.leases.size };
     };
-    const run = await cli(['backup', file], { cluster: { ...cluster, kv: withMethods(cluster.kv, { listLeases }) } });
+    const run = await cli(['backup', file], {
+      cluster: { ...cluster, kv: withMethods(cluster.kv, { listLeases }) },
+    });
     expect(run).toMatchObject({ exit: 0 });
-    const restored = (await loadBackupFile(file, { input: process.stdin, err: process.stderr })).machine;
+    const restored = (await loadBackupFile(file, { input: process.stdin, err: process.stderr }))
+      .machine;
     expect(restored.get('lock/7')).toEqual(machine.get('lock/7'));
-    expect([...restored.leases.values()].map(({ id, ttlMs, keys }) => [id, ttlMs, [...keys]])).toEqual([
+    expect(
+      [...restored.leases.values()].map(({ id, ttlMs, keys }) => [id, ttlMs, [...keys]]),
+    ).toEqual([
       [3, 3_000, ['lock/3']],
       [7, 7_000, ['lock/7']],
     ]);
@@ -113,7 +152,9 @@ describe('backup', () => {
 
   it('saves an empty store', async () => {
     await cli(['backup', file], { cluster: changingStore(10, () => {}).cluster });
-    expect((await cli(['backup', '--verify', file])).out).toMatch(/is valid: 0 keys at revision 0 \(taken at 2\d\d\d-/);
+    expect((await cli(['backup', '--verify', file])).out).toMatch(
+      /is valid: 0 keys at revision 0 \(taken at 2\d\d\d-/,
+    );
   });
 
   it('is refused by name and place when a bit is flipped, when it is cut, and when something follows', async () => {
@@ -125,7 +166,9 @@ describe('backup', () => {
       writeFileSync(file, bytes);
       const run = await cli(['backup', '--verify', file]);
       expect(run).toMatchObject({ exit: 5, out: '' });
-      expect(run.err).toMatch(/a\.backup is not a valid backup: (at byte \d+|within the first \d+ bytes): \w/);
+      expect(run.err).toMatch(
+        /a\.backup is not a valid backup: (at byte \d+|within the first \d+ bytes): \w/,
+      );
     };
     await fc.assert(
       fc.asyncProperty(fc.nat(whole.length - 1), fc.nat(7), async (at, bit) => {

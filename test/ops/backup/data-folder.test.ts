@@ -33,6 +33,9 @@ it('accepts the folder of a node under repair with a warning', async () => {
 it('accepts a folder with harmless damage, which inspect still reports', async () => {
   const { dir } = await writeFolder();
   rmSync(join(dir, 'meta-a'));
-  expect(await cli(['inspect', dir])).toMatchObject({ exit: 5, out: expect.stringContaining('The damage is harmless') });
+  expect(await cli(['inspect', dir])).toMatchObject({
+    exit: 5,
+    out: expect.stringContaining('The damage is harmless'),
+  });
   expect(await cli(['backup', '--verify', dir])).toMatchObject({ exit: 0, err: '' });
 });

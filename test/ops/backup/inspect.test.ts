@@ -4,7 +4,11 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { asTerm } from '../../../src/base/brand.ts';
 import { encodeFormatMark, FORMAT_FILE } from '../../../src/store/storage/format-mark.ts';
-import { encodeHardStateCopy, FIRST_HARD_STATE_SEQUENCE, HARD_STATE_FILE_NAMES } from '../../../src/store/storage/hard-state.ts';
+import {
+  encodeHardStateCopy,
+  FIRST_HARD_STATE_SEQUENCE,
+  HARD_STATE_FILE_NAMES,
+} from '../../../src/store/storage/hard-state.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { CLUSTER, NODE } from '../../support/log-world.ts';
 
@@ -25,13 +29,26 @@ const SIX = { format: 6, release: '0.6.0' };
 
 it.each([
   ['no mark', null, '4 or older, which release 0.4.0 can open', null],
-  ['batches', encodeFormatMark(5), '5, which needs release 0.5.0 or newer', { format: 5, release: '0.5.0' }],
+  [
+    'batches',
+    encodeFormatMark(5),
+    '5, which needs release 0.5.0 or newer',
+    { format: 5, release: '0.5.0' },
+  ],
   ['binary keys', encodeFormatMark(6), '6, which needs release 0.6.0 or newer', SIX],
-  ['a flipped bit in its mark', Buffer.from('{"format":4,"release":"0.6.0"}\n'), '6, which needs release 0.6.0 or newer', SIX],
+  [
+    'a flipped bit in its mark',
+    Buffer.from('{"format":4,"release":"0.6.0"}\n'),
+    '6, which needs release 0.6.0 or newer',
+    SIX,
+  ],
 ])('shows the format of a folder with %s', async (_, mark, text, formatMark) => {
   const dir = await createDataFolder(mark);
   expect(/^format +(.*)$/m.exec((await cli(['inspect', dir])).out)?.[1]).toBe(text);
-  expect(JSON.parse((await cli(['inspect', dir, '--json'])).out)).toHaveProperty('formatMark', formatMark);
+  expect(JSON.parse((await cli(['inspect', dir, '--json'])).out)).toHaveProperty(
+    'formatMark',
+    formatMark,
+  );
 });
 
 it('promises no release for data that were set aside without their mark', async () => {

@@ -1,4 +1,7 @@
-/** The commands with --live, on real nodes in this process. test/lab/recovery has the races and the crashes. */
+/**
+ * The commands with --live, on real nodes in this process. test/lab/recovery has the races and the
+ * crashes.
+ */
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -49,9 +52,21 @@ const callsOver = (dial: NodeDialer) =>
 function writeBackup(...keys: readonly [string, ...string[]]): string {
   const revision = asRevision(7);
   const encoder = new BackupEncoder(revision, asWallClockTime(Date.now()));
-  const kv = { value: 'v'.repeat(600_000), createRevision: revision, modRevision: revision, version: 1 };
+  const kv = {
+    value: 'v'.repeat(600_000),
+    createRevision: revision,
+    modRevision: revision,
+    version: 1,
+  };
   const file = join(root, keys[0]);
-  writeFileSync(file, Buffer.concat([encoder.begin(), encoder.add(keys.map((key) => ({ ...kv, key }))), encoder.end().bytes]));
+  writeFileSync(
+    file,
+    Buffer.concat([
+      encoder.begin(),
+      encoder.add(keys.map((key) => ({ ...kv, key }))),
+      encoder.end().bytes,
+    ]),
+  );
   return file;
 }
 
@@ -64,7 +79,9 @@ it('recovers only once each silent member is named, and keeps the old data', asy
   rmSync(data('n2'), { recursive: true });
   await start('n2');
   expect((await live('recover', '--yes')).err).toContain('add --destroyed n3');
-  expect((await live('recover', '--yes', '--destroyed', 'n2,n3')).err).toContain('--destroyed names n2');
+  expect((await live('recover', '--yes', '--destroyed', 'n2,n3')).err).toContain(
+    '--destroyed names n2',
+  );
   expect((await live('recover', '--destroyed', 'n3')).err).toMatch(/n1 has the most data.*--yes/s);
   expect((await status('n1')).halted).toBeUndefined();
 
@@ -72,7 +89,10 @@ it('recovers only once each silent member is named, and keeps the old data', asy
   expect(result).toMatchObject({ from: 'n1', keys: 1, losesNothing: false, removed: ['n3'] });
   expect(readdirSync(result.members[0].keptIn)).toContain('wal');
   await has('n2', 'precious');
-  expect(await call('n2', 'cluster.members')).toMatchObject({ clusterId: result.clusterId, configuredId: CLUSTER });
+  expect(await call('n2', 'cluster.members')).toMatchObject({
+    clusterId: result.clusterId,
+    configuredId: CLUSTER,
+  });
   const problems = await checkDataFolder(await loadNodeConfig(join(root, 'n1', 'node.json')));
   expect(problems.filter(({ level }) => level === 'fatal')).toEqual([]);
 });
@@ -99,8 +119,12 @@ it('restores only a whole backup, only into an empty store, and can be repeated'
   expect((await live('restore', writeBackup('other'), '--yes')).err).toContain('is not empty');
   await put('n1', 'later');
   for (const flags of [[], ['--replace']])
-    expect((await live('restore', file, '--yes', ...flags)).out).toMatch(/^already restored 1 key.*kept: +1 later change\n/s);
-  expect((await live('restore', file, '--yes', '--replace', '--quiet')).err).toMatch(/nothing was changed.*--again/);
+    expect((await live('restore', file, '--yes', ...flags)).out).toMatch(
+      /^already restored 1 key.*kept: +1 later change\n/s,
+    );
+  expect((await live('restore', file, '--yes', '--replace', '--quiet')).err).toMatch(
+    /nothing was changed.*--again/,
+  );
   await has('n1', 'later');
   expect((await live('recover', '--empty', '--yes')).err).toContain('n1 has 2 keys');
   for (const key of ['saved', 'later']) await call('n1', 'kv.delete', { key });
@@ -120,7 +144,8 @@ it('replaces a store that has keys only with --replace, and keeps its data', asy
 });
 
 /** Runs the line that `text` advises. */
-const follow = (text: string, ...more: string[]) => cli([...(/run: raftkv-tui (.*)/.exec(text)?.[1] ?? '').split(' '), ...more]);
+const follow = (text: string, ...more: string[]) =>
+  cli([...(/run: raftkv-tui (.*)/.exec(text)?.[1] ?? '').split(' '), ...more]);
 
 it('loads a backup again, and undoes that, by the lines that it advises', async () => {
   await create(['n1']);
@@ -133,12 +158,16 @@ it('loads a backup again, and undoes that, by the lines that it advises', async 
   expect(await call('n1', 'kv.get', { key: 'later' })).toMatchObject({ kv: null });
 
   const kept = /old data: +(\S+)/.exec(out)?.[1] ?? '';
-  expect((await follow(out.replaceAll('FOLDER', data('n1')), '--yes')).err).toContain('A node is running');
+  expect((await follow(out.replaceAll('FOLDER', data('n1')), '--yes')).err).toContain(
+    'A node is running',
+  );
   expect((await follow(out.replaceAll('FOLDER', kept), '--yes')).out).toMatch(/^restored 4 keys/);
   expect(await call('n1', 'kv.get', { key: 'later' })).toMatchObject({ kv: { value: 'v', lease } });
   expect(await call('n1', 'lease.timeToLive', { lease })).toMatchObject({ ttlMs: 600_000 });
   rmSync(join(kept, 'snap'), { recursive: true });
-  expect((await follow(out.replaceAll('FOLDER', kept), '--yes')).err).toContain('cannot be restored');
+  expect((await follow(out.replaceAll('FOLDER', kept), '--yes')).err).toContain(
+    'cannot be restored',
+  );
 });
 
 it('says before the question what programs will meet, and warns of locks if there are leases', async () => {
@@ -153,32 +182,41 @@ it.each([
   ['recovery.upload', 'changed nothing'],
   ['recovery.leave', 'may have left'],
   ['recovery.found', 'members have left'],
-])('names the state and a line that finishes the work after Ctrl-C at %s', async (method, state) => {
-  await create(['n1']);
-  await put('n1', 'old');
-  const original = MemberCalls.prototype.call;
-  using listen = vi.spyOn(process, 'on');
-  const spy = vi.spyOn(MemberCalls.prototype, 'call').mockImplementation(async function intercept(this: MemberCalls, ...args) {
-    if (args[1] !== method) return original.apply(this, args);
-    spy.mockRestore();
-    using kill = vi.spyOn(process, 'kill').mockReturnValue(true);
-    using _exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
-    listen.mock.calls.findLast(([event]) => event === 'SIGINT')?.[1]('SIGINT');
-    await vi.waitFor(() => expect(kill).toHaveBeenCalledWith(process.pid, 'SIGINT'));
-    throw new Error('the process has ended');
-  });
-  onTestFinished(() => spy.mockRestore());
-  const { err } = await live('restore', writeBackup('saved'), '--replace', '--yes');
-  expect(err).toMatch(new RegExp(`${state}.*the process has ended`, 's'));
-  expect((await follow(err)).exit).toBe(0);
-  await has('n1', 'saved');
-});
+])(
+  'names the state and a line that finishes the work after Ctrl-C at %s',
+  async (method, state) => {
+    await create(['n1']);
+    await put('n1', 'old');
+    const original = MemberCalls.prototype.call;
+    using listen = vi.spyOn(process, 'on');
+    const spy = vi.spyOn(MemberCalls.prototype, 'call').mockImplementation(async function intercept(
+      this: MemberCalls,
+      ...args
+    ) {
+      if (args[1] !== method) return original.apply(this, args);
+      spy.mockRestore();
+      using kill = vi.spyOn(process, 'kill').mockReturnValue(true);
+      using _exit = vi.spyOn(process, 'exit').mockReturnValue(undefined as never);
+      listen.mock.calls.findLast(([event]) => event === 'SIGINT')?.[1]('SIGINT');
+      await vi.waitFor(() => expect(kill).toHaveBeenCalledWith(process.pid, 'SIGINT'));
+      throw new Error('the process has ended');
+    });
+    onTestFinished(() => spy.mockRestore());
+    const { err } = await live('restore', writeBackup('saved'), '--replace', '--yes');
+    expect(err).toMatch(new RegExp(`${state}.*the process has ended`, 's'));
+    expect((await follow(err)).exit).toBe(0);
+    await has('n1', 'saved');
+  },
+);
 
 describe('a write during a restore', () => {
   /** Lets a program write just before the command's first call of `method`. */
   function writeBefore(method: string): void {
     const original = MemberCalls.prototype.call;
-    const spy = vi.spyOn(MemberCalls.prototype, 'call').mockImplementation(async function intercept(this: MemberCalls, ...args) {
+    const spy = vi.spyOn(MemberCalls.prototype, 'call').mockImplementation(async function intercept(
+      this: MemberCalls,
+      ...args
+    ) {
       if (args[1] === method) {
         spy.mockRestore();
         await put('n1', 'heartbeat');
@@ -191,7 +229,9 @@ describe('a write during a restore', () => {
   it('is noticed before any node leaves', async () => {
     await create(['n1']);
     writeBefore('recovery.upload');
-    expect((await live('restore', writeBackup('saved'), '--yes')).err).toContain('Nothing was changed: the deployment is not');
+    expect((await live('restore', writeBackup('saved'), '--yes')).err).toContain(
+      'Nothing was changed: the deployment is not',
+    );
     await put('n1', 'later');
   });
 
@@ -200,7 +240,9 @@ describe('a write during a restore', () => {
     writeBefore('recovery.leave');
     const { err } = await live('restore', writeBackup('saved'), '--yes');
     expect(err).toMatch(/do not serve.*recover --live --url/s);
-    expect((await cli(/run: raftkv-tui (restore .*)/.exec(err)?.[1]?.split(' ') ?? [])).exit).toBe(0);
+    expect((await cli(/run: raftkv-tui (restore .*)/.exec(err)?.[1]?.split(' ') ?? [])).exit).toBe(
+      0,
+    );
     await has('n1', 'saved');
   });
 });
@@ -212,7 +254,9 @@ it('recovers from a diverged node with a warning if no other is left', async () 
   await stop('n1', 'n2');
   writeFileSync(join(data('n1'), DIVERGENCE_FILE), '{}');
   await start('n1');
-  expect((await live('recover', '--destroyed', 'n2', '--yes')).err).toContain('WARNING: the data of n1 have diverged');
+  expect((await live('recover', '--destroyed', 'n2', '--yes')).err).toContain(
+    'WARNING: the data of n1 have diverged',
+  );
   await has('n1', 'precious');
 });
 
@@ -232,24 +276,50 @@ it('passes over a machine that returns after a recovery, reports it, and saves t
     const client = new ClusterClient({ endpoints, token: tokenOf(role), dial: dialNode });
     await client.put(role, 'v').finally(() => client.close());
   }
-  const to = { url: urlOf('n2'), token: tokenOf('client'), ca: null, timeoutMs: 5_000, onNotification() {}, onClose() {} };
+  const to = {
+    url: urlOf('n2'),
+    token: tokenOf('client'),
+    ca: null,
+    timeoutMs: 5_000,
+    onNotification() {},
+    onClose() {},
+  };
   await expect(dialNode(to)).rejects.toThrow(`it is halted in the old cluster ${CLUSTER}`);
 
   const both = (...words: readonly string[]) =>
-    cli([...words, '--url', urlOf('n1'), '--url', urlOf('n2'), '--token-file', join(root, 'admin')], { opensRealClusters: true });
-  expect((await both('doctor')).out).toMatch(/n2 does not serve: its data are from before.*old cluster a{32}.*n1 is in the new/s);
+    cli(
+      [...words, '--url', urlOf('n1'), '--url', urlOf('n2'), '--token-file', join(root, 'admin')],
+      { opensRealClusters: true },
+    );
+  expect((await both('doctor')).out).toMatch(
+    /n2 does not serve: its data are from before.*old cluster a{32}.*n1 is in the new/s,
+  );
   const rescue = join(root, 'rescue');
-  expect((await both('backup', rescue, '--from', 'n2')).out).toMatch(/includes .* that may never have been committed/);
-  expect((await loadBackupFile(rescue, { input: Readable.from([]), err: process.stderr })).machine.get('order')).not.toBeNull();
+  expect((await both('backup', rescue, '--from', 'n2')).out).toMatch(
+    /includes .* that may never have been committed/,
+  );
+  expect(
+    (await loadBackupFile(rescue, { input: Readable.from([]), err: process.stderr })).machine.get(
+      'order',
+    ),
+  ).not.toBeNull();
 
   // Without its address, the old machine is known only from its handshakes.
   const one = (...words: readonly string[]) =>
-    cli([...words, '--url', urlOf('n1'), '--token-file', join(root, 'admin')], { opensRealClusters: true });
-  const finding = expect.stringMatching(/n2 is not a member, but runs at ws:.*refused by n1.*backup n2.backup --from n2/s);
+    cli([...words, '--url', urlOf('n1'), '--token-file', join(root, 'admin')], {
+      opensRealClusters: true,
+    });
+  const finding = expect.stringMatching(
+    /n2 is not a member, but runs at ws:.*refused by n1.*backup n2.backup --from n2/s,
+  );
   await expect.poll(() => one('doctor')).toMatchObject({ exit: 0, out: finding });
   rmSync(rescue);
   await one('backup', rescue, '--from', 'n2');
-  expect((await loadBackupFile(rescue, { input: Readable.from([]), err: process.stderr })).machine.get('order')).not.toBeNull();
+  expect(
+    (await loadBackupFile(rescue, { input: Readable.from([]), err: process.stderr })).machine.get(
+      'order',
+    ),
+  ).not.toBeNull();
 });
 
 it('names the old machines in the preview, and advises saving all of them before a recovery', async () => {
@@ -269,8 +339,12 @@ it('names the old machines in the preview, and advises saving all of them before
   }
   await reaches('n1', { leader: null });
 
-  expect.soft((await live('recover')).err).toMatch(/n2 {2}old, .*: its data are from before a restore or a recovery/);
-  const { out } = await cli(['doctor', '--url', urlOf('n1'), '--token-file', join(root, 'admin')], { opensRealClusters: true });
+  expect
+    .soft((await live('recover')).err)
+    .toMatch(/n2 {2}old, .*: its data are from before a restore or a recovery/);
+  const { out } = await cli(['doctor', '--url', urlOf('n1'), '--token-file', join(root, 'admin')], {
+    opensRealClusters: true,
+  });
   expect.soft(out.slice(0, out.indexOf('recover --live'))).toMatch(/--from n2.*--from n3/s);
 });
 
@@ -300,7 +374,9 @@ it('advises a restore through the same address if no member has data', async () 
   await stop('n1', 'n2');
   rmSync(data('n1'), { recursive: true });
   await start('n1');
-  expect((await live('recover', '--destroyed', 'n2')).err).toContain(`raftkv-tui restore FILE --live --url ${urlOf('n1')}`);
+  expect((await live('recover', '--destroyed', 'n2')).err).toContain(
+    `raftkv-tui restore FILE --live --url ${urlOf('n1')}`,
+  );
 });
 
 it('reports no log conflict for a member that has only left', async () => {
@@ -315,9 +391,14 @@ it('keeps a node that has left bound to its attempt, also after a restart', asyn
   await stop('n1');
   rmSync(join(data('n1'), 'disk.json'));
   await start('n1');
-  expect((await status('n1')).halted).toMatchObject({ cause: 'log-conflict', recovery: 'left-cluster' });
+  expect((await status('n1')).halted).toMatchObject({
+    cause: 'log-conflict',
+    recovery: 'left-cluster',
+  });
   const attempt = 'c'.repeat(32);
-  await expect(call('n1', 'recovery.leave', { attempt, after: 0, replaces: CLUSTER })).rejects.toThrow('Another restore');
+  await expect(
+    call('n1', 'recovery.leave', { attempt, after: 0, replaces: CLUSTER }),
+  ).rejects.toThrow('Another restore');
   const members = { members: [{ id: 'n1', url: urlOf('n1') }], learners: [], removed: [] };
   const founding = { attempt, last: null, highest: { index: 1, term: 1 }, now: 0, ...members };
   await expect(call('n1', 'recovery.found', founding)).rejects.toThrow('Another restore');
@@ -337,17 +418,23 @@ it('begins an empty cluster only when every member answers without keys', async 
     await start(id);
     return live('recover', '--empty', '--yes');
   };
-  expect((await beginAfterStarting('n1', { isEmptied: true })).err).toContain('no answer from n2, which may have data');
+  expect((await beginAfterStarting('n1', { isEmptied: true })).err).toContain(
+    'no answer from n2, which may have data',
+  );
   expect((await beginAfterStarting('n2', { isEmptied: false })).err).toContain('is not empty');
   await stop('n1', 'n2');
   rmSync(data('n1'), { recursive: true });
   await start('n1');
-  expect((await beginAfterStarting('n2', { isEmptied: true })).out).toContain('began an empty cluster');
+  expect((await beginAfterStarting('n2', { isEmptied: true })).out).toContain(
+    'began an empty cluster',
+  );
 });
 
 it('reaches every member through one address', async () => {
   await create(['n1', 'n2']);
-  using calls = callsOver((to) => (to.url.startsWith(urlOf('n1')) ? dialNode(to) : Promise.reject(new RpcError('NO_QUORUM'))));
+  using calls = callsOver((to) =>
+    to.url.startsWith(urlOf('n1')) ? dialNode(to) : Promise.reject(new RpcError('NO_QUORUM')),
+  );
   expect((await calls.survey()).states.map(({ id }) => id)).toEqual(['n1', 'n2']);
 });
 
@@ -370,5 +457,8 @@ it.each([
   ['recover --live --cluster demo', 'leave out --live'],
   ['restore file --live --quota 1GiB', 'keeps the members and settings'],
 ])('refuses %s', async (line, advice) => {
-  expect(await cli(line.split(' '))).toMatchObject({ exit: 2, err: expect.stringContaining(advice) });
+  expect(await cli(line.split(' '))).toMatchObject({
+    exit: 2,
+    err: expect.stringContaining(advice),
+  });
 });

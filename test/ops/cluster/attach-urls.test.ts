@@ -1,4 +1,6 @@
-/** What a person reads when a cluster is attached by urls and none of its nodes lets the program in. */
+/**
+ * What a person reads when a cluster is attached by urls and none of its nodes lets the program in.
+ */
 
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -62,18 +64,30 @@ it('states a reason that several urls share once', async () => {
   const file = join(dir, 'token');
   await writeFile(file, 'wrong', { mode: 0o600 });
   const urls = [`ws://127.0.0.1:${server.port}/`, `ws://127.0.0.1:${server.port}`];
-  await expect(connectByUrls(urls, file)).rejects.toThrow(`${urls.join(', ')}: refused the connection`);
+  await expect(connectByUrls(urls, file)).rejects.toThrow(
+    `${urls.join(', ')}: refused the connection`,
+  );
 });
 
 it('shows why a node refuses a host name', async () => {
-  const options = { url: `ws://127.0.0.1:${server.port}/`, token: TOKENS.client, headers: { Host: 'kv.example.org' } };
-  await expect(dialWebSocket(options, () => {})).rejects.toThrow('(HTTP 403): unknown host name; add it to hostNames');
+  const options = {
+    url: `ws://127.0.0.1:${server.port}/`,
+    token: TOKENS.client,
+    headers: { Host: 'kv.example.org' },
+  };
+  await expect(dialWebSocket(options, () => {})).rejects.toThrow(
+    '(HTTP 403): unknown host name; add it to hostNames',
+  );
 });
 
 it('escapes the reason of a refusal', async () => {
-  const other = createServer((_, response) => response.writeHead(403, { 'Content-Type': 'text/plain' }).end('no\x1b[2J\nmore'));
+  const other = createServer((_, response) =>
+    response.writeHead(403, { 'Content-Type': 'text/plain' }).end('no\x1b[2J\nmore'),
+  );
   onTestFinished(() => void other.close());
   await once(other.listen(0, '127.0.0.1'), 'listening');
   const url = `ws://127.0.0.1:${(other.address() as AddressInfo).port}/`;
-  await expect(dialWebSocket({ url, token: 'a' }, () => {})).rejects.toThrow(/\(HTTP 403\): no\P{Cc}+\[2J\.?$/u);
+  await expect(dialWebSocket({ url, token: 'a' }, () => {})).rejects.toThrow(
+    /\(HTTP 403\): no\P{Cc}+\[2J\.?$/u,
+  );
 });

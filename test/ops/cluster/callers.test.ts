@@ -12,7 +12,10 @@ it('counts the leases whose client a restarted node has forgotten', () =>
     await kv.grantLease(60_000);
     const status = fakeCluster().status();
     const nodes = await Promise.all(
-      status.nodes.slice(0, 3).map(async (node) => ({ ...node, status: await kv.call('node.status', {}, { node: node.id }) })),
+      status.nodes.slice(0, 3).map(async (node) => ({
+        ...node,
+        status: await kv.call('node.status', {}, { node: node.id }),
+      })),
     );
     const { clients, leases } = await listClients(kv, { ...status, nodes });
     expect(clients.reduce((sum, client) => sum + client.leases, 0)).toBe(1);

@@ -11,7 +11,13 @@ import { CLUSTER, MEMBERS, TOKENS } from '../../support/fake-node.ts';
 
 let server: NodeWebSocketServer;
 beforeEach(async () => {
-  const self = { self: asNodeId('n1'), clusterId: CLUSTER, members: MEMBERS, tokens: accessTokens(TOKENS), hostNames: [] };
+  const self = {
+    self: asNodeId('n1'),
+    clusterId: CLUSTER,
+    members: MEMBERS,
+    tokens: accessTokens(TOKENS),
+    hostNames: [],
+  };
   server = await startWebSocketServer({
     ...{ ...self, host: '127.0.0.1', port: 0, tls: null, log: () => {} },
     onConnection: (socket, { role }) =>
@@ -43,7 +49,10 @@ it('finds that nothing listens', async () => {
 });
 
 it('finds that the node speaks no TLS', async () => {
-  expect(await lastStep(`wss://127.0.0.1:${server.port}`)).toMatchObject({ step: 'certificate', ok: false });
+  expect(await lastStep(`wss://127.0.0.1:${server.port}`)).toMatchObject({
+    step: 'certificate',
+    ok: false,
+  });
 });
 
 it('finds that the token is of another cluster', async () => {
@@ -58,7 +67,14 @@ it('finds that a program listens which never answers', async () => {
   await new Promise<void>((done) => silent.listen(0, '127.0.0.1', done));
   const address = silent.address();
   const port = typeof address === 'object' ? address?.port : 0;
-  expect(await diagnoseConnection({ url: `ws://127.0.0.1:${port}`, token: 'x', ca: null, timeoutMs: 100 })).toMatchObject([
+  expect(
+    await diagnoseConnection({
+      url: `ws://127.0.0.1:${port}`,
+      token: 'x',
+      ca: null,
+      timeoutMs: 100,
+    }),
+  ).toMatchObject([
     { step: 'address', ok: true },
     { step: 'connection', ok: true },
     { step: 'token', ok: false, text: expect.stringContaining('100 ms') },

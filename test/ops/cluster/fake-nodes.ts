@@ -1,6 +1,10 @@
 /** Scripted nodes behind an injected dialler: what a client can meet, without sockets. */
 import { type ErrorData, type ErrorKind, RpcError } from '../../../src/base/errors.ts';
-import type { NodeConnection, NodeDialer, NodeDialOptions } from '../../../src/client/connection.ts';
+import type {
+  NodeConnection,
+  NodeDialer,
+  NodeDialOptions,
+} from '../../../src/client/connection.ts';
 
 /** What a node does with a call that arrives. */
 export type Deed =
@@ -19,7 +23,10 @@ export interface SeenCall {
   readonly params: Readonly<Record<string, unknown>>;
 }
 
-/** The state all nodes share: how often each write was applied, with the exactly-once rule of sessions. */
+/**
+ * The state all nodes share: how often each write was applied, with the exactly-once rule of
+ * sessions.
+ */
 export class FakeStore {
   readonly applied: string[] = [];
   readonly calls: SeenCall[] = [];
@@ -55,7 +62,10 @@ export class FakeNode {
   script: ((call: SeenCall) => Deed) | null = null;
   hint: ErrorData = { leader: null, url: null };
   dials = 0;
-  /** What it tells of the members; null: a node of release c33900a, which does not know the question. */
+  /**
+   * What it tells of the members; null: a node of release c33900a, which does not know the
+   * question.
+   */
   members: readonly { readonly id: string; readonly url: string }[] | null = null;
   readonly #connections = new Set<FakeConnection>();
 
@@ -70,7 +80,9 @@ export class FakeNode {
     if (this.unreachable) return new Promise(() => {});
     if (this.refusal !== null) return Promise.reject(new RpcError(this.refusal));
     if (!this.up) return Promise.reject(new RpcError('NO_QUORUM', { detail: 'ECONNREFUSED' }));
-    const connection = new FakeConnection(this, request, () => this.#connections.delete(connection));
+    const connection = new FakeConnection(this, request, () =>
+      this.#connections.delete(connection),
+    );
     this.#connections.add(connection);
     return Promise.resolve(connection);
   }
@@ -87,14 +99,17 @@ export class FakeNode {
   }
 
   notify(params: unknown): void {
-    for (const connection of this.#connections) connection.request_.onNotification('node.event', params);
+    for (const connection of this.#connections)
+      connection.request_.onNotification('node.event', params);
   }
 
   statementFor(call: SeenCall): Deed {
     if (call.method.startsWith('node.') && this.silent) return { type: 'hang', applied: false };
     if (call.method.startsWith('node.')) return { type: 'serve' };
     if (this.script !== null) return this.script(call);
-    return this.role === 'leader' ? { type: 'serve' } : { type: 'error', kind: 'NOT_LEADER', data: this.hint };
+    return this.role === 'leader'
+      ? { type: 'serve' }
+      : { type: 'error', kind: 'NOT_LEADER', data: this.hint };
   }
 
   answer({ method, params }: SeenCall): unknown {
@@ -110,7 +125,11 @@ export class FakeNode {
         return { kv: null, revision: this.store.applied.length };
       default:
         this.store.apply(params);
-        return { revision: this.store.applied.length, index: this.store.applied.length, term: this.term };
+        return {
+          revision: this.store.applied.length,
+          index: this.store.applied.length,
+          term: this.term,
+        };
     }
   }
 }
@@ -129,7 +148,8 @@ class FakeConnection implements NodeConnection {
   }
 
   request(method: string, params: object, timeoutMs: number): Promise<unknown> {
-    if (!this.open) return Promise.reject(new RpcError('NO_QUORUM', { detail: 'closed; nothing was sent' }));
+    if (!this.open)
+      return Promise.reject(new RpcError('NO_QUORUM', { detail: 'closed; nothing was sent' }));
     if (method === 'cluster.members') return this.#node.tellMembers();
     const call = { node: this.#node.id, method, params: { ...params } };
     this.#node.store.calls.push(call);
@@ -160,7 +180,8 @@ class FakeConnection implements NodeConnection {
     if (!this.open) return;
     this.open = false;
     this.#forget();
-    for (const fail of this.#waiting) fail(new RpcError('UNKNOWN_OUTCOME', { detail: 'the connection closed' }));
+    for (const fail of this.#waiting)
+      fail(new RpcError('UNKNOWN_OUTCOME', { detail: 'the connection closed' }));
     this.request_.onClose();
   }
 
@@ -186,7 +207,10 @@ export function fakeCluster(count: number): {
   lead(nodes, 0, 1);
   const dial: NodeDialer = (request) => {
     const node = nodes.find(({ url }) => url === request.url);
-    return node?.dial(request) ?? Promise.reject(new RpcError('NO_QUORUM', { detail: `nobody at ${request.url}` }));
+    return (
+      node?.dial(request) ??
+      Promise.reject(new RpcError('NO_QUORUM', { detail: `nobody at ${request.url}` }))
+    );
   };
   return { nodes, store, dial };
 }

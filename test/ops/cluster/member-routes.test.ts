@@ -1,4 +1,6 @@
-/** Commands that reach real nodes through one of them. The nodes' own connections are never blocked. */
+/**
+ * Commands that reach real nodes through one of them. The nodes' own connections are never blocked.
+ */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest';
@@ -23,21 +25,30 @@ import {
 
 const FORWARDED = 'ws://forwarded.invalid/';
 
-/** Only `FORWARDED` can be reached. It leads to the node that `pick` returns. An old node answers 404 to any path. */
+/**
+ * Only `FORWARDED` can be reached. It leads to the node that `pick` returns. An old node answers
+ * 404 to any path.
+ */
 function forward(pick: () => string, isOld = false, slowMember?: string): void {
   const spy = vi.spyOn(REAL_DIAL_HOST, 'dial').mockImplementation(async (options, take) => {
     const { url } = options;
-    if (!url.startsWith(FORWARDED)) throw unreachableNode(url, 'the host name is unknown (ENOTFOUND)');
+    if (!url.startsWith(FORWARDED))
+      throw unreachableNode(url, 'the host name is unknown (ENOTFOUND)');
     // This is longer than both calls of a command for a node's status.
     if (url.endsWith(`/members/${slowMember}`)) await sleep(3_300);
     const prefix = isOld && url !== FORWARDED ? 'unknown/' : '';
-    return dialWebSocket({ ...options, url: url.replace(FORWARDED, `${urlOf(pick())}${prefix}`) }, take);
+    return dialWebSocket(
+      { ...options, url: url.replace(FORWARDED, `${urlOf(pick())}${prefix}`) },
+      take,
+    );
   });
   onTestFinished(() => spy.mockRestore());
 }
 
-const run = (...words: readonly string[]) => runCommand(words, { RAFTKV_HOME: root, XDG_CONFIG_HOME: root });
-const through = (...words: readonly string[]) => run(...words, '--url', FORWARDED, '--token-file', join(root, 'admin'));
+const run = (...words: readonly string[]) =>
+  runCommand(words, { RAFTKV_HOME: root, XDG_CONFIG_HOME: root });
+const through = (...words: readonly string[]) =>
+  run(...words, '--url', FORWARDED, '--token-file', join(root, 'admin'));
 
 setUpRealNodes();
 beforeEach(async () => {
@@ -55,7 +66,9 @@ beforeEach(async () => {
 describe('through the port of a follower', () => {
   it('shows, checks and saves the whole cluster, and names a node that has stopped', async () => {
     forward(() => 'n1');
-    expect((await through('status')).out).toMatch(/3\/3 up .* n2 leads.*second hand: n2 and n3 are asked through n1\./s);
+    expect((await through('status')).out).toMatch(
+      /3\/3 up .* n2 leads.*second hand: n2 and n3 are asked through n1\./s,
+    );
     expect(await through('can-stop', 'n2')).toMatchObject({ exit: 0 });
     expect((await through('backup', join(root, 'b'), '--from', 'n3')).out).toContain('saved 1 key');
     await stop('n3');
@@ -75,7 +88,9 @@ describe('through the port of a follower', () => {
     const { exit, out } = await through('status');
     expect(exit).toBe(0);
     expect(out).toMatch(/3\/3 up .* n2 leads.*known only from the reports of n1.*older release/s);
-    expect((await through('can-stop', 'n1')).out).toContain('it is unknown whether n2 and n3 could take writes');
+    expect((await through('can-stop', 'n1')).out).toContain(
+      'it is unknown whether n2 and n3 could take writes',
+    );
     expect((await through('backup', join(root, 'b'))).out).toContain('saved 1 key');
   });
 });
@@ -96,13 +111,22 @@ it("opens the cluster by a node's own folder, also while that node is down", asy
 it("relays only to members, and only with the rights of the caller's token", async () => {
   const open = async (member: string, token: string) => {
     const url = `${urlOf('n1')}members/${member}`;
-    const connection = await dialNode({ url, token, ca: null, timeoutMs: 5_000, onNotification: () => {}, onClose: () => {} });
+    const connection = await dialNode({
+      url,
+      token,
+      ca: null,
+      timeoutMs: 5_000,
+      onNotification: () => {},
+      onClose: () => {},
+    });
     onTestFinished(() => connection.close());
     return connection;
   };
   const asClient = await open('n3', tokenOf('client'));
   expect(await asClient.request('node.status', {}, 5_000)).toMatchObject({ id: 'n3' });
-  await expect(asClient.request('node.credentials', {}, 5_000)).rejects.toMatchObject({ kind: 'FORBIDDEN' });
+  await expect(asClient.request('node.credentials', {}, 5_000)).rejects.toMatchObject({
+    kind: 'FORBIDDEN',
+  });
   await expect(open('n3', tokenOf('other'))).rejects.toMatchObject({ kind: 'UNAUTHENTICATED' });
   await expect(open('n3', tokenOf('peer'))).rejects.toThrow('is not relayed');
   await expect(open('n9', tokenOf('admin'))).rejects.toThrow('n9 is not a member according to n1');
@@ -110,5 +134,7 @@ it("relays only to members, and only with the rights of the caller's token", asy
 
 it('does not claim that a node on another machine has stopped, since it may be paused', async () => {
   await stop('n3');
-  expect((await run('transfer', 'n3', '--cluster', join(root, 'n1'))).err).toContain('n3 is not answering');
+  expect((await run('transfer', 'n3', '--cluster', join(root, 'n1'))).err).toContain(
+    'n3 is not answering',
+  );
 });

@@ -72,7 +72,11 @@ const FILE: ClusterConfig = {
   name: 'demo',
   clusterId: '0123456789abcdef0123456789abcdef',
   createdAt: 1_700_000_000_000,
-  nodes: ['n1', 'n2'].map((id, place) => ({ id, url: `ws://127.0.0.1:${4001 + place}`, port: 4001 + place })),
+  nodes: ['n1', 'n2'].map((id, place) => ({
+    id,
+    url: `ws://127.0.0.1:${4001 + place}`,
+    port: 4001 + place,
+  })),
   options: { basePort: null },
 };
 

@@ -102,11 +102,27 @@ describe('events in words', () => {
     words.describe(
       n1,
       1_100,
-      vote({ type: 'vote-received', from: n2, term: asTerm(8), preVote: false, granted: true, refusal: null }),
+      vote({
+        type: 'vote-received',
+        from: n2,
+        term: asTerm(8),
+        preVote: false,
+        granted: true,
+        refusal: null,
+      }),
       3,
     );
-    const won = words.describe(n1, 1_163, { type: 'role', role: 'leader', term: asTerm(8), leader: n1, reason: '' }, 3);
-    expect(won).toEqual({ kind: 'role', severity: 'info', text: 'won term 8 with 2 of 3 votes in 163 ms' });
+    const won = words.describe(
+      n1,
+      1_163,
+      { type: 'role', role: 'leader', term: asTerm(8), leader: n1, reason: '' },
+      3,
+    );
+    expect(won).toEqual({
+      kind: 'role',
+      severity: 'info',
+      text: 'won term 8 with 2 of 3 votes in 163 ms',
+    });
   });
 
   it('tell why a vote was refused', () => {
@@ -118,19 +134,35 @@ describe('events in words', () => {
       granted: false,
       refusal: 'leader-is-alive',
     });
-    expect(new EventFormatter().describe(n1, 0, refused, 3)?.text).toBe('pre-vote for term 9: refused by n2 (leader is alive)');
+    expect(new EventFormatter().describe(n1, 0, refused, 3)?.text).toBe(
+      'pre-vote for term 9: refused by n2 (leader is alive)',
+    );
     const repairing = { ...refused, refusal: 'repairing' } as const;
     expect(new EventFormatter().describe(n1, 0, repairing, 3)?.text).toContain(
       'pre-vote for term 9: refused by n2 (it is repairing its log)',
     );
     const begun = { type: 'repair', since: asTerm(9), state: 'begun' } as const;
-    expect(new EventFormatter().describe(n1, 0, begun, 3)).toMatchObject({ kind: 'log', severity: 'warn' });
+    expect(new EventFormatter().describe(n1, 0, begun, 3)).toMatchObject({
+      kind: 'log',
+      severity: 'warn',
+    });
   });
 
   it('warn when a leader steps down, and only then', () => {
     const words = new EventFormatter();
-    words.describe(n1, 0, { type: 'role', role: 'leader', term: asTerm(2), leader: n1, reason: '' }, 3);
-    const follow: RaftEvent = { type: 'role', role: 'follower', term: asTerm(3), leader: n2, reason: 'newer term' };
+    words.describe(
+      n1,
+      0,
+      { type: 'role', role: 'leader', term: asTerm(2), leader: n1, reason: '' },
+      3,
+    );
+    const follow: RaftEvent = {
+      type: 'role',
+      role: 'follower',
+      term: asTerm(3),
+      leader: n2,
+      reason: 'newer term',
+    };
     expect(words.describe(n1, 0, follow, 3)).toMatchObject({
       severity: 'warn',
       text: 'steps down and follows n2 in term 3 (newer term)',
@@ -141,8 +173,13 @@ describe('events in words', () => {
   it('say once that a node is a learner', () => {
     const words = new EventFormatter();
     const learn = (leader: typeof n1 | null, reason: string) =>
-      words.describe(n2, 0, { type: 'role', role: 'learner', term: asTerm(1), leader, reason }, 3)?.text;
-    expect([learn(null, 'n2 waits until it is added'), learn(null, 'n2 waits for a leader'), learn(n1, 'n1 leads')]).toEqual([
+      words.describe(n2, 0, { type: 'role', role: 'learner', term: asTerm(1), leader, reason }, 3)
+        ?.text;
+    expect([
+      learn(null, 'n2 waits until it is added'),
+      learn(null, 'n2 waits for a leader'),
+      learn(n1, 'n1 leads'),
+    ]).toEqual([
       'is a learner, without a vote, in term 1',
       undefined,
       'follows n1 in term 1, as a learner',
@@ -153,7 +190,12 @@ describe('events in words', () => {
     const words = new EventFormatter();
     words.describe(n1, 0, election(8, false), 3);
     words.forget(n1);
-    const won = words.describe(n1, 9, { type: 'role', role: 'leader', term: asTerm(8), leader: n1, reason: '' }, 3);
+    const won = words.describe(
+      n1,
+      9,
+      { type: 'role', role: 'leader', term: asTerm(8), leader: n1, reason: '' },
+      3,
+    );
     expect(won?.text).toBe('leads in term 8');
   });
 });

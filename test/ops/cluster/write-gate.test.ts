@@ -16,7 +16,8 @@ describe('a protected cluster', () => {
       () => guarded.kv.retryUnknown(),
       () => guarded.act({ type: 'kill', nodes: [asNodeId('n1')], forMs: null }),
     ];
-    for (const change of changes) await expect(change()).rejects.toMatchObject({ kind: 'FORBIDDEN', outcome: 'definite' });
+    for (const change of changes)
+      await expect(change()).rejects.toMatchObject({ kind: 'FORBIDDEN', outcome: 'definite' });
     expect([driver.acted, driver.kv.calls]).toEqual([[], []]);
     expect((await guarded.kv.get('k')).kv).toBeNull();
     gate.setOpen(true);
@@ -37,7 +38,9 @@ describe('a protected cluster', () => {
       kv.retryUnknown(),
       kv.call('cluster.campaign', {}),
     ];
-    await Promise.all(changes.map((change) => expect(change).rejects.toMatchObject({ kind: 'FORBIDDEN' })));
+    await Promise.all(
+      changes.map((change) => expect(change).rejects.toMatchObject({ kind: 'FORBIDDEN' })),
+    );
     expect((await kv.listLeases()).leases).toEqual([]);
     gate.setOpen(true);
     expect((await kv.transaction({})).succeeded).toBe(true);
@@ -46,6 +49,8 @@ describe('a protected cluster', () => {
   it('stays closed where the configuration says so, and names the way out', async () => {
     const gate = createWriteProtection({ isOpen: true, pinned: 'prod' });
     expect(() => gate.setOpen(true)).toThrow(/config unset read-only/);
-    await expect(withWriteGate(new FakeDriver(), gate).kv.put('k', 'v')).rejects.toThrow(/prod is read-only/);
+    await expect(withWriteGate(new FakeDriver(), gate).kv.put('k', 'v')).rejects.toThrow(
+      /prod is read-only/,
+    );
   });
 });

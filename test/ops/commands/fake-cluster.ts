@@ -1,4 +1,7 @@
-/** A cluster in memory for tests of commands: the real state machine, a scripted picture, and a list of the actions asked for. */
+/**
+ * A cluster in memory for tests of commands: the real state machine, a scripted picture, and a list
+ * of the actions asked for.
+ */
 
 import { asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { RpcError } from '../../../src/base/errors.ts';
@@ -41,7 +44,11 @@ const ALL: readonly DriverCapability[] = [
 
 export function clusterStatusOf(
   count: number,
-  options: { leader?: string | null; states?: Readonly<Record<string, NodeProcessState>>; faults?: readonly ActiveFault[] } = {},
+  options: {
+    leader?: string | null;
+    states?: Readonly<Record<string, NodeProcessState>>;
+    faults?: readonly ActiveFault[];
+  } = {},
 ): ClusterStatus {
   const leader = options.leader === undefined ? 'n1' : options.leader;
   return {
@@ -61,8 +68,21 @@ export function clusterStatusOf(
   };
 }
 
-export function faultOf(id: number, kind: ActiveFault['kind'], command: string, nodes: readonly string[] = []): ActiveFault {
-  return parseStoredFault({ id, kind, command, nodes: nodes.map(asNodeId), since: 0, until: null, owner: 'cli' });
+export function faultOf(
+  id: number,
+  kind: ActiveFault['kind'],
+  command: string,
+  nodes: readonly string[] = [],
+): ActiveFault {
+  return parseStoredFault({
+    id,
+    kind,
+    command,
+    nodes: nodes.map(asNodeId),
+    since: 0,
+    until: null,
+    owner: 'cli',
+  });
 }
 
 export function fakeCluster(
@@ -99,6 +119,9 @@ export function fakeCluster(
   return cluster;
 }
 
-export function contextOf(driver: ClusterDriver, overrides: Partial<CommandContext> = {}): CommandContext {
+export function contextOf(
+  driver: ClusterDriver,
+  overrides: Partial<CommandContext> = {},
+): CommandContext {
   return { driver, marked: [], cursor: null, signal: new AbortController().signal, ...overrides };
 }

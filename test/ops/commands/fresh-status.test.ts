@@ -18,15 +18,32 @@ it.each([
 ])('before %s, updates the status by %j', async (line, expected) => {
   const calls: string[] = [];
   const record = (name: string) => async (): Promise<void> => void calls.push(name);
-  await runShellLine(line, contextOf({ ...fakeCluster(fakeClusterStatus(3)), refresh: record('refresh'), poll: record('poll') }));
+  await runShellLine(
+    line,
+    contextOf({
+      ...fakeCluster(fakeClusterStatus(3)),
+      refresh: record('refresh'),
+      poll: record('poll'),
+    }),
+  );
   expect(calls.join()).toBe(expected);
 });
 
 /** n2 has led term 2 and is paused, n4 is down, and n1 has led term 1. */
 function afterPause(first: Partial<MemberStatus>, third: Partial<MemberStatus>): ClusterStatus {
-  const silent = withNode(withNode(fakeClusterStatus(4), 'n2', { state: 'paused' }, null), 'n4', { state: 'down' }, null);
+  const silent = withNode(
+    withNode(fakeClusterStatus(4), 'n2', { state: 'paused' }, null),
+    'n4',
+    { state: 'down' },
+    null,
+  );
   const term = asTerm(2);
-  const status = withNode(withNode(silent, 'n1', {}, first), 'n3', {}, { term, lastTerm: term, votedFor: null, ...third });
+  const status = withNode(
+    withNode(silent, 'n1', {}, first),
+    'n3',
+    {},
+    { term, lastTerm: term, votedFor: null, ...third },
+  );
   return { ...status, term, leader: first.leader === null ? null : status.leader };
 }
 

@@ -36,12 +36,19 @@ describe('a command that cannot be undone', () => {
   it('does not run unasked after its preview has refused it', async () => {
     const cluster = await filled();
     const { question, run } = prepare('del --prefix ""', contextOf(cluster));
-    expect([await question('prompt'), (await run()).exit, cluster.store.size]).toEqual([null, 2, 4]);
+    expect([await question('prompt'), (await run()).exit, cluster.store.size]).toEqual([
+      null,
+      2,
+      4,
+    ]);
   });
 
-  it.each(['del b', 'put b 1', "txn 'del b'", 'member', 'lease', 'scenario stop', 'lesson'])('is not %s', async (line) => {
-    expect(await prepare(line, contextOf(await filled())).question('prompt')).toBeNull();
-  });
+  it.each(['del b', 'put b 1', "txn 'del b'", 'member', 'lease', 'scenario stop', 'lesson'])(
+    'is not %s',
+    async (line) => {
+      expect(await prepare(line, contextOf(await filled())).question('prompt')).toBeNull();
+    },
+  );
 });
 
 it.each(['put k v', 'del --all', 'kill n1', 'member add', 'scenario figure-8', 'lesson cap'])(
@@ -49,7 +56,10 @@ it.each(['put k v', 'del --all', 'kill n1', 'member add', 'scenario figure-8', '
   async (line) => {
     const cluster = await filled();
     const gate = createWriteProtection({ isOpen: true, pinned: 'test' });
-    for (const context of [contextOf(cluster, { readOnlyReason: 'read-only' }), contextOf({ ...cluster, gate })]) {
+    for (const context of [
+      contextOf(cluster, { readOnlyReason: 'read-only' }),
+      contextOf({ ...cluster, gate }),
+    ]) {
       const { question, run } = prepare(line, context);
       expect(await question('prompt')).toBeNull();
       expect((await run()).lines[0]).toContain('read-only');
@@ -61,7 +71,10 @@ it.each(['put k v', 'del --all', 'kill n1', 'member add', 'scenario figure-8', '
 it.each(['confirmed-changes', 'process-faults'] as const)(
   'sends a removal that stops writes only with --force (%s)',
   async (kind) => {
-    const cluster = fakeCluster(clusterStatusOf(3, { states: { n3: 'down' } }), ['member-changes', kind]);
+    const cluster = fakeCluster(clusterStatusOf(3, { states: { n3: 'down' } }), [
+      'member-changes',
+      kind,
+    ]);
     expect(await runShellLine('member remove n2', contextOf(cluster))).toMatchObject({
       exit: 1,
       json: { error: { kind: 'MEMBERSHIP_REFUSED' } },
@@ -74,13 +87,20 @@ it.each(['confirmed-changes', 'process-faults'] as const)(
 
 it('says where each command works that the shell lacks', async () => {
   const context = contextOf(fakeCluster({ ...clusterStatusOf(3), dir: '/home/demo' }));
-  for (const { name } of COMMAND_REGISTRY.filter(({ name, isHidden }) => findCommand(name) === null && isHidden !== true))
+  for (const { name } of COMMAND_REGISTRY.filter(
+    ({ name, isHidden }) => findCommand(name) === null && isHidden !== true,
+  ))
     expect((await runShellLine(name, context)).lines[0]).toContain(`${name} works `);
-  expect((await runShellLine('backup "a $b"', context)).lines[1]).toBe("  raftkv-tui backup 'a $b' --cluster demo --home /home");
+  expect((await runShellLine('backup "a $b"', context)).lines[1]).toBe(
+    "  raftkv-tui backup 'a $b' --cluster demo --home /home",
+  );
 });
 
 it.each(['kill n1', 'stop'])('refuses %s at a past moment for that reason', async (line) => {
-  const context = contextOf(fakeCluster(clusterStatusOf(3), []), { wall: 1, readOnlyReason: 'a past moment' });
+  const context = contextOf(fakeCluster(clusterStatusOf(3), []), {
+    wall: 1,
+    readOnlyReason: 'a past moment',
+  });
   expect((await runShellLine(line, context)).lines).toEqual([
     `(error) ${line.split(' ')[0]} needs the live cluster. a past moment`,
     `  see help ${line.split(' ')[0]}`,
@@ -90,6 +110,9 @@ it.each(['kill n1', 'stop'])('refuses %s at a past moment for that reason', asyn
 it.each(['member remove n3', 'kill n2'])('does not begin %s after Ctrl-C', async (line) => {
   const cluster = await filled();
   const result = await runShellLine(line, contextOf(cluster, { signal: AbortSignal.abort() }));
-  expect(result).toMatchObject({ exit: 1, lines: [expect.stringContaining('nothing was changed')] });
+  expect(result).toMatchObject({
+    exit: 1,
+    lines: [expect.stringContaining('nothing was changed')],
+  });
   expect(cluster.actions).toEqual([]);
 });

@@ -10,12 +10,21 @@ import {
 import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 import { clusterStatusOf } from './fake-cluster.ts';
 
-const scope: NodeSelectionContext = { status: clusterStatusOf(5, { leader: 'n2' }), marked: [], cursor: null, random: () => 0 };
+const scope: NodeSelectionContext = {
+  status: clusterStatusOf(5, { leader: 'n2' }),
+  marked: [],
+  cursor: null,
+  random: () => 0,
+};
 
 describe('parseNodeSet', () => {
   it('takes all nodes for followers if none answers', () => {
     const status = clusterStatusOf(3, { leader: null });
-    expect(parseNodeSet('followers', { ...scope, status, isForFault: true })).toEqual(['n1', 'n2', 'n3']);
+    expect(parseNodeSet('followers', { ...scope, status, isForFault: true })).toEqual([
+      'n1',
+      'n2',
+      'n3',
+    ]);
   });
 
   it.each([
@@ -23,11 +32,25 @@ describe('parseNodeSet', () => {
     ['has campaigned since', { term: asTerm(2), votedFor: asNodeId('n1') }, ['n2', 'n3']],
     ['has learned of a later term', { term: asTerm(2), votedFor: null }, ['n2', 'n3']],
     ['had voted for the leader n2', { term: asTerm(1), votedFor: asNodeId('n2') }, ['n1', 'n3']],
-  ])('does not take the only node that answers for all followers, if it %s', (_, own, followers) => {
-    let status = withNode(fakeClusterStatus(3), 'n1', {}, { ...own, role: 'pre-candidate', leader: null });
-    for (const id of ['n2', 'n3']) status = withNode(status, id, { state: 'paused' }, null);
-    expect(parseNodeSet('followers', { ...scope, status: { ...status, leader: null }, isForFault: true })).toEqual(followers);
-  });
+  ])(
+    'does not take the only node that answers for all followers, if it %s',
+    (_, own, followers) => {
+      let status = withNode(
+        fakeClusterStatus(3),
+        'n1',
+        {},
+        { ...own, role: 'pre-candidate', leader: null },
+      );
+      for (const id of ['n2', 'n3']) status = withNode(status, id, { state: 'paused' }, null);
+      expect(
+        parseNodeSet('followers', {
+          ...scope,
+          status: { ...status, leader: null },
+          isForFault: true,
+        }),
+      ).toEqual(followers);
+    },
+  );
 
   it.each([
     ['n2', ['n2']],
@@ -48,7 +71,9 @@ describe('parseNodeSet', () => {
   });
 
   it('never puts the leader into the minority', () => {
-    expect(parseNodeSet('minority', { ...scope, status: clusterStatusOf(5, { leader: 'n5' }) })).toEqual(['n3', 'n4']);
+    expect(
+      parseNodeSet('minority', { ...scope, status: clusterStatusOf(5, { leader: 'n5' }) }),
+    ).toEqual(['n3', 'n4']);
   });
 
   it('draws only nodes that are up, also at the end of the range', () => {
@@ -58,7 +83,9 @@ describe('parseNodeSet', () => {
   });
 
   it('means the marked nodes, else the one under the cursor', () => {
-    expect(parseNodeSet('marked', { ...scope, marked: [asNodeId('n3')], cursor: asNodeId('n1') })).toEqual(['n3']);
+    expect(
+      parseNodeSet('marked', { ...scope, marked: [asNodeId('n3')], cursor: asNodeId('n1') }),
+    ).toEqual(['n3']);
     expect(parseNodeSet('marked', { ...scope, cursor: asNodeId('n1') })).toEqual(['n1']);
   });
 
@@ -67,9 +94,9 @@ describe('parseNodeSet', () => {
   });
 
   it('says so when nobody leads', () => {
-    expect(() => parseNodeSet('leader', { ...scope, status: clusterStatusOf(3, { leader: null }) })).toThrow(
-      'there is no leader now',
-    );
+    expect(() =>
+      parseNodeSet('leader', { ...scope, status: clusterStatusOf(3, { leader: null }) }),
+    ).toThrow('there is no leader now');
   });
 
   it('wants one node where one is meant', () => {
@@ -138,7 +165,16 @@ describe('parseGroups', () => {
     expect(parsePartitionGroups(text, scope)).toEqual(expected);
   });
 
-  it.each(['n1 / n1', 'n1,n2 / n1,n2,n3', 'all', 'n1 /', '/', 'ring n1', 'bridge n1 n2', 'bridge all'])('refuses %j', (text) => {
+  it.each([
+    'n1 / n1',
+    'n1,n2 / n1,n2,n3',
+    'all',
+    'n1 /',
+    '/',
+    'ring n1',
+    'bridge n1 n2',
+    'bridge all',
+  ])('refuses %j', (text) => {
     expect(() => parsePartitionGroups(text, scope)).toThrow(UsageError);
   });
 });

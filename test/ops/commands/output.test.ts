@@ -7,18 +7,25 @@ import { clusterStatusOf, contextOf, fakeCluster, faultOf } from './fake-cluster
 
 async function contextWithKeys() {
   const parts: PartialCommandResult[] = [];
-  const cluster = fakeCluster(clusterStatusOf(3, { faults: [faultOf(1, 'isolate', 'isolate n2', ['n2'])] }));
+  const cluster = fakeCluster(
+    clusterStatusOf(3, { faults: [faultOf(1, 'isolate', 'isolate n2', ['n2'])] }),
+  );
   await cluster.kv.put('city:1', 'Ulm');
   await cluster.kv.put('city:20', '東京\x1b[2J');
   const emit = (part: PartialCommandResult): void => void parts.push(part);
-  return { context: contextOf(cluster, { output: createOutputFormatSetting({ json: false }), emit }), parts };
+  return {
+    context: contextOf(cluster, { output: createOutputFormatSetting({ json: false }), emit }),
+    parts,
+  };
 }
 
 describe('the form of results', () => {
   it('is simple at first, and another one for one command with -w', async () => {
     const { context } = await contextWithKeys();
     expect((await runShellLine('range', context)).lines[0]).toBe('1) "city:1" "Ulm"');
-    expect((await runShellLine('-w json range', context)).lines).toEqual((await runShellLine('range -w json', context)).lines);
+    expect((await runShellLine('-w json range', context)).lines).toEqual(
+      (await runShellLine('range -w json', context)).lines,
+    );
     const table = await runShellLine('range -w table', context);
     expect(table.lines).toEqual([
       'KEY        VALUE          REV  VERSION  CREATED',
@@ -58,7 +65,10 @@ describe('the form of results', () => {
   });
 
   it('cuts long cells and shows that', () => {
-    const [, , row = ''] = formatResultTable({ columns: ['A', 'B'], rows: [['x'.repeat(500), '1']] });
+    const [, , row = ''] = formatResultTable({
+      columns: ['A', 'B'],
+      rows: [['x'.repeat(500), '1']],
+    });
     expect(row).toBe(`${'x'.repeat(59)}…  1`);
   });
 });

@@ -1,11 +1,22 @@
 import { describe, expect, it } from 'vitest';
 import { splitCommandLine } from '../../../src/base/text/command-line-words.ts';
-import { formatDuration, parseDuration, parseDurationRange } from '../../../src/base/text/duration.ts';
+import {
+  formatDuration,
+  parseDuration,
+  parseDurationRange,
+} from '../../../src/base/text/duration.ts';
 import { didYouMean, suggestSimilarWords } from '../../../src/base/text/suggest.ts';
 import { UsageError } from '../../../src/base/usage-error.ts';
 import { argvName } from '../../../src/ops/commands/command.ts';
-import { formatCommandUsage, parseCommandArguments } from '../../../src/ops/commands/parse-arguments.ts';
-import { COMMAND_REGISTRY, findCommand, listAvailableCommands } from '../../../src/ops/commands/registry.ts';
+import {
+  formatCommandUsage,
+  parseCommandArguments,
+} from '../../../src/ops/commands/parse-arguments.ts';
+import {
+  COMMAND_REGISTRY,
+  findCommand,
+  listAvailableCommands,
+} from '../../../src/ops/commands/registry.ts';
 
 function parse(line: string): ReturnType<typeof parseCommandArguments> {
   const [verb, ...rest] = splitCommandLine(line);
@@ -116,7 +127,13 @@ describe('the registry', () => {
     for (const spec of listAvailableCommands('console', null)) {
       expect(spec.examples.length, spec.name).toBeGreaterThan(0);
       for (const example of spec.examples) {
-        expect(findCommand(splitCommandLine(example)[0]?.text ?? '', listAvailableCommands('console', null)), example).toBe(spec);
+        expect(
+          findCommand(
+            splitCommandLine(example)[0]?.text ?? '',
+            listAvailableCommands('console', null),
+          ),
+          example,
+        ).toBe(spec);
         parse(example);
       }
     }

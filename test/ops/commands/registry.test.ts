@@ -3,6 +3,10 @@ import { findCommand, listAvailableCommands } from '../../../src/ops/commands/re
 import { TABLE } from '../../support/surface-table.ts';
 
 it('has a row in test/support/surface-table.ts for every store command', () => {
-  const names = listAvailableCommands('shell', null).flatMap(({ group, name }) => (group === 'keys and values' ? name : []));
-  expect(new Set(TABLE.map(([line]) => findCommand(line.split(' ')[0] ?? '')?.name))).toEqual(new Set(names));
+  const names = listAvailableCommands('shell', null).flatMap(({ group, name }) =>
+    group === 'keys and values' ? name : [],
+  );
+  expect(new Set(TABLE.map(([line]) => findCommand(line.split(' ')[0] ?? '')?.name))).toEqual(
+    new Set(names),
+  );
 });

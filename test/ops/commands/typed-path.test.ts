@@ -15,7 +15,13 @@ it.each([
     return '';
   };
   const controls = { saveRecording: open, playScenario: open } as ConsoleControls;
-  const context = { driver: new FakeDriver(), marked: [], cursor: null, signal: new AbortController().signal, console: controls };
+  const context = {
+    driver: new FakeDriver(),
+    marked: [],
+    cursor: null,
+    signal: new AbortController().signal,
+    console: controls,
+  };
   await runShellLine(line, { ...context, surface: 'console' });
   expect(paths).toEqual([path]);
 });

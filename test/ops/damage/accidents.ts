@@ -37,7 +37,8 @@ const edit = (change: (bytes: Buffer, end: number) => Uint8Array) => (path: stri
   writeFileSync(path, change(bytes, bytes.findLastIndex((byte) => byte !== 0) + 1 || bytes.length));
 };
 
-const flipBit = (bytes: Buffer, at: number) => bytes.map((byte, position) => (position === at ? byte ^ 1 : byte));
+const flipBit = (bytes: Buffer, at: number) =>
+  bytes.map((byte, position) => (position === at ? byte ^ 1 : byte));
 
 /** `olderPath` is the same file on an earlier day, when it may not have existed. */
 export const ACCIDENTS: Record<string, (path: string, olderPath: string) => void> = {
@@ -46,5 +47,6 @@ export const ACCIDENTS: Record<string, (path: string, olderPath: string) => void
   truncation: edit((bytes, end) => bytes.subarray(0, end >> 1)),
   'zero length': (path) => writeFileSync(path, ''),
   deletion: (path) => rmSync(path),
-  'an older version': (path, olderPath) => (existsSync(olderPath) ? cpSync(olderPath, path) : rmSync(path)),
+  'an older version': (path, olderPath) =>
+    existsSync(olderPath) ? cpSync(olderPath, path) : rmSync(path),
 };

@@ -1,6 +1,6 @@
 /**
- * A local cluster of embedded nodes that can return to its undamaged state. Commands are those of the program, except that this
- * class starts and stops the nodes, since they are not processes.
+ * A local cluster of embedded nodes that can return to its undamaged state. Commands are those of
+ * the program, except that this class starts and stops the nodes, since they are not processes.
  */
 
 import { appendFileSync, chmodSync, cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,11 @@ import type { ClusterClient } from '../../../src/client/cluster-client.ts';
 import { clusterFilePaths, writeNodeConfigs } from '../../../src/ops/cluster/files/directory.ts';
 import { findCluster } from '../../../src/ops/cluster/files/find-cluster.ts';
 import { createClusterFolder } from '../../../src/ops/cluster/launch/lifecycle.ts';
-import { findBestElectionCandidate, isServingLeader, readNodeStatuses } from '../../../src/ops/cluster/launch/wait-for-leader.ts';
+import {
+  findBestElectionCandidate,
+  isServingLeader,
+  readNodeStatuses,
+} from '../../../src/ops/cluster/launch/wait-for-leader.ts';
 import { createLocalClusterClient } from '../../../src/ops/cluster/local-client.ts';
 import type { NodeHost, NodeProbe } from '../../../src/store/node/host.ts';
 import { type MemberStatus, whyNotServing } from '../../../src/store/replica/status.ts';
@@ -34,10 +38,16 @@ const SMALL_SEGMENTS: NodeProbe = {
   onBug: (error) => void Promise.reject(error),
 };
 
-/** A start chooses the segments that it reads by their usual size. Only the zeros that it writes ahead are fewer. */
+/**
+ * A start chooses the segments that it reads by their usual size. Only the zeros that it writes
+ * ahead are fewer.
+ */
 const QUICK_HOST: Partial<NodeHost> = {
   hasMetrics: false,
-  probe: { ...SMALL_SEGMENTS, adjustStorage: (options) => ({ ...options, limits: { aheadBytes: 512 } }) },
+  probe: {
+    ...SMALL_SEGMENTS,
+    adjustStorage: (options) => ({ ...options, limits: { aheadBytes: 512 } }),
+  },
 };
 
 const refusesAllPeers = ({ links }: MemberStatus) =>
@@ -54,7 +64,10 @@ export class DamagedCluster extends NodeGroup {
   readonly #wholeDir: string;
 
   private constructor(home: string, dir: string, count: number) {
-    super({ config: (id) => clusterFilePaths.config(dir, id), log: (id) => clusterFilePaths.log(dir, id) });
+    super({
+      config: (id) => clusterFilePaths.config(dir, id),
+      log: (id) => clusterFilePaths.log(dir, id),
+    });
     this.home = home;
     this.dir = dir;
     this.ids = ids(count);
@@ -65,7 +78,12 @@ export class DamagedCluster extends NodeGroup {
   static async create(count: number, hasSnapshots: boolean) {
     const home = mkdtempSync(join(tmpdir(), 'raftkv-damage-'));
     const snapshots = hasSnapshots ? { snapshotEntries: 40, historyChanges: 5 } : {};
-    const { dir, file } = await createClusterFolder({ home, count, electionMs: 3_000, ...snapshots });
+    const { dir, file } = await createClusterFolder({
+      home,
+      count,
+      electionMs: 3_000,
+      ...snapshots,
+    });
     const cluster = new DamagedCluster(home, dir, count);
     await writeNodeConfigs(dir, file, cluster.ids);
     await cluster.#writeHalf(0, cluster.olderDir);
@@ -74,7 +92,8 @@ export class DamagedCluster extends NodeGroup {
   }
 
   async #writeHalf(first: number, copy: string) {
-    for (const id of this.ids) await this.startNode(id, { isNewCluster: first === 0, host: { probe: SMALL_SEGMENTS } });
+    for (const id of this.ids)
+      await this.startNode(id, { isNewCluster: first === 0, host: { probe: SMALL_SEGMENTS } });
     await this.serves();
     await this.#withClient(async (client, readStatuses) => {
       await until(async () => (await readStatuses()).every(({ life }) => life !== undefined));
@@ -82,7 +101,8 @@ export class DamagedCluster extends NodeGroup {
       await client.put(bytesToText(Buffer.from([0xff])), 'binary', PATIENT);
       for (let at = first; at < first + KEY_COUNT / 2; at += 1) {
         const { revision } = await client.put(`k${at}`, `value ${at}`, PATIENT);
-        const hasStored = (status: MemberStatus) => status.revision === revision && status.durableIndex === status.lastIndex;
+        const hasStored = (status: MemberStatus) =>
+          status.revision === revision && status.durableIndex === status.lastIndex;
         await until(async () => (await readStatuses()).every(hasStored), 2);
       }
     });
@@ -107,27 +127,43 @@ export class DamagedCluster extends NodeGroup {
   }
 
   run(...args: string[]) {
-    return runCommand(args, { RAFTKV_HOME: this.home, XDG_CONFIG_HOME: this.home, XDG_STATE_HOME: this.home });
+    return runCommand(args, {
+      RAFTKV_HOME: this.home,
+      XDG_CONFIG_HOME: this.home,
+      XDG_STATE_HOME: this.home,
+    });
   }
 
-  /** Starts the nodes that are down. The last ones come first, so that an old disk meets a peer that has seen a newer state. */
+  /**
+   * Starts the nodes that are down. The last ones come first, so that an old disk meets a peer that
+   * has seen a newer state.
+   */
   async start() {
     const { file } = await findCluster({ home: this.home });
     await writeNodeConfigs(this.dir, file, this.ids);
     this.refusals.clear();
     for (const id of this.ids.toReversed().filter((each) => !this.running.has(each))) {
       rmSync(clusterFilePaths.process(this.dir, id), { force: true });
-      await this.startNode(id, { host: QUICK_HOST }).catch((error) => this.#noteRefusal(id, errorMessageOf(error)));
+      await this.startNode(id, { host: QUICK_HOST }).catch((error) =>
+        this.#noteRefusal(id, errorMessageOf(error)),
+      );
     }
   }
 
   /** Leaves what `doctor` finds of a process that has failed to start. */
   #noteRefusal(id: string, error: string) {
     this.refusals.set(id, error);
-    appendFileSync(clusterFilePaths.log(this.dir, id), `${JSON.stringify({ level: 'error', message: 'cannot start', error })}\n`);
-    writeFileSync(clusterFilePaths.process(this.dir, id), JSON.stringify({ pid: process.pid, started: 'earlier' }), {
-      mode: 0o600,
-    });
+    appendFileSync(
+      clusterFilePaths.log(this.dir, id),
+      `${JSON.stringify({ level: 'error', message: 'cannot start', error })}\n`,
+    );
+    writeFileSync(
+      clusterFilePaths.process(this.dir, id),
+      JSON.stringify({ pid: process.pid, started: 'earlier' }),
+      {
+        mode: 0o600,
+      },
+    );
   }
 
   /** Waits until all running nodes follow a leader, or until too few of them can vote. */
@@ -139,9 +175,11 @@ export class DamagedCluster extends NodeGroup {
         if (statuses.length < this.running.size) return null;
         const able = statuses.filter((status) => whyNotServing(status) === null);
         if (statuses.some(isServingLeader)) return able.length === statuses.length && 'serves';
-        if (able.length < majority(this.ids.length) || statuses.every(refusesAllPeers)) return 'halts';
+        if (able.length < majority(this.ids.length) || statuses.every(refusesAllPeers))
+          return 'halts';
         const candidate = findBestElectionCandidate(statuses, this.ids.length);
-        if (candidate === null || performance.now() < campaignedAt + CAMPAIGN_INTERVAL_MS) return null;
+        if (candidate === null || performance.now() < campaignedAt + CAMPAIGN_INTERVAL_MS)
+          return null;
         campaignedAt = performance.now();
         await client.admin(candidate, 'cluster.campaign', {}, { retry: false }).catch(() => null);
         return null;
@@ -158,9 +196,16 @@ export class DamagedCluster extends NodeGroup {
     });
   }
 
-  async #withClient<T>(use: (client: ClusterClient, readStatuses: () => Promise<readonly MemberStatus[]>) => Promise<T>) {
+  async #withClient<T>(
+    use: (
+      client: ClusterClient,
+      readStatuses: () => Promise<readonly MemberStatus[]>,
+    ) => Promise<T>,
+  ) {
     const { file } = await findCluster({ home: this.home });
     const client = await createLocalClusterClient(this.dir, file, 'admin');
-    return use(client, () => readNodeStatuses(client, file, PATIENT.deadlineMs)).finally(() => client.close());
+    return use(client, () => readNodeStatuses(client, file, PATIENT.deadlineMs)).finally(() =>
+      client.close(),
+    );
   }
 }

@@ -1,5 +1,6 @@
 /**
- * Each kind of file meets each ordinary accident, on one node, a majority and all nodes. Three rules must hold:
+ * Each kind of file meets each ordinary accident, on one node, a majority and all nodes. Three
+ * rules must hold:
  *
  * 1. `inspect`, `node --check` and `recover` agree with a real start on whether a folder can start.
  * 2. The printed advice ends in a serving cluster.
@@ -27,8 +28,15 @@ function listCells(size: number, hasSnapshots: boolean) {
       for (let count = 1; count <= size; count += 1) {
         const name = `${kind}, ${accident}, on ${count} of ${size}`;
         const destroysEntries =
-          kind === 'all snapshots' || (kind.includes('segment') && accident !== 'a flipped bit at the start');
-        cells.push({ name, findFiles, apply, count, mayLoseKeys: destroysEntries && count === size });
+          kind === 'all snapshots' ||
+          (kind.includes('segment') && accident !== 'a flipped bit at the start');
+        cells.push({
+          name,
+          findFiles,
+          apply,
+          count,
+          mayLoseKeys: destroysEntries && count === size,
+        });
       }
   return cells;
 }
@@ -46,7 +54,9 @@ async function predictByCheck(cluster: DamagedCluster, id: string): Promise<Star
   return out.includes('the leader repairs its log') ? 'repairs' : 'starts';
 }
 
-/** A folder that `recover` calls whole must also give it every key once the other disks are lost. */
+/**
+ * A folder that `recover` calls whole must also give it every key once the other disks are lost.
+ */
 async function isWholeToRecover(cluster: DamagedCluster, id: string) {
   const { remains } = await readFolder(id, cluster.data(id), cluster.ids);
   if (remains.state !== 'whole') return false;
@@ -58,7 +68,9 @@ async function isWholeToRecover(cluster: DamagedCluster, id: string) {
 
 function observeStart(cluster: DamagedCluster, id: string): Start {
   if (cluster.refusals.has(id)) return 'refuses';
-  return readFileSync(clusterFilePaths.log(cluster.dir, id), 'utf8').includes('damaged log') ? 'repairs' : 'starts';
+  return readFileSync(clusterFilePaths.log(cluster.dir, id), 'utf8').includes('damaged log')
+    ? 'repairs'
+    : 'starts';
 }
 
 /** Does what the program prints, and remembers what it has said about a loss. */
@@ -73,14 +85,21 @@ class Operator {
 
   async bringBack() {
     const cluster = this.#cluster;
-    for (let round = 0; !this.needsBackup && (!(await cluster.serves()) || cluster.refusals.size > 0); round += 1) {
+    for (
+      let round = 0;
+      !this.needsBackup && (!(await cluster.serves()) || cluster.refusals.size > 0);
+      round += 1
+    ) {
       const { out } = await cluster.run('doctor');
       expect(round, out).toBeLessThan(MAX_ROUNDS_OF_ADVICE);
-      for (const [, file = '', line] of out.matchAll(/(\S+\/format\.json).*write this line into format\.json: (\{.*?\})/g))
+      for (const [, file = '', line] of out.matchAll(
+        /(\S+\/format\.json).*write this line into format\.json: (\{.*?\})/g,
+      ))
         writeFileSync(file, `${line}\n`);
       const [firstSteps = ''] = /(^ +-> .*\n)+/m.exec(out) ?? [];
       expect(firstSteps.split('raftkv-tui recover').length, out).toBeLessThan(3);
-      for (const [, command = ''] of firstSteps.matchAll(/-> raftkv-tui (.*)/g)) await this.#run(command.split(' '));
+      for (const [, command = ''] of firstSteps.matchAll(/-> raftkv-tui (.*)/g))
+        await this.#run(command.split(' '));
     }
   }
 
@@ -90,7 +109,8 @@ class Operator {
     if (command === 'stop') return cluster.stop();
     if (command === 'start' || args[0] === 'restart') return cluster.start();
     if (command === 'recover') return this.#recover();
-    if (command !== 'refill') return expect(await cluster.run(command, ...args)).toMatchObject({ exit: 0 });
+    if (command !== 'refill')
+      return expect(await cluster.run(command, ...args)).toMatchObject({ exit: 0 });
     const [id = ''] = args;
     expect(await cluster.serves()).toBe(true);
     await cluster.stopNode(id);
@@ -101,12 +121,22 @@ class Operator {
   async #recover() {
     this.announcement = (await this.#cluster.run('recover')).err;
     this.needsBackup = this.announcement.includes('Restore a backup: ');
-    if (!this.needsBackup) expect(await this.#cluster.run('recover', '--yes'), this.announcement).toMatchObject({ exit: 0 });
+    if (!this.needsBackup)
+      expect(await this.#cluster.run('recover', '--yes'), this.announcement).toMatchObject({
+        exit: 0,
+      });
   }
 }
 
-/** Defines the tests of one cluster: all of them, or those that `sample` names. Several files call it, so that they run in parallel. */
-export function defineMatrix(size: number, hasSnapshots: boolean, sample: readonly string[] | null) {
+/**
+ * Defines the tests of one cluster: all of them, or those that `sample` names. Several files call
+ * it, so that they run in parallel.
+ */
+export function defineMatrix(
+  size: number,
+  hasSnapshots: boolean,
+  sample: readonly string[] | null,
+) {
   const isWanted = (name: string) => sample === null || sample.includes(name);
   const cells = listCells(size, hasSnapshots).filter(({ name }) => isWanted(name));
   describe(`a cluster of ${size} ${hasSnapshots ? 'with' : 'without'} snapshots`, () => {
@@ -118,41 +148,51 @@ export function defineMatrix(size: number, hasSnapshots: boolean, sample: readon
     afterEach(() => cluster.stop());
     afterAll(() => cluster.remove());
 
-    it.each(cells.map((cell) => [cell.name, cell] as const))('%s', async (_, { apply, count, findFiles, mayLoseKeys }) => {
-      for (const id of cluster.ids.slice(0, count)) {
-        const names = findFiles(cluster.data(id)).filter((name) => existsSync(join(cluster.data(id), name)));
-        expect(names).not.toEqual([]);
-        for (const name of names) apply(join(cluster.data(id), name), join(clusterFilePaths.data(cluster.olderDir, id), name));
-      }
-      const predicted = {
-        inspect: await predictByInspect(cluster, 'n1'),
-        check: await predictByCheck(cluster, 'n1'),
-        isWhole: await isWholeToRecover(cluster, 'n1'),
-      };
-      await cluster.start();
-      await cluster.serves();
-      const start = observeStart(cluster, 'n1');
-      expect(predicted).toEqual({ inspect: start, check: start, isWhole: start === 'starts' });
-
-      const operator = new Operator(cluster);
-      await operator.bringBack();
-      const keys = operator.needsBackup ? 0 : await cluster.countKeys();
-      if (!mayLoseKeys) expect(keys, operator.announcement).toBe(KEY_COUNT);
-      if (keys < KEY_COUNT) expect(operator.announcement).toMatch(/are lost|Restore a backup/);
-    });
-
-    it.each(['truncation', 'zero length', 'deletion'].filter((accident) => isWanted(`cluster.json, ${accident}`)))(
-      'cluster.json, %s',
-      async (accident) => {
-        ACCIDENTS[accident]?.(clusterFilePaths.cluster(cluster.dir), '');
-        for (const command of [['start', '--detach'], ['status'], ['recover'], ['ls']]) {
-          const { err, out } = await cluster.run(...command);
-          expect(err + out).toContain('raftkv-tui separate');
+    it.each(cells.map((cell) => [cell.name, cell] as const))(
+      '%s',
+      async (_, { apply, count, findFiles, mayLoseKeys }) => {
+        for (const id of cluster.ids.slice(0, count)) {
+          const names = findFiles(cluster.data(id)).filter((name) =>
+            existsSync(join(cluster.data(id), name)),
+          );
+          expect(names).not.toEqual([]);
+          for (const name of names)
+            apply(
+              join(cluster.data(id), name),
+              join(clusterFilePaths.data(cluster.olderDir, id), name),
+            );
         }
-        expect(await cluster.run('separate', '--yes')).toMatchObject({ exit: 0 });
+        const predicted = {
+          inspect: await predictByInspect(cluster, 'n1'),
+          check: await predictByCheck(cluster, 'n1'),
+          isWhole: await isWholeToRecover(cluster, 'n1'),
+        };
         await cluster.start();
-        expect([await cluster.serves(), await cluster.countKeys()]).toEqual([true, KEY_COUNT]);
+        await cluster.serves();
+        const start = observeStart(cluster, 'n1');
+        expect(predicted).toEqual({ inspect: start, check: start, isWhole: start === 'starts' });
+
+        const operator = new Operator(cluster);
+        await operator.bringBack();
+        const keys = operator.needsBackup ? 0 : await cluster.countKeys();
+        if (!mayLoseKeys) expect(keys, operator.announcement).toBe(KEY_COUNT);
+        if (keys < KEY_COUNT) expect(operator.announcement).toMatch(/are lost|Restore a backup/);
       },
     );
+
+    it.each(
+      ['truncation', 'zero length', 'deletion'].filter((accident) =>
+        isWanted(`cluster.json, ${accident}`),
+      ),
+    )('cluster.json, %s', async (accident) => {
+      ACCIDENTS[accident]?.(clusterFilePaths.cluster(cluster.dir), '');
+      for (const command of [['start', '--detach'], ['status'], ['recover'], ['ls']]) {
+        const { err, out } = await cluster.run(...command);
+        expect(err + out).toContain('raftkv-tui separate');
+      }
+      expect(await cluster.run('separate', '--yes')).toMatchObject({ exit: 0 });
+      await cluster.start();
+      expect([await cluster.serves(), await cluster.countKeys()]).toEqual([true, KEY_COUNT]);
+    });
   });
 }

@@ -22,18 +22,39 @@ function clusterStatusOf(
       leader: asNodeId(leader),
       sync: { p50Ms: sync, p99Ms: sync, maxMs: sync, count: 100 },
     };
-    return { id, url: `http://${id}:2379`, pid: null, state: 'up', status: fakeStatus(id, status), seenAt, ...change };
+    return {
+      id,
+      url: `http://${id}:2379`,
+      pid: null,
+      state: 'up',
+      status: fakeStatus(id, status),
+      seenAt,
+      ...change,
+    };
   });
-  return { name: 'etcd', dir: null, nodes, leader: asNodeId(leader), term: asTerm(term), faults: [] };
+  return {
+    name: 'etcd',
+    dir: null,
+    nodes,
+    leader: asNodeId(leader),
+    term: asTerm(term),
+    faults: [],
+  };
 }
 
-function eventsBetween(...statuses: readonly (readonly [ClusterStatus, number])[]): readonly string[] {
+function eventsBetween(
+  ...statuses: readonly (readonly [ClusterStatus, number])[]
+): readonly string[] {
   const detector = new EtcdClusterEvents();
   const first = statuses[0]?.[0] ?? clusterStatusOf('n1', 2, 0);
-  let before: ClusterStatus = { ...first, nodes: first.nodes.map((node) => ({ ...node, status: null })) };
+  let before: ClusterStatus = {
+    ...first,
+    nodes: first.nodes.map((node) => ({ ...node, status: null })),
+  };
   const told: string[] = [];
   for (const [status, now] of statuses) {
-    for (const { node, text } of detector.compare(before, status, now)) told.push(`${node} ${text}`);
+    for (const { node, text } of detector.compare(before, status, now))
+      told.push(`${node} ${text}`);
     before = status;
   }
   return told;
@@ -56,29 +77,53 @@ describe('the cause of an election', () => {
   });
 
   it.each([
-    ['is a restart if the former leader started after it was seen leading', 2_000, 'n1 was started again'],
+    [
+      'is a restart if the former leader started after it was seen leading',
+      2_000,
+      'n1 was started again',
+    ],
     [
       'is not a restart just because the cluster is young',
       20_000,
       'the previous leader n1 still runs, so its messages were lost or late',
     ],
   ])('%s', (_, uptimeMs, cause) => {
-    const n1 = { status: fakeStatus(asNodeId('n1'), { role: 'follower', term: asTerm(3), uptimeMs: asMillis(uptimeMs) }) };
-    const events = eventsBetween([clusterStatusOf('n1', 2, 0), 0], [clusterStatusOf('n2', 3, 10_500, { n1 }), 10_000]);
+    const n1 = {
+      status: fakeStatus(asNodeId('n1'), {
+        role: 'follower',
+        term: asTerm(3),
+        uptimeMs: asMillis(uptimeMs),
+      }),
+    };
+    const events = eventsBetween(
+      [clusterStatusOf('n1', 2, 0), 0],
+      [clusterStatusOf('n2', 3, 10_500, { n1 }), 10_000],
+    );
     expect(events).toContainEqual(expect.stringContaining(`n2 leads in term 3 (${cause}`));
   });
 
   it('is a cut if the former leader answers, but has not heard of the new term', () => {
     const n1 = {
-      status: fakeStatus(asNodeId('n1'), { role: 'follower', term: asTerm(2), leader: null, uptimeMs: asMillis(90_000) }),
+      status: fakeStatus(asNodeId('n1'), {
+        role: 'follower',
+        term: asTerm(2),
+        leader: null,
+        uptimeMs: asMillis(90_000),
+      }),
     };
-    const events = eventsBetween([clusterStatusOf('n1', 2, 0), 0], [clusterStatusOf('n2', 3, 1_500, { n1 }), 1_000]);
+    const events = eventsBetween(
+      [clusterStatusOf('n1', 2, 0), 0],
+      [clusterStatusOf('n2', 3, 1_500, { n1 }), 1_000],
+    );
     expect(events).toContain('n2 leads in term 3 (the previous leader n1 seems to be cut off)');
   });
 
   it('is the slow disk of a leader that still answers', () => {
     const slow = { n1: { sync: 900 } };
-    const told = eventsBetween([clusterStatusOf('n1', 2, 0, slow), 0], [clusterStatusOf('n2', 3, 1_500, slow), 1_000]);
+    const told = eventsBetween(
+      [clusterStatusOf('n1', 2, 0, slow), 0],
+      [clusterStatusOf('n2', 3, 1_500, slow), 1_000],
+    );
     expect(told).toContain('n2 leads in term 3 (n1 led, and its disk takes 900 ms for a sync)');
   });
 
@@ -93,7 +138,11 @@ describe('the cause of an election', () => {
 });
 
 it('alarms and a database that comes near its quota are told once', () => {
-  const database = (allocatedBytes: number): ObservedNode['database'] => ({ usedBytes: 10, allocatedBytes, quotaBytes: 100 });
+  const database = (allocatedBytes: number): ObservedNode['database'] => ({
+    usedBytes: 10,
+    allocatedBytes,
+    quotaBytes: 100,
+  });
   const told = eventsBetween(
     [clusterStatusOf('n1', 2, 0, { n3: { database: database(50), alarms: [] } }), 0],
     [clusterStatusOf('n1', 2, 1, { n3: { database: database(85), alarms: [] } }), 1],

@@ -11,12 +11,21 @@ interface Member {
 }
 
 function compare(members: Readonly<Record<string, Member>>, ...silent: string[]) {
-  const call = async (method: string, request: { revision?: number }, { node }: { node: string }): Promise<object> => {
-    const { revision = () => 9, hash = (at: number) => at, compacted = () => -1 } = members[node] ?? {};
+  const call = async (
+    method: string,
+    request: { revision?: number },
+    { node }: { node: string },
+  ): Promise<object> => {
+    const {
+      revision = () => 9,
+      hash = (at: number) => at,
+      compacted = () => -1,
+    } = members[node] ?? {};
     const header = { revision: revision() };
     if (method === 'Range') return { header };
     const compact_revision = compacted();
-    if (request.revision !== 0 && (request.revision ?? 0) <= compact_revision) throw new RpcError('COMPACTED');
+    if (request.revision !== 0 && (request.revision ?? 0) <= compact_revision)
+      throw new RpcError('COMPACTED');
     return { header, hash: hash(request.revision || header.revision), compact_revision };
   };
   return compareMembers(
@@ -42,7 +51,10 @@ it('takes neither writes nor a compaction for a difference', async () => {
   const compacted = { compacted: () => 9 };
   expect(await groupsOf({ a: compacted, b: compacted })).toEqual(['ab']);
   let calls = 0;
-  const late = { compacted: () => (++calls > 1 ? 5 : 3), hash: (at: number) => (calls > 1 ? at : 0) };
+  const late = {
+    compacted: () => (++calls > 1 ? 5 : 3),
+    hash: (at: number) => (calls > 1 ? at : 0),
+  };
   expect(await groupsOf({ a: { compacted: () => 5 }, b: late })).toEqual(['ab']);
 });
 
@@ -56,7 +68,9 @@ it('says which members it could not compare', async () => {
     ['c', 'c'],
     ['bc', 'bca'],
   ] as const)
-    expect((await compare({ a: {}, b: {}, c: {} }, ...silent)).skipped.map(({ node }) => node)).toEqual([...skipped]);
+    expect(
+      (await compare({ a: {}, b: {}, c: {} }, ...silent)).skipped.map(({ node }) => node),
+    ).toEqual([...skipped]);
   const uneven = await compare({ a: { compacted: () => 1 }, b: { compacted: () => 2 } });
   expect([uneven.groups, uneven.skipped.length]).toEqual([[], 2]);
 });

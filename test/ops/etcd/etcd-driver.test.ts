@@ -13,7 +13,11 @@ const REFRESH_MS = 20_000;
 const STATUS = { version: '3.4.23', leader: '1', raftIndex: '8', raftTerm: '2', dbSize: '4096' };
 
 /** Opens n1 by its URL. It advertises n2 at `second`, on the same machine. */
-async function openWith(second: string, answer: FakeAnswer = () => undefined, refreshMs = REFRESH_MS) {
+async function openWith(
+  second: string,
+  answer: FakeAnswer = () => undefined,
+  refreshMs = REFRESH_MS,
+) {
   const first = await fakeEtcd({ member: 1 }, (request): ReturnType<FakeAnswer> => {
     const members = [first.url, second].map((url, at) => ({
       ID: at + 1,
@@ -21,7 +25,10 @@ async function openWith(second: string, answer: FakeAnswer = () => undefined, re
       clientURLs: [url],
       peerURLs: [url],
     }));
-    return answer(request) ?? { 'cluster/member/list': { members }, 'maintenance/status': STATUS }[request.path];
+    return (
+      answer(request) ??
+      { 'cluster/member/list': { members }, 'maintenance/status': STATUS }[request.path]
+    );
   });
   const driver = await openEtcdCluster([first.url], { watch: false, credentials: NO_CREDENTIALS });
   onTestFinished(() => driver.close());
@@ -74,7 +81,9 @@ it('takes the state of its own processes from the system, and of a member that w
 });
 
 it('sends no call for keys to a member that it discovered, even when the endpoint is gone', async () => {
-  const second = await fakeEtcd({ member: 2 }, ({ path }) => (path === 'maintenance/status' ? STATUS : undefined));
+  const second = await fakeEtcd({ member: 2 }, ({ path }) =>
+    path === 'maintenance/status' ? STATUS : undefined,
+  );
   const { driver, first } = await openWith(second.url);
   expect(secondOf(driver)).toMatchObject({ state: 'up', status: { role: 'follower' } });
   first.close();
@@ -84,12 +93,21 @@ it('sends no call for keys to a member that it discovered, even when the endpoin
 });
 
 it('reports a cancelled read as such, without advice on the endpoints', async () => {
-  const second = await fakeEtcd({ member: 2 }, ({ path }) => (path === 'maintenance/status' ? STATUS : undefined));
+  const second = await fakeEtcd({ member: 2 }, ({ path }) =>
+    path === 'maintenance/status' ? STATUS : undefined,
+  );
   const { driver } = await openWith(second.url);
   const stop = new AbortController();
-  const calls = [driver.kv.get('k', { signal: stop.signal }), driver.kv.get('k', { signal: AbortSignal.abort() })];
+  const calls = [
+    driver.kv.get('k', { signal: stop.signal }),
+    driver.kv.get('k', { signal: AbortSignal.abort() }),
+  ];
   stop.abort();
-  const reason = { name: 'AbortError', outcome: 'definite', message: 'the call was cancelled, and has changed nothing' };
+  const reason = {
+    name: 'AbortError',
+    outcome: 'definite',
+    message: 'the call was cancelled, and has changed nothing',
+  };
   expect(await Promise.allSettled(calls)).toMatchObject([{ reason }, { reason }]);
 });
 
@@ -98,7 +116,9 @@ it('refuses endpoints of different clusters, also if they tell their ids only af
     if (path === 'auth/authenticate') return { token: 't' };
     return token === undefined ? { code: 3, message: 'etcdserver: user name is empty' } : undefined;
   };
-  const members = await Promise.all([7, 8].map((cluster) => fakeEtcd({ cluster, member: 1 }, answer)));
+  const members = await Promise.all(
+    [7, 8].map((cluster) => fakeEtcd({ cluster, member: 1 }, answer)),
+  );
   const credentials = { ...NO_CREDENTIALS, user: 'root', password: 'secret' };
   await expect(
     openEtcdCluster(
@@ -114,28 +134,47 @@ describe('a member that has never answered', () => {
     [null, { unknown: expect.stringMatching(/nothing listens/) }],
     [0, { state: 'down', unknown: undefined, silence: 'it is not connected to n1' }],
   ])('is down only if its peers say so (connected: %s)', async (active, expected) => {
-    const page = active === null ? undefined : `etcd_network_active_peers{Local="1",Remote="2"} ${active}\n`;
-    const { driver } = await openWith(await closedPort(), ({ path }) => (path === '/metrics' ? page : undefined));
+    const page =
+      active === null ? undefined : `etcd_network_active_peers{Local="1",Remote="2"} ${active}\n`;
+    const { driver } = await openWith(await closedPort(), ({ path }) =>
+      path === '/metrics' ? page : undefined,
+    );
     expect(secondOf(driver)).toMatchObject(expected);
   });
 
   it('is paused, not down, if it accepts connections and its peers have lost it', async () => {
     const silent = await fakeEtcd({ member: 2 }, () => null);
     const page = 'etcd_network_active_peers{Local="1",Remote="2"} 0\n';
-    const { driver } = await openWith(silent.url, ({ path }) => (path === '/metrics' ? page : undefined), 500);
+    const { driver } = await openWith(
+      silent.url,
+      ({ path }) => (path === '/metrics' ? page : undefined),
+      500,
+    );
     expect(secondOf(driver)).toMatchObject({ state: 'paused', unknown: undefined });
   });
 
   it('can be the leader', async () => {
     const follower = { ...STATUS, leader: '2' };
-    const { driver } = await openWith(await closedPort(), ({ path }) => (path === 'maintenance/status' ? follower : undefined));
+    const { driver } = await openWith(await closedPort(), ({ path }) =>
+      path === 'maintenance/status' ? follower : undefined,
+    );
     expect(driver.status().leader).toBe('n2');
-    await expect(driver.act({ type: 'transfer', to: asNodeId('n1') })).rejects.toThrow(/--endpoints/);
+    await expect(driver.act({ type: 'transfer', to: asNodeId('n1') })).rejects.toThrow(
+      /--endpoints/,
+    );
   });
 });
 
 it.each([
-  ['the status', { 'maintenance/status': { ...STATUS, errors: ['memberID:2 alarm:NOSPACE ', 'memberID:255 alarm:CORRUPT '] } }],
+  [
+    'the status',
+    {
+      'maintenance/status': {
+        ...STATUS,
+        errors: ['memberID:2 alarm:NOSPACE ', 'memberID:255 alarm:CORRUPT '],
+      },
+    },
+  ],
   [
     'the list of alarms if the status is denied',
     {
@@ -148,20 +187,26 @@ it.each([
       },
     },
   ],
-])('finds alarms of silent and of former members in %s', async (_, answers: Readonly<Record<string, object>>) => {
-  const { driver, first } = await openWith(await closedPort(), ({ path }) => answers[path]);
-  expect(secondOf(driver)?.alarms).toEqual(['no-space']);
-  expect(driver.status().databases?.formerAlarms).toEqual([{ memberId: 'ff', alarm: 'corrupt' }]);
-  expect(first.requests.filter(({ path }) => /hash/.test(path))).toEqual([]);
-});
+])(
+  'finds alarms of silent and of former members in %s',
+  async (_, answers: Readonly<Record<string, object>>) => {
+    const { driver, first } = await openWith(await closedPort(), ({ path }) => answers[path]);
+    expect(secondOf(driver)?.alarms).toEqual(['no-space']);
+    expect(driver.status().databases?.formerAlarms).toEqual([{ memberId: 'ff', alarm: 'corrupt' }]);
+    expect(first.requests.filter(({ path }) => /hash/.test(path))).toEqual([]);
+  },
+);
 
 it('says in text and exit code that a result is partial', async () => {
   const { first } = await openWith(await closedPort());
-  const run = (...args: string[]) => runCommand([...args, '--endpoints', first.url], { XDG_CONFIG_HOME: '/nonexistent' });
+  const run = (...args: string[]) =>
+    runCommand([...args, '--endpoints', first.url], { XDG_CONFIG_HOME: '/nonexistent' });
   expect(await run('status')).toMatchObject({ exit: 1, out: expect.stringContaining('1 unknown') });
   expect(await run('doctor')).toMatchObject({
     exit: 1,
-    out: expect.stringMatching(/n2 were not compared: [^\n]*nothing listens.*n1 were not compared/s),
+    out: expect.stringMatching(
+      /n2 were not compared: [^\n]*nothing listens.*n1 were not compared/s,
+    ),
   });
   expect(await run('defragment', 'all')).toMatchObject({
     exit: 1,
@@ -175,34 +220,49 @@ it.each([
   ['0', 7_000, 7_000],
   ['0', 0, null],
   ['-1', -1, null],
-])('prefers the quota of the status (%s) to that of the metrics (%d)', async (dbSizeQuota, metric, quotaBytes) => {
-  const answers: Readonly<Record<string, object | string>> = {
-    'maintenance/status': { ...STATUS, dbSizeQuota },
-    '/metrics': `etcd_server_quota_backend_bytes ${metric}\n`,
-  };
-  const { driver } = await openWith(await closedPort(), ({ path }) => answers[path]);
-  expect(driver.status().nodes[0]?.database).toMatchObject({ quotaBytes });
-});
+])(
+  'prefers the quota of the status (%s) to that of the metrics (%d)',
+  async (dbSizeQuota, metric, quotaBytes) => {
+    const answers: Readonly<Record<string, object | string>> = {
+      'maintenance/status': { ...STATUS, dbSizeQuota },
+      '/metrics': `etcd_server_quota_backend_bytes ${metric}\n`,
+    };
+    const { driver } = await openWith(await closedPort(), ({ path }) => answers[path]);
+    expect(driver.status().nodes[0]?.database).toMatchObject({ quotaBytes });
+  },
+);
 
 it('refuses a snapshot whose checksum is wrong or missing', async () => {
   const database = Buffer.alloc(100, 'x');
   const checksum = createHash('sha256').update(database).digest();
   let parts = [database, checksum];
-  const lines = (): string => parts.map((blob) => `${JSON.stringify({ result: { blob: blob.toString('base64') } })}\n`).join('');
-  const { driver } = await openWith(await closedPort(), ({ path }) => (path === 'maintenance/snapshot' ? lines() : undefined));
+  const lines = (): string =>
+    parts
+      .map((blob) => `${JSON.stringify({ result: { blob: blob.toString('base64') } })}\n`)
+      .join('');
+  const { driver } = await openWith(await closedPort(), ({ path }) =>
+    path === 'maintenance/snapshot' ? lines() : undefined,
+  );
   const save = async (): Promise<readonly Buffer[]> => {
     const saved: Buffer[] = [];
-    for await (const { bytes } of driver.snapshots.stream(new AbortController().signal)) saved.push(bytes);
+    for await (const { bytes } of driver.snapshots.stream(new AbortController().signal))
+      saved.push(bytes);
     return saved;
   };
   expect(await save()).toEqual(parts);
-  for (parts of [[database], [database.subarray(1), checksum]]) await expect(save()).rejects.toThrow(/checksum/);
+  for (parts of [[database], [database.subarray(1), checksum]])
+    await expect(save()).rejects.toThrow(/checksum/);
 });
 
-it.each([2 ** 33, Number.POSITIVE_INFINITY])('overflows no timer with a deadline of %d ms', async (deadlineMs) => {
-  const { driver } = await openWith(await closedPort(), ({ path }) => (path === 'kv/range' ? {} : undefined));
-  const warn = vi.spyOn(process, 'emitWarning');
-  onTestFinished(() => warn.mockRestore());
-  expect(await driver.kv.get('color', { deadlineMs })).toMatchObject({ kv: null });
-  expect(warn).not.toHaveBeenCalled();
-});
+it.each([2 ** 33, Number.POSITIVE_INFINITY])(
+  'overflows no timer with a deadline of %d ms',
+  async (deadlineMs) => {
+    const { driver } = await openWith(await closedPort(), ({ path }) =>
+      path === 'kv/range' ? {} : undefined,
+    );
+    const warn = vi.spyOn(process, 'emitWarning');
+    onTestFinished(() => warn.mockRestore());
+    expect(await driver.kv.get('color', { deadlineMs })).toMatchObject({ kv: null });
+    expect(warn).not.toHaveBeenCalled();
+  },
+);

@@ -25,7 +25,9 @@ async function openPair(hangs: (member: number, request: FakeRequest) => boolean
       ),
     ),
   );
-  listed.push(...members.map(({ url }, at) => ({ ID: at + 1, name: `n${at + 1}`, clientURLs: [url] })));
+  listed.push(
+    ...members.map(({ url }, at) => ({ ID: at + 1, name: `n${at + 1}`, clientURLs: [url] })),
+  );
   const urls = members.map(({ url }) => url);
   const etcd = await openEtcdCluster(urls, { watch: false, credentials: NO_CREDENTIALS });
   onTestFinished(() => etcd.close());
@@ -47,7 +49,12 @@ describe('defragment', () => {
     await expect(defragment({ onProgress: (line) => lines.push(line) })).rejects.toThrow(
       /only 1 of 2 members: n2 .*Skipped n1: /,
     );
-    expect(lines).toEqual(expect.arrayContaining(['defragmenting n2 (1 of 2)', expect.stringMatching(/^skipping n1: /)]));
+    expect(lines).toEqual(
+      expect.arrayContaining([
+        'defragmenting n2 (1 of 2)',
+        expect.stringMatching(/^skipping n1: /),
+      ]),
+    );
     expect(members[0]?.requests.map(({ path }) => path)).not.toContain(DEFRAGMENT);
   });
 
@@ -70,8 +77,12 @@ describe('defragment', () => {
 
   it('asks no further member after an interrupt', async () => {
     const { defragment, members } = await openPair(() => false);
-    await expect(defragment({ signal: AbortSignal.abort() })).rejects.toThrow(/No member was defragmented/);
-    expect(members.flatMap(({ requests }) => requests).map(({ path }) => path)).not.toContain(DEFRAGMENT);
+    await expect(defragment({ signal: AbortSignal.abort() })).rejects.toThrow(
+      /No member was defragmented/,
+    );
+    expect(members.flatMap(({ requests }) => requests).map(({ path }) => path)).not.toContain(
+      DEFRAGMENT,
+    );
   });
 });
 
@@ -81,15 +92,21 @@ it('stops waiting for a compaction at an interrupt', async () => {
     if (path === 'kv/compaction') interrupt.abort();
     return interrupt.signal.aborted;
   });
-  await expect(driver.act({ type: 'compact', revision: 5 }, { signal: interrupt.signal })).rejects.toMatchObject({
+  await expect(
+    driver.act({ type: 'compact', revision: 5 }, { signal: interrupt.signal }),
+  ).rejects.toMatchObject({
     outcome: 'unknown',
   });
 });
 
 it('says why faults and elect do not work on an attached etcd', async () => {
   const { driver } = await openPair(() => false);
-  await expect(driver.act({ type: 'undo' })).rejects.toThrow('it needs nodes that raftkv-tui start has launched');
-  await expect(driver.act({ type: 'campaign', node: asNodeId('n1') })).rejects.toThrow(/^elect does not work .* use transfer/);
+  await expect(driver.act({ type: 'undo' })).rejects.toThrow(
+    'it needs nodes that raftkv-tui start has launched',
+  );
+  await expect(driver.act({ type: 'campaign', node: asNodeId('n1') })).rejects.toThrow(
+    /^elect does not work .* use transfer/,
+  );
 });
 
 it.each([
@@ -98,7 +115,14 @@ it.each([
 ])('tells a new member at %s where to listen for its peers', async (host, url) => {
   const { driver } = await openPair(() => false);
   const address = { host, port: 2_380 };
-  const added = await driver.act({ type: 'add-member', node: null, address, out: null, staysLearner: false, force: false });
+  const added = await driver.act({
+    type: 'add-member',
+    node: null,
+    address,
+    out: null,
+    staysLearner: false,
+    force: false,
+  });
   expect(added.text).toContain(` --listen-peer-urls ${url} `);
 });
 
@@ -106,7 +130,9 @@ it.each([
 it.each([1, 2])('asks another member to remove n%i', async (member) => {
   const { driver, members } = await openPair(() => false);
   await driver.act({ type: 'remove-member', node: asNodeId(`n${member}`), force: false });
-  const wasAsked = members.map(({ requests }) => requests.some(({ path }) => path === 'cluster/member/remove'));
+  const wasAsked = members.map(({ requests }) =>
+    requests.some(({ path }) => path === 'cluster/member/remove'),
+  );
   expect(wasAsked).toEqual([member !== 1, member !== 2]);
 });
 
@@ -116,7 +142,9 @@ it('marks a member change without an answer, so that the advice is about members
     if (path === 'cluster/member/remove') arrived.resolve(member);
     return path === 'cluster/member/remove';
   });
-  const removal = driver.act({ type: 'remove-member', node: asNodeId('n2'), force: false }).catch((error) => error);
+  const removal = driver
+    .act({ type: 'remove-member', node: asNodeId('n2'), force: false })
+    .catch((error) => error);
   members[(await arrived.promise) - 1]?.close();
   expect(await removal).toMatchObject({ outcome: 'unknown', data: { reason: 'member-change' } });
 });

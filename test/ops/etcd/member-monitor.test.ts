@@ -1,5 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { EtcdMemberMonitor, type EtcdMemberPollKind, type EtcdMonitorTimers } from '../../../src/ops/etcd/member-monitor.ts';
+import {
+  EtcdMemberMonitor,
+  type EtcdMemberPollKind,
+  type EtcdMonitorTimers,
+} from '../../../src/ops/etcd/member-monitor.ts';
 
 /** Time that passes only when a test says so. */
 class VirtualTimers implements EtcdMonitorTimers {
@@ -62,7 +66,11 @@ describe('the load of a console on one member', () => {
     monitor.stop();
     expect(asked.length / 120).toBeLessThan(1.5);
     expect(asked.length / 120).toBeGreaterThan(1);
-    const busiest = Math.max(...asked.map(({ at }) => asked.filter((other) => other.at >= at && other.at < at + 10_000).length));
+    const busiest = Math.max(
+      ...asked.map(
+        ({ at }) => asked.filter((other) => other.at >= at && other.at < at + 10_000).length,
+      ),
+    );
     expect(busiest).toBeLessThanOrEqual(20);
   });
 

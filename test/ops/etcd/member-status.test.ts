@@ -5,7 +5,11 @@ import {
   getEtcdMemberDatabaseSize,
   NO_ETCD_MEMBER_REPLIES,
 } from '../../../src/ops/etcd/member-status.ts';
-import { estimateHistogramQuantileMs, parseEtcdMetrics, subtractHistogram } from '../../../src/ops/etcd/metrics-page.ts';
+import {
+  estimateHistogramQuantileMs,
+  parseEtcdMetrics,
+  subtractHistogram,
+} from '../../../src/ops/etcd/metrics-page.ts';
 import { parseRaftPage } from '../../../src/ops/etcd/raft-page.ts';
 import { messageFromJson } from '../../../src/store/etcd-proto/json.ts';
 
@@ -22,7 +26,13 @@ const MEMBERS = [member('n1', 'bdae9bbc11dd390d'), member('n2', '2943212f5e2cf73
 /** As etcd 3.4.23 answers. */
 const LEADER_VARIABLES = {
   'raft.status': {
-    ...{ id: '3760a4ec3b84f7fa', term: 2, vote: '3760a4ec3b84f7fa', commit: 13, lead: '3760a4ec3b84f7fa' },
+    ...{
+      id: '3760a4ec3b84f7fa',
+      term: 2,
+      vote: '3760a4ec3b84f7fa',
+      commit: 13,
+      lead: '3760a4ec3b84f7fa',
+    },
     ...{ raftState: 'StateLeader', applied: 13, leadtransferee: '0' },
     progress: {
       '2943212f5e2cf73': { match: 8, next: 14, state: 'StateReplicate' },
@@ -53,8 +63,18 @@ it('reads the raft state of a leader with the progress of each follower', () => 
     metrics: parseEtcdMetrics(METRICS),
   };
   const status = convertEtcdMemberStatus(LEADER, MEMBERS, report, { cluster: 'etcd', wall: 0 });
-  expect(status).toMatchObject({ id: 'n3', role: 'leader', term: 2, leader: 'n3', commitIndex: 13, lastIndex: 13, keys: 7 });
-  expect(status?.peers.map(({ id, matchIndex, nextIndex, state }) => [id, matchIndex, nextIndex, state])).toEqual([
+  expect(status).toMatchObject({
+    id: 'n3',
+    role: 'leader',
+    term: 2,
+    leader: 'n3',
+    commitIndex: 13,
+    lastIndex: 13,
+    keys: 7,
+  });
+  expect(
+    status?.peers.map(({ id, matchIndex, nextIndex, state }) => [id, matchIndex, nextIndex, state]),
+  ).toEqual([
     ['n2', 8, 14, 'replicate'],
     ['n1', 13, 14, 'probe'],
   ]);
@@ -66,14 +86,24 @@ it('reads the raft state of a leader with the progress of each follower', () => 
 
 it('shows entries as applied only when the database has them', () => {
   const status = messageFromJson('StatusResponse', { raftIndex: 13, raftAppliedIndex: 4 });
-  const report = { ...NO_ETCD_MEMBER_REPLIES, status, raft: parseRaftPage(JSON.stringify(LEADER_VARIABLES)) };
-  expect(convertEtcdMemberStatus(LEADER, MEMBERS, report, { cluster: 'etcd', wall: 0 })?.appliedIndex).toBe(4);
+  const report = {
+    ...NO_ETCD_MEMBER_REPLIES,
+    status,
+    raft: parseRaftPage(JSON.stringify(LEADER_VARIABLES)),
+  };
+  expect(
+    convertEtcdMemberStatus(LEADER, MEMBERS, report, { cluster: 'etcd', wall: 0 })?.appliedIndex,
+  ).toBe(4);
 });
 
 it('finds the quota in the metrics', () => {
   const status = messageFromJson('StatusResponse', { dbSize: '20480', dbSizeInUse: '16384' });
   const report = { ...NO_ETCD_MEMBER_REPLIES, status, metrics: parseEtcdMetrics(METRICS) };
-  expect(getEtcdMemberDatabaseSize(report)).toEqual({ usedBytes: 16_384, allocatedBytes: 20_480, quotaBytes: 2_147_483_648 });
+  expect(getEtcdMemberDatabaseSize(report)).toEqual({
+    usedBytes: 16_384,
+    allocatedBytes: 20_480,
+    quotaBytes: 2_147_483_648,
+  });
 });
 
 it('estimates quantiles as Prometheus does, of the syncs between two pages', () => {
@@ -82,7 +112,9 @@ it('estimates quantiles as Prometheus does, of the syncs between two pages', () 
   expect(estimateHistogramQuantileMs(fsync, 0.95)).toBeCloseTo(3);
   const later = {
     count: 200,
-    buckets: fsync.buckets.map(([bound, count]) => [bound, bound < 0.004 ? count : count + 100] as const),
+    buckets: fsync.buckets.map(
+      ([bound, count]) => [bound, bound < 0.004 ? count : count + 100] as const,
+    ),
   };
   expect(estimateHistogramQuantileMs(subtractHistogram(later, fsync), 0.5)).toBeCloseTo(3);
 });
@@ -93,7 +125,14 @@ it.each([
   ['StateSnapshot', 0],
 ])('counts entries as in flight only while the leader replicates (%s)', (state, inflight) => {
   const progress = { bdae9bbc11dd390d: { match: 0, next: 14, state } };
-  const raft = parseRaftPage(JSON.stringify({ 'raft.status': { ...LEADER_VARIABLES['raft.status'], progress } }));
-  const status = convertEtcdMemberStatus(LEADER, MEMBERS, { ...NO_ETCD_MEMBER_REPLIES, raft }, { cluster: 'etcd', wall: 0 });
+  const raft = parseRaftPage(
+    JSON.stringify({ 'raft.status': { ...LEADER_VARIABLES['raft.status'], progress } }),
+  );
+  const status = convertEtcdMemberStatus(
+    LEADER,
+    MEMBERS,
+    { ...NO_ETCD_MEMBER_REPLIES, raft },
+    { cluster: 'etcd', wall: 0 },
+  );
   expect(status?.peers).toMatchObject([{ inflight }]);
 });

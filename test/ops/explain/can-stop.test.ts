@@ -12,15 +12,26 @@ import { contextOf, fakeCluster } from '../commands/fake-cluster.ts';
 const ids = (text: string) => (text === '' ? [] : text.split(',').map(asNodeId));
 const three = fakeClusterStatus(3);
 const withN3 = (status: Partial<MemberStatus>): ClusterStatus => withNode(three, 'n3', {}, status);
-const down = (cluster: ClusterStatus, id: string): ClusterStatus => withNode(cluster, id, { state: 'down' }, null);
-const configured = (count: number, voters: string, outgoing: string, learners: string): ClusterStatus =>
+const down = (cluster: ClusterStatus, id: string): ClusterStatus =>
+  withNode(cluster, id, { state: 'down' }, null);
+const configured = (
+  count: number,
+  voters: string,
+  outgoing: string,
+  learners: string,
+): ClusterStatus =>
   withNode(
     fakeClusterStatus(count),
     'n1',
     {},
     { configuration: { voters: ids(voters), outgoing: ids(outgoing), learners: ids(learners) } },
   );
-const unlinked = ids('n1,n2').map((peer) => ({ peer, connected: false, rttMs: null, queuedBytes: 0 }));
+const unlinked = ids('n1,n2').map((peer) => ({
+  peer,
+  connected: false,
+  rttMs: null,
+  queuedBytes: 0,
+}));
 
 describe('a voter that could not replace another', () => {
   it.each<readonly [string, ClusterStatus]>([
@@ -31,16 +42,24 @@ describe('a voter that could not replace another', () => {
     ['cannot write to its disk', withN3({ fullDisk: { dir: '/data' } })],
     ['does not follow the leader', withN3({ leader: null, links: unlinked })],
   ])('counts in no statement if it %s', (reason, cluster) => {
-    expect(judgeStop(cluster, ids('n2'))).toMatchObject({ canStop: false, reasons: [expect.stringContaining(`n3 ${reason}`)] });
+    expect(judgeStop(cluster, ids('n2'))).toMatchObject({
+      canStop: false,
+      reasons: [expect.stringContaining(`n3 ${reason}`)],
+    });
     expect(judgeStop(cluster, ids('n3')).canStop).toBe(true);
     expect(countSpareNodes(cluster)).toBe(0);
-    expect(predictActionConsequence(cluster, { type: 'kill', nodes: ids('n2'), forMs: null }).text).toContain('writes stop');
+    expect(
+      predictActionConsequence(cluster, { type: 'kill', nodes: ids('n2'), forMs: null }).text,
+    ).toContain('writes stop');
   });
 });
 
 it.each(['hang', 'full'])('names the disk of an idle voter with the fault %s', (effect) => {
   const cluster = { ...three, faults: [fakeFault(1, `disk n3 --${effect}`, { kind: 'disk' })] };
-  expect(judgeStop(cluster, ids('n2'))).toMatchObject({ canStop: false, reasons: ['n3 cannot write to its disk.'] });
+  expect(judgeStop(cluster, ids('n2'))).toMatchObject({
+    canStop: false,
+    reasons: ['n3 cannot write to its disk.'],
+  });
 });
 
 describe('stopping nodes', () => {
@@ -75,11 +94,15 @@ describe('a voter that lags by a few entries', () => {
     onTestFinished(() => void vi.useRealTimers());
     let count = 0;
     const at = (index: number) => ({ commitIndex: asLogIndex(index) });
-    const status = () => withNode(withN3(at(900 + entriesPerRefresh * count)), 'n1', {}, at(1_000 + 10 * count));
+    const status = () =>
+      withNode(withN3(at(900 + entriesPerRefresh * count)), 'n1', {}, at(1_000 + 10 * count));
     const refresh = async () => {
       count += 1;
     };
-    const result = runShellLine('can-stop n2', contextOf({ ...fakeCluster(three, []), status, refresh }));
+    const result = runShellLine(
+      'can-stop n2',
+      contextOf({ ...fakeCluster(three, []), status, refresh }),
+    );
     await vi.waitFor(() => expect(count).toBeGreaterThan(0));
     await vi.runAllTimersAsync();
     return result;
@@ -90,6 +113,9 @@ describe('a voter that lags by a few entries', () => {
   });
 
   it('does not count if they take long', async () => {
-    expect(await askWhileReceiving(1)).toMatchObject({ exit: 1, json: { reasons: ['n3 is still catching up.'] } });
+    expect(await askWhileReceiving(1)).toMatchObject({
+      exit: 1,
+      json: { reasons: ['n3 is still catching up.'] },
+    });
   });
 });

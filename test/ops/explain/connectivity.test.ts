@@ -1,28 +1,57 @@
 import { expect, it } from 'vitest';
 import { asLogIndex, asMillis, asNodeId } from '../../../src/base/brand.ts';
-import { computeConnectivity, maxVotersReachableByLeader, withoutUnready } from '../../../src/ops/explain/connectivity.ts';
+import {
+  computeConnectivity,
+  maxVotersReachableByLeader,
+  withoutUnready,
+} from '../../../src/ops/explain/connectivity.ts';
 import type { PeerReplicationStatus } from '../../../src/store/raft/messages.ts';
-import { fakeClusterStatus, fakeFault, withNode, withoutStatus } from '../../support/fake-picture.ts';
+import {
+  fakeClusterStatus,
+  fakeFault,
+  withNode,
+  withoutStatus,
+} from '../../support/fake-picture.ts';
 
 it('is cached until the state of a node or the faults change', () => {
   const status = fakeClusterStatus(3);
   const first = computeConnectivity(status);
-  expect(computeConnectivity({ ...status, nodes: status.nodes.map((node) => ({ ...node, seenAt: 7 })) })).toBe(first);
+  expect(
+    computeConnectivity({ ...status, nodes: status.nodes.map((node) => ({ ...node, seenAt: 7 })) }),
+  ).toBe(first);
   expect(maxVotersReachableByLeader(first)).toBe(3);
   const down = withNode(status, 'n2', { state: 'down' });
   expect(maxVotersReachableByLeader(computeConnectivity(down))).toBe(2);
-  expect(maxVotersReachableByLeader(computeConnectivity({ ...down, faults: [fakeFault(1, 'isolate n3')] }))).toBe(1);
+  expect(
+    maxVotersReachableByLeader(
+      computeConnectivity({ ...down, faults: [fakeFault(1, 'isolate n3')] }),
+    ),
+  ).toBe(1);
   expect(maxVotersReachableByLeader(computeConnectivity(status))).toBe(3);
 });
 
 it('leaves out nodes that run and could not replace another yet', () => {
-  const peer = (id: string, changes: Partial<PeerReplicationStatus> = {}): PeerReplicationStatus => ({
-    ...{ id: asNodeId(id), state: 'replicate', matchIndex: asLogIndex(100_000), nextIndex: asLogIndex(100_001), inflight: 0 },
+  const peer = (
+    id: string,
+    changes: Partial<PeerReplicationStatus> = {},
+  ): PeerReplicationStatus => ({
+    ...{
+      id: asNodeId(id),
+      state: 'replicate',
+      matchIndex: asLogIndex(100_000),
+      nextIndex: asLogIndex(100_001),
+      inflight: 0,
+    },
     heardAgoMs: asMillis(5),
     ...changes,
   });
   const led = (...peers: readonly PeerReplicationStatus[]) =>
-    withNode(fakeClusterStatus(3), 'n1', {}, { role: 'leader', lastIndex: asLogIndex(100_000), peers });
+    withNode(
+      fakeClusterStatus(3),
+      'n1',
+      {},
+      { role: 'leader', lastIndex: asLogIndex(100_000), peers },
+    );
   const ready = (status: ReturnType<typeof fakeClusterStatus>): number =>
     maxVotersReachableByLeader(withoutUnready(computeConnectivity(status), status));
   const whole = led(peer('n2'), peer('n3'));

@@ -9,7 +9,11 @@ import { clusterStatusOf, faultOf } from '../commands/fake-cluster.ts';
 
 const ids = (text: string): ReturnType<typeof asNodeId>[] => text.split(',').map(asNodeId);
 const kill = (nodes: string): ClusterAction => ({ type: 'kill', nodes: ids(nodes), forMs: null });
-const partition = (...groups: string[]): ClusterAction => ({ type: 'partition', groups: groups.map(ids), forMs: null });
+const partition = (...groups: string[]): ClusterAction => ({
+  type: 'partition',
+  groups: groups.map(ids),
+  forMs: null,
+});
 const cut = (from: string, to: string, bothWays = false): ClusterAction => ({
   type: 'link',
   from: asNodeId(from),
@@ -26,17 +30,33 @@ const disk = (nodes: string, effect: Partial<DiskFaultEffect>): ClusterAction =>
   effect: { slowMs: [0, 0], hang: false, full: false, fail: null, ...effect },
   forMs: 5_000,
 });
-const down = (nodes: string): Record<string, 'down'> => Object.fromEntries(nodes.split(',').map((id) => [id, 'down' as const]));
+const down = (nodes: string): Record<string, 'down'> =>
+  Object.fromEntries(nodes.split(',').map((id) => [id, 'down' as const]));
 
 const changed = (command: string, former: string): ActiveFault =>
-  parseStoredFault({ ...faultOf(3, 'link', command, ['n1', 'n2']), former: { command: former, until: null } });
+  parseStoredFault({
+    ...faultOf(3, 'link', command, ['n1', 'n2']),
+    former: { command: former, until: null },
+  });
 
 const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][] = [
   ['leader of five', clusterStatusOf(5), kill('n1'), 0, 'a new leader within 0.5 s; 4 of 5 remain'],
   ['follower of five', clusterStatusOf(5), kill('n2'), 0, '4 of 5 remain'],
   ['two of five', clusterStatusOf(5), kill('n2,n3'), 1, '3 of 5 remain, none to spare'],
-  ['three of five', clusterStatusOf(5), kill('n1,n2,n3'), 1, '2 of 5 remain, no quorum: writes stop'],
-  ['the last spare', clusterStatusOf(5, { states: down('n4,n5') }), kill('n3'), 1, '2 of 5 remain, no quorum: writes stop'],
+  [
+    'three of five',
+    clusterStatusOf(5),
+    kill('n1,n2,n3'),
+    1,
+    '2 of 5 remain, no quorum: writes stop',
+  ],
+  [
+    'the last spare',
+    clusterStatusOf(5, { states: down('n4,n5') }),
+    kill('n3'),
+    1,
+    '2 of 5 remain, no quorum: writes stop',
+  ],
   [
     'after the end',
     clusterStatusOf(5, { states: down('n3,n4,n5'), leader: null }),
@@ -45,7 +65,13 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     '1 of 5 remains, no quorum: writes stay stopped',
   ],
   ['a dead one', clusterStatusOf(3, { states: down('n2') }), kill('n2'), 0, 'n2 is not running'],
-  ['a paused one', clusterStatusOf(3, { states: { n2: 'paused' } }), kill('n2'), 0, 'n2 is paused; 2 of 3 remain, none to spare'],
+  [
+    'a paused one',
+    clusterStatusOf(3, { states: { n2: 'paused' } }),
+    kill('n2'),
+    0,
+    'n2 is paused; 2 of 3 remain, none to spare',
+  ],
   [
     'a paused and a dead one',
     clusterStatusOf(5, { states: { n2: 'paused', n3: 'down' } }),
@@ -61,7 +87,13 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     'n2 is paused: it cannot become leader',
   ],
   ['the only one', clusterStatusOf(1), kill('n1'), 1, '0 of 1 remain, no quorum: writes stop'],
-  ['for a while', clusterStatusOf(5), { type: 'pause', nodes: ids('n2'), forMs: 10_000 }, 0, '4 of 5 remain, for 10s'],
+  [
+    'for a while',
+    clusterStatusOf(5),
+    { type: 'pause', nodes: ids('n2'), forMs: 10_000 },
+    0,
+    '4 of 5 remain, for 10s',
+  ],
   [
     'isolation counts as loss',
     clusterStatusOf(3, { faults: [faultOf(1, 'isolate', 'isolate n3', ['n3'])] }),
@@ -76,7 +108,13 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     0,
     'n3, n4, n5 keep a majority; n1 leads on the other side: a new leader within 1.5 s',
   ],
-  ['leader stays', clusterStatusOf(5), partition('n1,n2,n3', 'n4,n5'), 0, 'n1, n2, n3 keep a majority'],
+  [
+    'leader stays',
+    clusterStatusOf(5),
+    partition('n1,n2,n3', 'n4,n5'),
+    0,
+    'n1, n2, n3 keep a majority',
+  ],
   // The bug: nodes in overlapping groups counted as cut off from each other.
   [
     'a bridge',
@@ -106,7 +144,13 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     0,
     'a new leader within 0.5 s; 4 of 5 remain',
   ],
-  ['three ways', clusterStatusOf(5), partition('n1,n2', 'n3,n4', 'n5'), 1, 'no side has a quorum: writes stop'],
+  [
+    'three ways',
+    clusterStatusOf(5),
+    partition('n1,n2', 'n3,n4', 'n5'),
+    1,
+    'no side has a quorum: writes stop',
+  ],
   [
     'side with a dead node',
     clusterStatusOf(5, { states: down('n5') }),
@@ -117,22 +161,42 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
   ['one cut', clusterStatusOf(5), cut('n1', 'n5'), 0, 'n1 to n5: every message is lost'],
   [
     'third cut of the leader',
-    clusterStatusOf(5, { faults: [faultOf(1, 'link', 'link n1 n5 --drop 1'), faultOf(2, 'link', 'link n4 n1 --drop 1')] }),
+    clusterStatusOf(5, {
+      faults: [
+        faultOf(1, 'link', 'link n1 n5 --drop 1'),
+        faultOf(2, 'link', 'link n4 n1 --drop 1'),
+      ],
+    }),
     cut('n1', 'n3', true),
     0,
     'n1 and n3: every message is lost; n1 loses its quorum: a new leader within 1.5 s',
   ],
-  ['cut of two', clusterStatusOf(2), cut('n1', 'n2'), 1, 'n1 to n2: every message is lost; no quorum: writes stop'],
+  [
+    'cut of two',
+    clusterStatusOf(2),
+    cut('n1', 'n2'),
+    1,
+    'n1 to n2: every message is lost; no quorum: writes stop',
+  ],
   [
     'heal',
-    clusterStatusOf(3, { states: down('n2,n3'), leader: null, faults: [faultOf(1, 'kill', 'kill n2', ['n2'])] }),
+    clusterStatusOf(3, {
+      states: down('n2,n3'),
+      leader: null,
+      faults: [faultOf(1, 'kill', 'kill n2', ['n2'])],
+    }),
     { type: 'heal', fault: null },
     0,
     'kill n2 ends; 2 of 3, quorum 2: writes can continue',
   ],
   [
     'undo takes the newest',
-    clusterStatusOf(5, { faults: [faultOf(2, 'isolate', 'isolate n3', ['n3']), faultOf(1, 'isolate', 'isolate n2', ['n2'])] }),
+    clusterStatusOf(5, {
+      faults: [
+        faultOf(2, 'isolate', 'isolate n3', ['n3']),
+        faultOf(1, 'isolate', 'isolate n2', ['n2']),
+      ],
+    }),
     { type: 'undo' },
     0,
     'isolate n3 ends; 4 of 5, quorum 3',
@@ -146,7 +210,10 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
   ],
   [
     'undo of a link that was cut before',
-    clusterStatusOf(3, { states: down('n3'), faults: [changed('link n1 n2 --delay 90ms', 'link n1 n2 --drop 1')] }),
+    clusterStatusOf(3, {
+      states: down('n3'),
+      faults: [changed('link n1 n2 --delay 90ms', 'link n1 n2 --drop 1')],
+    }),
     { type: 'undo' },
     0,
     'link n1 n2 --delay 90ms goes back to cut; 1 of 3, still no quorum',
@@ -180,7 +247,13 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     0,
     'n2 comes back; 3 of 3, quorum 2',
   ],
-  ['resuming a running one', clusterStatusOf(3), { type: 'resume', nodes: ids('n2') }, 0, 'n2 is already running'],
+  [
+    'resuming a running one',
+    clusterStatusOf(3),
+    { type: 'resume', nodes: ids('n2') },
+    0,
+    'n2 is already running',
+  ],
   [
     'transfer',
     clusterStatusOf(3),
@@ -244,7 +317,10 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
   ],
   [
     'healing a disk',
-    clusterStatusOf(3, { states: down('n2'), faults: [faultOf(1, 'disk', 'disk n3 --hang', ['n3'])] }),
+    clusterStatusOf(3, {
+      states: down('n2'),
+      faults: [faultOf(1, 'disk', 'disk n3 --hang', ['n3'])],
+    }),
     { type: 'heal', fault: 1 },
     0,
     'disk n3 --hang ends; 2 of 3, quorum 2: writes can continue',
@@ -263,7 +339,13 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     0,
     'the clock of n1 runs at 0.5 times the speed, n1 leads: its heartbeats come later, the wall clock of n1 is 1m behind: safety does not depend on it, for 1s',
   ],
-  ['a short stall', clusterStatusOf(3), { type: 'stall', nodes: ids('n1'), stallMs: 100 }, 0, 'n1 is blocked for 100ms'],
+  [
+    'a short stall',
+    clusterStatusOf(3),
+    { type: 'stall', nodes: ids('n1'), stallMs: 100 },
+    0,
+    'n1 is blocked for 100ms',
+  ],
   [
     'a long stall',
     clusterStatusOf(3),
@@ -292,7 +374,13 @@ const CASES: readonly [string, ClusterStatus, ClusterAction, 0 | 1 | 2, string][
     0,
     'n2 asks for pre-votes; nodes that follow n1 refuse',
   ],
-  ['stop', clusterStatusOf(3), { type: 'stop' }, 2, 'all 3 nodes stop, for all users; the data stays on disk'],
+  [
+    'stop',
+    clusterStatusOf(3),
+    { type: 'stop' },
+    2,
+    'all 3 nodes stop, for all users; the data stays on disk',
+  ],
 ];
 
 describe('the predicted effect of an action', () => {
@@ -301,8 +389,12 @@ describe('the predicted effect of an action', () => {
   });
 
   it('takes an active partition into account', () => {
-    const status = clusterStatusOf(5, { faults: [faultOf(1, 'partition', 'partition n1,n2,n3 / n4,n5 --for 10s')] });
-    expect(predictActionConsequence(status, kill('n3')).text).toBe('2 of 5 remain, no quorum: writes stop');
+    const status = clusterStatusOf(5, {
+      faults: [faultOf(1, 'partition', 'partition n1,n2,n3 / n4,n5 --for 10s')],
+    });
+    expect(predictActionConsequence(status, kill('n3')).text).toBe(
+      '2 of 5 remain, no quorum: writes stop',
+    );
     expect(predictActionConsequence(status, kill('n4')).text).toBe('3 of 5 remain, none to spare');
   });
 

@@ -2,7 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
 import { explainNodeState } from '../../../src/ops/explain/why-node.ts';
-import { databaseOfMiB, statusesOfDatabases, statusOfFullDatabase } from '../../support/fake-databases.ts';
+import {
+  databaseOfMiB,
+  statusesOfDatabases,
+  statusOfFullDatabase,
+} from '../../support/fake-databases.ts';
 import { FAKE_NOW, withNode } from '../../support/fake-picture.ts';
 import { examine } from '../../support/findings.ts';
 
@@ -13,24 +17,44 @@ describe('the doctor on databases', () => {
 
   it('names the full database first, with all that gives it room, then the silent node with what it lacks', () => {
     expect(
-      examine(statusOfFullDatabase()).map(({ evidence, fix, kind, text }) => [kind, [text, ...evidence].join(' '), fix]),
+      examine(statusOfFullDatabase()).map(({ evidence, fix, kind, text }) => [
+        kind,
+        [text, ...evidence].join(' '),
+        fix,
+      ]),
     ).toEqual([
-      ['alarm', expect.stringContaining('the database of n2 has reached its quota'), 'compact; defragment all; disarm'],
-      ['node-down', expect.stringContaining('It lacks 32,427 entries'), expect.stringContaining('n3')],
+      [
+        'alarm',
+        expect.stringContaining('the database of n2 has reached its quota'),
+        'compact; defragment all; disarm',
+      ],
+      [
+        'node-down',
+        expect.stringContaining('It lacks 32,427 entries'),
+        expect.stringContaining('n3'),
+      ],
     ]);
   });
 
   it.each([
     ['free room in the file', databaseOfMiB(40, 90, 100), 'defragment n3'],
-    ['old revisions', databaseOfMiB(88, 90, 100), 'compact; defragment n3; or raise --quota-backend-bytes'],
+    [
+      'old revisions',
+      databaseOfMiB(88, 90, 100),
+      'compact; defragment n3; or raise --quota-backend-bytes',
+    ],
   ])('near the quota it says what helps: %s', (_, database, fix) => {
-    expect(examine(withNode(statusesOfDatabases(), 'n3', { database }, {}))).toMatchObject([{ kind: 'quota-near', fix }]);
+    expect(examine(withNode(statusesOfDatabases(), 'n3', { database }, {}))).toMatchObject([
+      { kind: 'quota-near', fix },
+    ]);
   });
 
   it('finds files of which little is in use, unless they are small', () => {
     const large = databaseOfMiB(100, 900, 4_096);
     const small = databaseOfMiB(1, 9, 4_096);
-    expect(examine(withNode(statusesOfDatabases(), 'n3', { database: large }, {}))).toMatchObject([{ kind: 'fragmented' }]);
+    expect(examine(withNode(statusesOfDatabases(), 'n3', { database: large }, {}))).toMatchObject([
+      { kind: 'fragmented' },
+    ]);
     expect(examine(withNode(statusesOfDatabases(), 'n3', { database: small }, {}))).toEqual([]);
   });
 });
@@ -46,10 +70,19 @@ describe('the preview', () => {
   const all = ['n1', 'n2', 'n3'].map(asNodeId);
 
   it('of a defragmentation has the order, leaves silent nodes out, and says when writes stop', () => {
-    const well = predictActionConsequence(statusesOfDatabases(), { type: 'defragment', nodes: all });
+    const well = predictActionConsequence(statusesOfDatabases(), {
+      type: 'defragment',
+      nodes: all,
+    });
     expect(well.text).toMatch(/^n2, then n3, then n1: .*frees at least 18 MiB$/);
-    const ill = predictActionConsequence(statusOfFullDatabase(), { type: 'defragment', nodes: all });
-    expect(ill).toMatchObject({ level: 1, text: expect.stringMatching(/^n2, then n1: .*writes stop.*n3 is skipped/) });
+    const ill = predictActionConsequence(statusOfFullDatabase(), {
+      type: 'defragment',
+      nodes: all,
+    });
+    expect(ill).toMatchObject({
+      level: 1,
+      text: expect.stringMatching(/^n2, then n1: .*writes stop.*n3 is skipped/),
+    });
   });
 
   it('of a compaction and of a disarmed alarm that would come back asks first', () => {

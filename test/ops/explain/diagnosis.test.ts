@@ -4,7 +4,10 @@ import type { ClusterStatus } from '../../../src/ops/cluster/driver.ts';
 import { judgeSilentNode } from '../../../src/ops/cluster/watch/silent-nodes.ts';
 import { COMMAND_REGISTRY } from '../../../src/ops/commands/registry.ts';
 import { formatRemedy } from '../../../src/ops/commands/remedy.ts';
-import { clusterStatusExitCode, formatClusterStatus } from '../../../src/ops/commands/status-report.ts';
+import {
+  clusterStatusExitCode,
+  formatClusterStatus,
+} from '../../../src/ops/commands/status-report.ts';
 import { countSpareNodes } from '../../../src/ops/explain/diagnosis/summary.ts';
 import { explainLeadership } from '../../../src/ops/explain/why-leader.ts';
 import type { PeerConnectionStatus } from '../../../src/store/replica/status.ts';
@@ -22,7 +25,10 @@ function withLinks(
         cluster,
         id,
         {},
-        { links: own?.links.map((link) => ({ ...link, silentMs: 900, ...change(id, link.peer) })) ?? [] },
+        {
+          links:
+            own?.links.map((link) => ({ ...link, silentMs: 900, ...change(id, link.peer) })) ?? [],
+        },
       ),
     status,
   );
@@ -40,7 +46,8 @@ function onMachines(count: number): ClusterStatus {
 
 const SILENT = { silentMs: 9_000 };
 const UNKNOWN = { state: 'down', unknown: 'it does not answer' } as const;
-const across = (side: readonly string[]) => (at: string, peer: string) => side.includes(at) !== side.includes(peer);
+const across = (side: readonly string[]) => (at: string, peer: string) =>
+  side.includes(at) !== side.includes(peer);
 
 describe('links', () => {
   it('blames the smaller side of a partition, and names its machines', () => {
@@ -60,7 +67,10 @@ describe('links', () => {
   });
 
   it('spares no node if only one reaches a majority', () => {
-    const status = withLinks(fakeClusterStatus(3), (at, peer) => at !== 'n1' && peer !== 'n1' && SILENT);
+    const status = withLinks(
+      fakeClusterStatus(3),
+      (at, peer) => at !== 'n1' && peer !== 'n1' && SILENT,
+    );
     expect(countSpareNodes(status)).toBe(0);
   });
 
@@ -79,8 +89,13 @@ describe('links', () => {
       /n3 is from another authority/,
     ],
   ])('makes one finding of all connections that fail with "%s"', (failure, kind, text) => {
-    const status = withLinks(onMachines(3), (at, peer) => across(['n3'])(at, peer) && { connected: false, failure, ...SILENT });
-    expect(examine(status)).toMatchObject([{ kind, severity: 'error', nodes: ['n3'], text: expect.stringMatching(text) }]);
+    const status = withLinks(
+      onMachines(3),
+      (at, peer) => across(['n3'])(at, peer) && { connected: false, failure, ...SILENT },
+    );
+    expect(examine(status)).toMatchObject([
+      { kind, severity: 'error', nodes: ['n3'], text: expect.stringMatching(text) },
+    ]);
   });
 });
 
@@ -96,7 +111,9 @@ describe('a node that cannot be asked', () => {
 
   it('is up if a peer hears it, down if its port refuses, and otherwise unknown', () => {
     expect(judge('it does not answer', {})).toMatchObject({ state: 'up', unknown: undefined });
-    expect(judge('it does not answer', { connected: false, failure: 'ECONNREFUSED' })).toMatchObject({
+    expect(
+      judge('it does not answer', { connected: false, failure: 'ECONNREFUSED' }),
+    ).toMatchObject({
       state: 'down',
       unknown: undefined,
     });
@@ -108,22 +125,33 @@ describe('a node that cannot be asked', () => {
     expect(examine(status).map(({ kind }) => kind)).toEqual(['unknown', 'unknown']);
     expect(formatClusterStatus(status)[0]).toContain('1/3 up, 2 unknown');
     expect(clusterStatusExitCode(status)).toBe(0);
-    const [leaderless] = examine({ ...withNode(status, 'n1', {}, { role: 'pre-candidate', leader: null }), leader: null });
-    expect(leaderless).toMatchObject({ kind: 'no-leader', severity: 'error', fix: expect.not.stringContaining('recover') });
+    const [leaderless] = examine({
+      ...withNode(status, 'n1', {}, { role: 'pre-candidate', leader: null }),
+      leader: null,
+    });
+    expect(leaderless).toMatchObject({
+      kind: 'no-leader',
+      severity: 'error',
+      fix: expect.not.stringContaining('recover'),
+    });
   });
 });
 
 describe('symptoms', () => {
   it('count without a cause', () => {
-    expect(examine(withNode(fakeClusterStatus(3), 'n1', {}, { commitWaitMs: 2_500 }))).toMatchObject([
-      { kind: 'no-commit', severity: 'error' },
-    ]);
+    expect(
+      examine(withNode(fakeClusterStatus(3), 'n1', {}, { commitWaitMs: 2_500 })),
+    ).toMatchObject([{ kind: 'no-commit', severity: 'error' }]);
   });
 
   it('do not blame the disks for an entry that has not arrived', () => {
-    const at = (lastIndex: number) => ({ commitIndex: asLogIndex(7), lastIndex: asLogIndex(lastIndex) });
+    const at = (lastIndex: number) => ({
+      commitIndex: asLogIndex(7),
+      lastIndex: asLogIndex(lastIndex),
+    });
     const waiting = withNode(fakeClusterStatus(3), 'n1', {}, { ...at(8), commitWaitMs: 2_500 });
-    const diagnose = (lastIndex: number) => examine(withNode(withNode(waiting, 'n2', {}, at(lastIndex)), 'n3', {}, at(7)))[0];
+    const diagnose = (lastIndex: number) =>
+      examine(withNode(withNode(waiting, 'n2', {}, at(lastIndex)), 'n3', {}, at(7)))[0];
     expect(JSON.stringify(diagnose(7))).not.toContain('disk');
     expect(diagnose(7)).toMatchObject({
       evidence: expect.arrayContaining(['It has not reached n2 and n3 yet.']),
@@ -141,10 +169,18 @@ describe('symptoms', () => {
       role: 'follower',
     } as const;
     const status = {
-      ...withNode(withNode(withNode(onMachines(3), 'n1', {}, empty), 'n2', {}, empty), 'n3', { state: 'down' }, null),
+      ...withNode(
+        withNode(withNode(onMachines(3), 'n1', {}, empty), 'n2', {}, empty),
+        'n3',
+        { state: 'down' },
+        null,
+      ),
       leader: null,
     };
-    expect(examine(status).map(({ text }) => text)).toEqual(['No leader: n1 waits for n3.', 'n3 is down.']);
+    expect(examine(status).map(({ text }) => text)).toEqual([
+      'No leader: n1 waits for n3.',
+      'n3 is down.',
+    ]);
     expect(explainLeadership({ status, events: [], wall: 0, failure: null })).toEqual([
       'There is no leader: too few nodes may vote.',
     ]);
@@ -163,29 +199,54 @@ describe('symptoms', () => {
     );
     const [finding] = examine({ ...status, leader: null });
     expect(finding?.evidence).toEqual(['No node has any data.']);
-    expect(finding?.fix).toMatch(/mount its data volume.*if the cluster is not new: restore a backup/);
+    expect(finding?.fix).toMatch(
+      /mount its data volume.*if the cluster is not new: restore a backup/,
+    );
   });
 
   it('do not take a cluster for new if a damaged log is left beside the empty disks', () => {
-    const damaged = { repairing: true, role: 'follower', lastIndex: asLogIndex(0), leader: null, version: '0.10.0' } as const;
+    const damaged = {
+      repairing: true,
+      role: 'follower',
+      lastIndex: asLogIndex(0),
+      leader: null,
+      version: '0.10.0',
+    } as const;
     const status = ['n2', 'n3'].reduce(
       (sofar, id) => withNode(sofar, id, {}, { ...damaged, waitsFor: 'most disks are empty' }),
       withNode(onMachines(3), 'n1', {}, damaged),
     );
     const [finding] = examine({ ...status, leader: null });
     expect(finding?.text).toContain('n1, n2 and n3 lost entries');
-    expect(finding?.fix).toMatch(/copy its data folder to disks\/n1 .*raftkv-tui recover disks --live/);
+    expect(finding?.fix).toMatch(
+      /copy its data folder to disks\/n1 .*raftkv-tui recover disks --live/,
+    );
   });
 
   it('advise mounting the volumes of empty disks before a recovery, which may lose writes', () => {
-    const empty = { repairing: true, role: 'follower', lastIndex: asLogIndex(0), leader: null } as const;
-    const status = ['n1', 'n2'].reduce((sofar, id) => withNode(sofar, id, {}, empty), onMachines(3));
+    const empty = {
+      repairing: true,
+      role: 'follower',
+      lastIndex: asLogIndex(0),
+      leader: null,
+    } as const;
+    const status = ['n1', 'n2'].reduce(
+      (sofar, id) => withNode(sofar, id, {}, empty),
+      onMachines(3),
+    );
     const [finding] = examine({ ...withNode(status, 'n3', {}, { leader: null }), leader: null });
-    expect(finding?.fix).toMatch(/^if the volume of n1 or n2 is missing.*mount its data volume.*skip the next steps.*recover/);
+    expect(finding?.fix).toMatch(
+      /^if the volume of n1 or n2 is missing.*mount its data volume.*skip the next steps.*recover/,
+    );
   });
 
   it('name the machine with data when most disks are empty', () => {
-    const empty = { repairing: true, waitsFor: 'most disks are empty', lastIndex: asLogIndex(0), leader: null };
+    const empty = {
+      repairing: true,
+      waitsFor: 'most disks are empty',
+      lastIndex: asLogIndex(0),
+      leader: null,
+    };
     const halted = withNode(
       withNode(withNode(onMachines(3), 'n1', {}, { ...empty, role: 'follower' }), 'n2', {}, empty),
       'n3',
@@ -200,7 +261,8 @@ describe('symptoms', () => {
 
 it('finds unequal quotas', () => {
   const status = ['n1', 'n2', 'n3'].reduce(
-    (cluster, id) => withNode(cluster, id, {}, { dataBytes: 0, quotaBytes: id === 'n2' ? 1_024 : 2_048 }),
+    (cluster, id) =>
+      withNode(cluster, id, {}, { dataBytes: 0, quotaBytes: id === 'n2' ? 1_024 : 2_048 }),
     onMachines(3),
   );
   expect(examine(status)).toMatchObject([{ kind: 'settings', nodes: [asNodeId('n2')] }]);
@@ -216,7 +278,9 @@ describe('a remedy', () => {
 
   it('is spelled for its surface and its cluster', () => {
     expect(fixOf(fakeClusterStatus(3))).toBe('restart n3');
-    expect(fixOf(fakeClusterStatus(3), { home: '/my home' })).toBe("raftkv-tui fault restart n3 --home '/my home'");
+    expect(fixOf(fakeClusterStatus(3), { home: '/my home' })).toBe(
+      "raftkv-tui fault restart n3 --home '/my home'",
+    );
     expect(fixOf(onMachines(3), { cluster: './prod' })).toMatch(/^on host-n3: start n3/);
   });
 });

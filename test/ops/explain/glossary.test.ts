@@ -6,10 +6,14 @@ import { explainTerm, GLOSSARY } from '../../../src/ops/explain/glossary.ts';
 import { FAKE_NOW, fakeClusterStatus } from '../../support/fake-picture.ts';
 
 const why = (about: string): string =>
-  answerWhyQuestion({ status: fakeClusterStatus(), events: [], wall: FAKE_NOW, failure: null }, about, {
-    marked: [],
-    cursor: null,
-  }).join(' ');
+  answerWhyQuestion(
+    { status: fakeClusterStatus(), events: [], wall: FAKE_NOW, failure: null },
+    about,
+    {
+      marked: [],
+      cursor: null,
+    },
+  ).join(' ');
 
 describe('the glossary', () => {
   it.each([
@@ -23,7 +27,14 @@ describe('the glossary', () => {
       'nextIndex',
       'split brain',
     ],
-    ...['what is persisted', 'learner', 'log compaction', 'majority', 'What is the Log Matching property?', 'append entries RPC'],
+    ...[
+      'what is persisted',
+      'learner',
+      'log compaction',
+      'majority',
+      'What is the Log Matching property?',
+      'append entries RPC',
+    ],
   ])('answers why %s', (question) => {
     expect(why(question)).toMatch(/\)\. To see it: raftkv-tui (learn|scenario) /);
   });
@@ -32,9 +43,12 @@ describe('the glossary', () => {
     for (const [names, text, demo] of GLOSSARY) {
       const [kind, name = ''] = demo.split(' ');
       expect(text.split(/\.(?: |$)/), names).toHaveLength(3);
-      expect(kind === 'lesson' ? LESSON_NAMES.some((each) => each === name) : existsSync(`scenarios/${name}.txt`), demo).toBe(
-        true,
-      );
+      expect(
+        kind === 'lesson'
+          ? LESSON_NAMES.some((each) => each === name)
+          : existsSync(`scenarios/${name}.txt`),
+        demo,
+      ).toBe(true);
       for (const each of names.split('|')) expect(explainTerm(each)?.[0], each).toBe(text);
     }
   });
@@ -42,7 +56,9 @@ describe('the glossary', () => {
   it('leaves nodes and the leader to the cluster, and helps with an unknown word', () => {
     expect(why('leader')).toContain('n1');
     expect(why('topics')).toContain('log matching, ');
-    expect(() => why('snapshit')).toThrow(expect.objectContaining({ next: 'did you mean snapshot?' }));
+    expect(() => why('snapshit')).toThrow(
+      expect.objectContaining({ next: 'did you mean snapshot?' }),
+    );
     expect(() => why('n7')).toThrow('there is no node "n7"');
   });
 });

@@ -2,7 +2,11 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import type { ClusterAction } from '../../../src/ops/cluster/driver.ts';
-import { computeConnectivity, connectivityAfterAction, listVoters } from '../../../src/ops/explain/connectivity.ts';
+import {
+  computeConnectivity,
+  connectivityAfterAction,
+  listVoters,
+} from '../../../src/ops/explain/connectivity.ts';
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
 import { forecastImpact } from '../../../src/ops/explain/forecast.ts';
 import { explainLogEntry } from '../../../src/ops/explain/why-entry.ts';
@@ -14,7 +18,12 @@ const n2 = asNodeId('n2');
 const n3 = asNodeId('n3');
 const n4 = asNodeId('n4');
 const configuration = { voters: [n1, n2, n3], outgoing: [], learners: [n4] };
-const status = withNode(withNode(fakeClusterStatus(4), 'n1', {}, { configuration }), 'n4', {}, { role: 'learner' });
+const status = withNode(
+  withNode(fakeClusterStatus(4), 'n1', {}, { configuration }),
+  'n4',
+  {},
+  { role: 'learner' },
+);
 const context = { status, events: [], wall: FAKE_NOW, failure: null };
 const preview = (action: ClusterAction) => predictActionConsequence(status, action).text;
 
@@ -40,7 +49,9 @@ describe('a learner', () => {
     });
     expect(forecastImpact(status, after, 'closed').winners).toEqual([n2, n3]);
     expect(preview({ type: 'transfer', to: n4 })).toBe('n4 is a learner: it cannot become leader');
-    expect(preview({ type: 'campaign', node: n4 })).toBe('n4 is a learner: it cannot start an election');
+    expect(preview({ type: 'campaign', node: n4 })).toBe(
+      'n4 is a learner: it cannot start an election',
+    );
   });
 
   it('does not count for the quorum that keeps a leader', () => {
@@ -48,8 +59,13 @@ describe('a learner', () => {
   });
 
   it('does not help to commit an entry', () => {
-    const ahead = [n1, n4].reduce((sofar, id) => withNode(sofar, id, {}, fakeLog([1, 1, 1, 1], 3)), status);
-    expect(explainLogEntry({ ...context, status: ahead }, 4)[0]).toContain('on n1 and n4, 1 of the 2 that are needed');
+    const ahead = [n1, n4].reduce(
+      (sofar, id) => withNode(sofar, id, {}, fakeLog([1, 1, 1, 1], 3)),
+      status,
+    );
+    expect(explainLogEntry({ ...context, status: ahead }, 4)[0]).toContain(
+      'on n1 and n4, 1 of the 2 that are needed',
+    );
   });
 
   it('is not a voter while there is no leader', () => {

@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import { LESSON_NAMES } from '../../../src/lab/lesson/lesson.ts';
 import { answerWhyQuestion } from '../../../src/ops/commands/cluster/why-question.ts';
-import { findLessonFaqEntries, LESSON_FAQ_ENTRIES } from '../../../src/ops/explain/lesson-topics.ts';
+import {
+  findLessonFaqEntries,
+  LESSON_FAQ_ENTRIES,
+} from '../../../src/ops/explain/lesson-topics.ts';
 import { runShellLine } from '../../../src/ops/shell/run-line.ts';
 import { consoleState, press } from '../../support/console-state.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
@@ -30,12 +33,16 @@ describe.each([
 
 it('is found in the help, where Enter starts the lesson', () => {
   const { effects } = press(consoleState(), ['?', '/', 'old leader', 'enter']);
-  expect(effects).toContainEqual(expect.objectContaining({ type: 'run-line', line: 'lesson stale-read' }));
+  expect(effects).toContainEqual(
+    expect.objectContaining({ type: 'run-line', line: 'lesson stale-read' }),
+  );
 });
 
 it('never takes the place of a node, and keeps errors for what is neither', async () => {
   const context = contextOf(new FakeDriver(fakeClusterStatus(3)));
   expect((await runShellLine('why leader', context)).lines[0]).toBe('n1 leads term 1.');
   expect((await runShellLine('why old leader', context)).lines[0]).toContain('stale-read');
-  expect((await runShellLine('why xyzzy', context)).lines[0]).toContain('there is no node or term "xyzzy"');
+  expect((await runShellLine('why xyzzy', context)).lines[0]).toContain(
+    'there is no node or term "xyzzy"',
+  );
 });

@@ -4,7 +4,11 @@ import type { ClusterStatus, MembershipChangeAction } from '../../../src/ops/clu
 import { predictActionConsequence } from '../../../src/ops/explain/consequence.ts';
 import { fakeClusterStatus, withNode } from '../../support/fake-picture.ts';
 
-const remove = (node: string, force = false): MembershipChangeAction => ({ type: 'remove-member', node: asNodeId(node), force });
+const remove = (node: string, force = false): MembershipChangeAction => ({
+  type: 'remove-member',
+  node: asNodeId(node),
+  force,
+});
 const add: MembershipChangeAction = {
   type: 'add-member',
   node: null,
@@ -52,10 +56,34 @@ describe('a change of the members', () => {
       0,
       'n2 leaves; then 1 voter, quorum 1: tolerates no failure (unchanged)',
     ],
-    ['one that is down', oneDown, remove('n3'), 0, 'n3 leaves; then 2 voters, quorum 2: tolerates no failure (unchanged)'],
-    ['the fourth while one is down', oneDown, add, 0, '4 voters, quorum 3: tolerates no failure (unchanged)'],
-    ['one too many', oneDown, remove('n2'), 0, /only 1 of them works, so writes stop: .* refused without --force$/],
-    ['one too many with force', oneDown, remove('n2', true), 1, /only 1 of them works, so writes stop$/],
+    [
+      'one that is down',
+      oneDown,
+      remove('n3'),
+      0,
+      'n3 leaves; then 2 voters, quorum 2: tolerates no failure (unchanged)',
+    ],
+    [
+      'the fourth while one is down',
+      oneDown,
+      add,
+      0,
+      '4 voters, quorum 3: tolerates no failure (unchanged)',
+    ],
+    [
+      'one too many',
+      oneDown,
+      remove('n2'),
+      0,
+      /only 1 of them works, so writes stop: .* refused without --force$/,
+    ],
+    [
+      'one too many with force',
+      oneDown,
+      remove('n2', true),
+      1,
+      /only 1 of them works, so writes stop$/,
+    ],
   ] as never)('%s: says what becomes of the quorum', (_name, status, action, level, text) => {
     const consequence = predictActionConsequence(status, action);
     expect(consequence.level).toBe(level);

@@ -16,7 +16,10 @@ import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import type { KvCommand } from '../../../src/store/kv/commands.ts';
 import { describeConnectError, withoutTlsHint } from '../../../src/store/net/connect-problem.ts';
 import { ConnectionGate } from '../../../src/store/net/connection-gate.ts';
-import { PEER_HANDSHAKE_HEADERS as HEADERS, REFUSAL_KIND_HEADER } from '../../../src/store/net/handshake-authenticator.ts';
+import {
+  PEER_HANDSHAKE_HEADERS as HEADERS,
+  REFUSAL_KIND_HEADER,
+} from '../../../src/store/net/handshake-authenticator.ts';
 import { MEMBER_LIST_HTTP_HEADER } from '../../../src/store/net/peers/member-list-header.ts';
 import { GrowthGuard } from '../../../src/store/replica/growth-guard.ts';
 import { formatRaftLogRow } from '../../../src/store/replica/log-row.ts';
@@ -25,9 +28,21 @@ import { raftLogRowSchema } from '../../../src/store/wire/status-schema.ts';
 import { fakeEvent, fakeIds, fakeStatus } from '../../support/fake-picture.ts';
 
 const rowOf = (data: string): LogRow =>
-  formatRaftLogRow({ index: asLogIndex(1), term: asTerm(1), time: asWallClockTime(0), kind: 'command', data });
-const encode = (command: object): string => encodeKvCommand({ ...command, request: null } as KvCommand);
-const only = (step: object): object => ({ type: 'transaction', compares: [], success: [step], failure: [] });
+  formatRaftLogRow({
+    index: asLogIndex(1),
+    term: asTerm(1),
+    time: asWallClockTime(0),
+    kind: 'command',
+    data,
+  });
+const encode = (command: object): string =>
+  encodeKvCommand({ ...command, request: null } as KvCommand);
+const only = (step: object): object => ({
+  type: 'transaction',
+  compares: [],
+  success: [step],
+  failure: [],
+});
 
 it.each([
   [{ type: 'open-session' }, { type: 'open-session' }],
@@ -51,35 +66,60 @@ it.each([
     { type: 'cas', key: 'x', expect: '', value: '1' },
     { type: 'cas', key: 'x', expect: '', value: '1' },
   ],
-  [only({ type: 'put', key: 'x', value: '1', lease: 7 }), { type: 'put', key: 'x', value: '1', hasLease: true }],
-  [only({ type: 'put', key: 'x', value: '\udcff', lease: null }), { type: 'put', key: 'x', valueBytes: 1 }],
+  [
+    only({ type: 'put', key: 'x', value: '1', lease: 7 }),
+    { type: 'put', key: 'x', value: '1', hasLease: true },
+  ],
+  [
+    only({ type: 'put', key: 'x', value: '\udcff', lease: null }),
+    { type: 'put', key: 'x', valueBytes: 1 },
+  ],
   [only({ type: 'delete', start: 'x', end: 'x\0' }), { type: 'delete', key: 'x' }],
-])('finds the same command in the fields of a row and in the text of an older node (%#)', (command, fields) => {
-  const row = raftLogRowSchema().parse(rowOf(encode(command)));
-  const expected = { count: 1, listed: [{ ...fields, text: row.text }] };
-  expect(listLoggedCommands({ ...row, text: 'reworded' })).toEqual(expected);
-  expect(listLoggedCommands({ text: row.text })).toEqual(expected);
-});
+])(
+  'finds the same command in the fields of a row and in the text of an older node (%#)',
+  (command, fields) => {
+    const row = raftLogRowSchema().parse(rowOf(encode(command)));
+    const expected = { count: 1, listed: [{ ...fields, text: row.text }] };
+    expect(listLoggedCommands({ ...row, text: 'reworded' })).toEqual(expected);
+    expect(listLoggedCommands({ text: row.text })).toEqual(expected);
+  },
+);
 
 it('lists the first writes of a batch, whatever their values look like', () => {
   const value = '1", put b "2';
-  const { count, listed } = listLoggedCommands(rowOf(encodeBatch(Array(50).fill(encode({ type: 'put', key: 'a', value })))));
+  const { count, listed } = listLoggedCommands(
+    rowOf(encodeBatch(Array(50).fill(encode({ type: 'put', key: 'a', value })))),
+  );
   expect(count).toBe(50);
   expect(listed).toMatchObject(Array(6).fill({ key: 'a', value }));
 });
 
-it.each(['ws://a:1', 'wss://a:1'])('drops the hint about TLS from a failed connection to %s', (url) => {
-  const failure = describeConnectError(url, Object.assign(new Error('reset'), { code: 'ECONNRESET' }));
-  expect(failure).toContain('TLS');
-  expect(withoutTlsHint(failure)).toMatch(/\(ECONNRESET\)$/);
-});
+it.each(['ws://a:1', 'wss://a:1'])(
+  'drops the hint about TLS from a failed connection to %s',
+  (url) => {
+    const failure = describeConnectError(
+      url,
+      Object.assign(new Error('reset'), { code: 'ECONNRESET' }),
+    );
+    expect(failure).toContain('TLS');
+    expect(withoutTlsHint(failure)).toMatch(/\(ECONNRESET\)$/);
+  },
+);
 
 it.each([
   ['quota', 100],
   ['memory', null],
 ])('recognizes a shortage of %s', (kind, quotaBytes) => {
-  const readMemory = () => [{ limit: 'the memory of this machine', usedBytes: 100, limitBytes: 100 }];
-  const shortage = new GrowthGuard({ id: 'n1', quotaBytes, now: () => 0, readMemory, onChange: () => {} }).shortage(100);
+  const readMemory = () => [
+    { limit: 'the memory of this machine', usedBytes: 100, limitBytes: 100 },
+  ];
+  const shortage = new GrowthGuard({
+    id: 'n1',
+    quotaBytes,
+    now: () => 0,
+    readMemory,
+    onChange: () => {},
+  }).shortage(100);
   expect(shortage && shortageKind(shortage)).toBe(kind);
 });
 
@@ -87,13 +127,17 @@ it('takes the field beside a sentence, and reads the sentence only without it', 
   const waitsFor = 'n3 has an empty disk and waits for n2, n4 to answer';
   expect(listAwaited({ ...fakeStatus('n3'), waitsFor })).toEqual(['n2', 'n4']);
   expect(listAwaited({ ...fakeStatus('n3'), waitsFor, awaitedPeers: fakeIds(1) })).toEqual(['n1']);
-  expect(shortageKind({ refusesWrites: true, detail: 'quota-1 uses 1 GiB of 1 GiB', kind: 'memory' })).toBe('memory');
+  expect(
+    shortageKind({ refusesWrites: true, detail: 'quota-1 uses 1 GiB of 1 GiB', kind: 'memory' }),
+  ).toBe('memory');
   expect(actionTypeOf(fakeEvent(1, 'elect n2'))).toBe('campaign');
   expect(actionTypeOf(fakeEvent(1, 'kill clients', { action: 'kill' }))).toBe('kill');
 });
 
 it('leaves the type of the action out of the events that programs read', () => {
-  expect(toPublishedEvent(fakeEvent(1, 'kill n1', { action: 'kill' }))).toStrictEqual(fakeEvent(1, 'kill n1'));
+  expect(toPublishedEvent(fakeEvent(1, 'kill n1', { action: 'kill' }))).toStrictEqual(
+    fakeEvent(1, 'kill n1'),
+  );
 });
 
 it.each([
@@ -102,39 +146,62 @@ it.each([
   ['lease-reads', { [HEADERS.leases]: 'on' }],
   ['certificate', { [HEADERS.node]: 'n3' }],
   ['joining', { [MEMBER_LIST_HTTP_HEADER]: '0 n1,n3' }],
-] as const)('knows the refusal %s by its kind, and by its sentence only without one', (kind, change) => {
-  const members = fakeIds(3);
-  const gate = new ConnectionGate(
-    {
-      self: asNodeId('n1'),
-      clusterId: 'own',
-      members,
-      memberList: () => ({ since: asLogIndex(0), voters: members }),
-      tokens: [{ role: 'peer', token: 'secret', name: 'peer' }],
-      hostNames: [],
-      peerCertificates: true,
-      log: () => {},
-    },
-    realClock,
-  );
-  const peer = { [HEADERS.cluster]: 'own', [HEADERS.node]: 'n2', [HEADERS.target]: 'n1', ...change };
-  const socket = { remoteAddress: '::1', authorized: true, getPeerCertificate: () => ({ subjectaltname: 'DNS:n2' }) };
-  const verdict = gate.judge(
-    { method: 'GET', url: '/', rawHeaders: [], socket, headers: { host: 'localhost', authorization: 'Bearer secret', ...peer } },
-    { isClosing: false, takePlace: () => null },
-  );
-  if (verdict.ok) throw new Error('the peer was admitted');
-  expect(hasRefusal({ refusal: 'reworded', refusalKind: verdict.headers[REFUSAL_KIND_HEADER] }, kind)).toBe(true);
-  expect(hasRefusal({ refusal: verdict.hint }, kind)).toBe(true);
-  expect(hasRefusal({ refusal: verdict.hint, refusalKind: 'other' }, kind)).toBe(false);
-});
+] as const)(
+  'knows the refusal %s by its kind, and by its sentence only without one',
+  (kind, change) => {
+    const members = fakeIds(3);
+    const gate = new ConnectionGate(
+      {
+        self: asNodeId('n1'),
+        clusterId: 'own',
+        members,
+        memberList: () => ({ since: asLogIndex(0), voters: members }),
+        tokens: [{ role: 'peer', token: 'secret', name: 'peer' }],
+        hostNames: [],
+        peerCertificates: true,
+        log: () => {},
+      },
+      realClock,
+    );
+    const peer = {
+      [HEADERS.cluster]: 'own',
+      [HEADERS.node]: 'n2',
+      [HEADERS.target]: 'n1',
+      ...change,
+    };
+    const socket = {
+      remoteAddress: '::1',
+      authorized: true,
+      getPeerCertificate: () => ({ subjectaltname: 'DNS:n2' }),
+    };
+    const verdict = gate.judge(
+      {
+        method: 'GET',
+        url: '/',
+        rawHeaders: [],
+        socket,
+        headers: { host: 'localhost', authorization: 'Bearer secret', ...peer },
+      },
+      { isClosing: false, takePlace: () => null },
+    );
+    if (verdict.ok) throw new Error('the peer was admitted');
+    expect(
+      hasRefusal({ refusal: 'reworded', refusalKind: verdict.headers[REFUSAL_KIND_HEADER] }, kind),
+    ).toBe(true);
+    expect(hasRefusal({ refusal: verdict.hint }, kind)).toBe(true);
+    expect(hasRefusal({ refusal: verdict.hint, refusalKind: 'other' }, kind)).toBe(false);
+  },
+);
 
 it.each([
   ['halted', reachesHaltedPeer, 'n2 does not serve: its disk is old'],
   ['refused', isHandshakeRefused, 'refused the connection (HTTP 403)'],
-] as const)('knows the failure %s by its kind, and by its sentence only without one', (failureKind, matches, failure) => {
-  const link = { peer: asNodeId('n2'), connected: false, rttMs: null, queuedBytes: 0, failure };
-  expect(matches({ ...link, failure: 'reworded', failureKind })).toBe(true);
-  expect(matches(link)).toBe(true);
-  expect(matches({ ...link, failureKind: 'other' })).toBe(false);
-});
+] as const)(
+  'knows the failure %s by its kind, and by its sentence only without one',
+  (failureKind, matches, failure) => {
+    const link = { peer: asNodeId('n2'), connected: false, rttMs: null, queuedBytes: 0, failure };
+    expect(matches({ ...link, failure: 'reworded', failureKind })).toBe(true);
+    expect(matches(link)).toBe(true);
+    expect(matches({ ...link, failureKind: 'other' })).toBe(false);
+  },
+);

@@ -9,8 +9,14 @@ it('blames a cut that took two seconds to reach the nodes, before they report th
   const id = asNodeId('n2');
   const connected = driver.status().nodes.map(({ status, ...node }) => ({
     ...node,
-    status: status && { ...status, wallTime: FAKE_NOW + 2_100, links: status.links.map((link) => ({ ...link, silentMs: 100 })) },
+    status: status && {
+      ...status,
+      wallTime: FAKE_NOW + 2_100,
+      links: status.links.map((link) => ({ ...link, silentMs: 100 })),
+    },
   }));
   await driver.act({ type: 'isolate', nodes: [id], forMs: null });
-  expect(explainFailureAt({ ...driver.status(), nodes: connected }, id, true)?.cause).toMatch(/^n2 reaches 1 of/);
+  expect(explainFailureAt({ ...driver.status(), nodes: connected }, id, true)?.cause).toMatch(
+    /^n2 reaches 1 of/,
+  );
 });

@@ -36,15 +36,26 @@ beforeAll(async () => {
   await createFolders(join(root, 'prod'), 2);
   useCopyOf('prod/n1');
   const config = JSON.parse(fs.readFileSync(at('node.json'), 'utf8'));
-  for (const [setting, name] of Object.entries(ETCD_TLS)) fs.copyFileSync(at(config.tls[setting]), at(name));
+  for (const [setting, name] of Object.entries(ETCD_TLS))
+    fs.copyFileSync(at(config.tls[setting]), at(name));
   const port = (await findFreePorts(2)).find((free) => free !== config.listen.port);
   configure(at(), { etcdApi: { port, tls: ETCD_TLS } });
-  fs.writeFileSync(at('limited.token'), `${'a'.repeat(64)} ${'b'.repeat(64)} billing write billing/\n`, { mode: 0o600 });
+  fs.writeFileSync(
+    at('limited.token'),
+    `${'a'.repeat(64)} ${'b'.repeat(64)} billing write billing/\n`,
+    { mode: 0o600 },
+  );
   await startAndStop();
-  fs.writeFileSync(at('members.json'), JSON.stringify({ members: config.members, configured: config.members }));
+  fs.writeFileSync(
+    at('members.json'),
+    JSON.stringify({ members: config.members, configured: config.members }),
+  );
   fs.writeFileSync(at('data/format.json'), encodeFormatMark(6));
   fs.writeFileSync(at('data/recovery.json'), encodeChecked({ configuredId: config.clusterId }));
-  fs.writeFileSync(at('data/peer-disks.json'), encodeChecked({ clusterId: config.clusterId, peers: {} }));
+  fs.writeFileSync(
+    at('data/peer-disks.json'),
+    encodeChecked({ clusterId: config.clusterId, peers: {} }),
+  );
   fs.writeFileSync(at('data/features.json'), JSON.stringify({ n2: ['one feature', 'another'] }));
   fs.renameSync(at(), join(root, 'whole'));
 });
@@ -55,12 +66,24 @@ afterAll(() => fs.rmSync(root, { recursive: true }));
 const DAMAGE = {
   empty: { cause: (path: string) => fs.truncateSync(path), words: /is empty/ },
   cut: { cause: (path: string) => fs.truncateSync(path, 20), words: /cut short/ },
-  unreadable: { cause: (path: string) => [fs.rmSync(path), fs.mkdirSync(path)], words: /EISDIR|is a folder/ },
+  unreadable: {
+    cause: (path: string) => [fs.rmSync(path), fs.mkdirSync(path)],
+    words: /EISDIR|is a folder/,
+  },
   missing: { cause: (path: string) => fs.rmSync(path), words: /ENOENT|is missing/ },
 } as const;
 type Damage = keyof typeof DAMAGE;
 
-const NEEDED = ['node.json', 'client.token', 'admin.token', 'peer.token', 'node.key', 'node.crt', 'ca.crt', 'data/meta-a'];
+const NEEDED = [
+  'node.json',
+  'client.token',
+  'admin.token',
+  'peer.token',
+  'node.key',
+  'node.crt',
+  'ca.crt',
+  'data/meta-a',
+];
 const OPTIONAL = [
   'members.json',
   'data/format.json',
@@ -76,7 +99,9 @@ const CASES = [...NEEDED, ...Object.values(ETCD_TLS), ...OPTIONAL].flatMap((file
   ),
 );
 
-/** One line of the check names the path and its state, and the exit code says whether a start fails. */
+/**
+ * One line of the check names the path and its state, and the exit code says whether a start fails.
+ */
 async function expectTrueCheck(path: string, state: RegExp): Promise<void> {
   const { exit, out } = await check();
   expect(
@@ -90,10 +115,13 @@ async function expectTrueCheck(path: string, state: RegExp): Promise<void> {
   expect(exit === 78, out).toBe(hasFailed);
 }
 
-it.each(CASES)('names $file when it is $damage, and foresees whether a start fails', async ({ damage, file }) => {
-  DAMAGE[damage].cause(at(file));
-  await expectTrueCheck(at(file), DAMAGE[damage].words);
-});
+it.each(CASES)(
+  'names $file when it is $damage, and foresees whether a start fails',
+  async ({ damage, file }) => {
+    DAMAGE[damage].cause(at(file));
+    await expectTrueCheck(at(file), DAMAGE[damage].words);
+  },
+);
 
 it.each(OPTIONAL)('passes a node without %s, which starts', async (file) => {
   fs.rmSync(at(file));
@@ -119,7 +147,11 @@ describe('the log and the snapshot', () => {
         .at(-1)}`,
     );
 
-  async function runOn(cluster: string, ids: readonly string[], ...lines: string[][]): Promise<void> {
+  async function runOn(
+    cluster: string,
+    ids: readonly string[],
+    ...lines: string[][]
+  ): Promise<void> {
     for (const id of ids) configure(join(root, cluster, id));
     const nodes = await Promise.all(ids.map((id) => startFolder(join(root, cluster, id))));
     try {
@@ -135,7 +167,10 @@ describe('the log and the snapshot', () => {
     await createFolders(join(root, 'source'), 1);
     await runOn('source', ['n1'], ['put', 'a', '1'], ['backup', backup]);
     for (const [cluster, ids] of Object.entries({ single: ['n1'], pair: ['n1', 'n2'] })) {
-      const nodes = (await findFreePorts(ids.length)).flatMap((port, i) => ['--node', `${ids[i]}=127.0.0.1:${port}`]);
+      const nodes = (await findFreePorts(ids.length)).flatMap((port, i) => [
+        '--node',
+        `${ids[i]}=127.0.0.1:${port}`,
+      ]);
       await succeed('restore', backup, ...nodes, '--out', join(root, cluster));
       await runOn(cluster, ids, ['put', 'b', '2']);
     }
@@ -144,49 +179,63 @@ describe('the log and the snapshot', () => {
   describe.each(['single', 'pair'])('of a %s', (cluster) => {
     beforeEach(() => useCopyOf(`${cluster}/n1`));
 
-    it.each(['wal', 'snap'].flatMap((dir) => (['empty', 'cut', 'unreadable'] as const).map((damage) => ({ dir, damage }))))(
-      'names the file in $dir when it is $damage',
-      async ({ damage, dir }) => {
-        const path = fileIn(dir);
-        DAMAGE[damage].cause(path);
-        await expectTrueCheck(path, DAMAGE[damage].words);
-      },
-    );
+    it.each(
+      ['wal', 'snap'].flatMap((dir) =>
+        (['empty', 'cut', 'unreadable'] as const).map((damage) => ({ dir, damage })),
+      ),
+    )('names the file in $dir when it is $damage', async ({ damage, dir }) => {
+      const path = fileIn(dir);
+      DAMAGE[damage].cause(path);
+      await expectTrueCheck(path, DAMAGE[damage].words);
+    });
 
     it.each(['wal', 'snap'])('names the folder %s when its file is missing', async (dir) => {
       fs.rmSync(fileIn(dir));
       await expectTrueCheck(at(`data/${dir}`), /(is|are) missing/);
     });
 
-    it.each([8, LOG_RECORD_HEADER_BYTES + 4])('names a segment that ends %i bytes into a record', async (bytes) => {
-      fs.truncateSync(fileIn('wal'), LOG_SEGMENT_HEADER_BYTES + bytes);
-      await expectTrueCheck(fileIn('wal'), /cut short/);
-    });
+    it.each([8, LOG_RECORD_HEADER_BYTES + 4])(
+      'names a segment that ends %i bytes into a record',
+      async (bytes) => {
+        fs.truncateSync(fileIn('wal'), LOG_SEGMENT_HEADER_BYTES + bytes);
+        await expectTrueCheck(fileIn('wal'), /cut short/);
+      },
+    );
   });
 });
 
 it('foresees that a start fails without both copies of the vote', async () => {
   expect((await check()).exit).toBe(0);
   for (const name of ['data/meta-a', 'data/meta-b']) fs.truncateSync(at(name));
-  expect(await check()).toMatchObject({ exit: 78, out: expect.stringContaining('meta-b is empty') });
+  expect(await check()).toMatchObject({
+    exit: 78,
+    out: expect.stringContaining('meta-b is empty'),
+  });
   await expect(startAndStop()).rejects.toThrow('vote twice');
 });
 
 it('does not pass a node whose disk has not answered', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout'] });
-  const statfs = vi.spyOn(promises, 'statfs').mockImplementation(() => new Promise(() => vi.runOnlyPendingTimers()));
+  const statfs = vi
+    .spyOn(promises, 'statfs')
+    .mockImplementation(() => new Promise(() => vi.runOnlyPendingTimers()));
   syncBuiltinESMExports();
   onTestFinished(() => {
     vi.useRealTimers();
     statfs.mockRestore();
     syncBuiltinESMExports();
   });
-  expect(await check()).toMatchObject({ exit: 1, out: expect.stringContaining('n1 could not be checked completely') });
+  expect(await check()).toMatchObject({
+    exit: 1,
+    out: expect.stringContaining('n1 could not be checked completely'),
+  });
 });
 
 it("does not blame a running node's own port when the ephemeral ones are used up", async () => {
   const { config } = await loadNodeConfig(at('node.json'));
-  const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(function fail(this: Server) {
+  const listen = vi.spyOn(Server.prototype, 'listen').mockImplementation(function fail(
+    this: Server,
+  ) {
     this.emit('error', Object.assign(new Error('in use'), { code: 'EADDRINUSE' }));
     return this;
   });

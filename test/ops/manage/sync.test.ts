@@ -33,7 +33,10 @@ it('says once that it waits for a leader, and continues when there is one', asyn
   const syncing = run('sync');
   await expect.poll(() => show.mock.calls).not.toEqual([]);
   await start(['n2', 'n3']);
-  expect(await syncing).toMatchObject({ exit: 0, err: 'waiting up to 15 s for a leader to answer\n' });
+  expect(await syncing).toMatchObject({
+    exit: 0,
+    err: 'waiting up to 15 s for a leader to answer\n',
+  });
 });
 
 async function succeedBesideEmptiedNode(...argv: string[]): Promise<void> {

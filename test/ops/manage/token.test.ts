@@ -18,8 +18,12 @@ afterEach(() => rmSync(join(dir, '..'), { recursive: true }));
 
 /** Returns the added tokens that the node would accept after `sync`. */
 async function sync() {
-  expect((await cli(['sync', '--offline', '--cluster', dir])).out).toContain('without asking the nodes');
-  return (await loadNodeConfig(join(dir, 'kv-0', 'node.json'))).accessTokens.filter(({ name, role }) => name !== role);
+  expect((await cli(['sync', '--offline', '--cluster', dir])).out).toContain(
+    'without asking the nodes',
+  );
+  return (await loadNodeConfig(join(dir, 'kv-0', 'node.json'))).accessTokens.filter(
+    ({ name, role }) => name !== role,
+  );
 }
 
 it('adds, lists and removes tokens, which reach the nodes with sync', async () => {
@@ -29,7 +33,10 @@ it('adds, lists and removes tokens, which reach the nodes with sync', async () =
     { right: 'write', prefix: 'a "b"\n/' },
     { right: 'read', prefix: '' },
   ];
-  expect(await sync()).toMatchObject([{ name: 'full' }, { name: 'billing', token: added, limits: { rules } }]);
+  expect(await sync()).toMatchObject([
+    { name: 'full' },
+    { name: 'billing', token: added, limits: { rules } },
+  ]);
   expect(readFileSync(join(dir, 'client.token'), 'utf8')).not.toContain(added);
   expect(readFileSync(join(dir, 'kustomization.yaml'), 'utf8')).toContain('- limited.token');
   const fingerprint = expect.stringMatching(/^\w{12}$/);
@@ -80,6 +87,10 @@ it('revokes the tokens of a deleted file', async () => {
 
 it("refuses a name that is taken, rules for an admin, and the removal of the nodes' own token", async () => {
   expect((await token('add', 'admin')).err).toContain('already a token "admin"');
-  expect((await token('add', 'ann', '--role', 'admin', '--read', 'a/')).err).toContain('only a client token can have rules');
-  expect((await token('remove', 'client')).err).toContain('Nodes and commands log in with "client"');
+  expect((await token('add', 'ann', '--role', 'admin', '--read', 'a/')).err).toContain(
+    'only a client token can have rules',
+  );
+  expect((await token('remove', 'client')).err).toContain(
+    'Nodes and commands log in with "client"',
+  );
 });

@@ -78,7 +78,9 @@ describe('complete', () => {
 
   it('finds the common prefix of all candidates', async () => {
     const line = 'get user:';
-    expect(commonCompletionPrefix(await completeCommandLine('get us', 6, cluster), 'get us')).toBeNull();
+    expect(
+      commonCompletionPrefix(await completeCommandLine('get us', 6, cluster), 'get us'),
+    ).toBeNull();
     expect(
       commonCompletionPrefix(
         {
@@ -103,18 +105,28 @@ describe('hints', () => {
   });
 
   it('names what is still missing', () => {
-    expect(remainingArgumentsHint('put ')).toBe('KEY VALUE [--ttl] [--lease] [--deadline] [--secret]');
-    expect(remainingArgumentsHint('put k ')).toBe('VALUE [--ttl] [--lease] [--deadline] [--secret]');
+    expect(remainingArgumentsHint('put ')).toBe(
+      'KEY VALUE [--ttl] [--lease] [--deadline] [--secret]',
+    );
+    expect(remainingArgumentsHint('put k ')).toBe(
+      'VALUE [--ttl] [--lease] [--deadline] [--secret]',
+    );
     expect(remainingArgumentsHint('range --limit ')).toBe('NUMBER');
     expect(remainingArgumentsHint('pu')).toBe('');
   });
 
   it('keeps naming it while a word is typed', () => {
-    expect(remainingArgumentsHint('put')).toBe('KEY VALUE [--ttl] [--lease] [--deadline] [--secret]');
+    expect(remainingArgumentsHint('put')).toBe(
+      'KEY VALUE [--ttl] [--lease] [--deadline] [--secret]',
+    );
     expect(remainingArgumentsHint('put k')).toBe('VALUE [--ttl] [--lease] [--deadline] [--secret]');
-    expect(remainingArgumentsHint('put k "two wor')).toBe('[--ttl] [--lease] [--deadline] [--secret]');
+    expect(remainingArgumentsHint('put k "two wor')).toBe(
+      '[--ttl] [--lease] [--deadline] [--secret]',
+    );
     expect(remainingArgumentsHint('range --limit')).toBe('NUMBER');
     expect(remainingArgumentsHint('fault isolate')).toBe('[NODES] [--for]');
-    expect(remainingArgumentsHint('5 put k')).toBe('VALUE [--ttl] [--lease] [--deadline] [--secret]');
+    expect(remainingArgumentsHint('5 put k')).toBe(
+      'VALUE [--ttl] [--lease] [--deadline] [--secret]',
+    );
   });
 });

@@ -13,7 +13,8 @@ function bash(script: string): Promise<string> {
 }
 
 it('stops the program until the shell above it continues it', async () => {
-  // With `set -m` each job has a process group, and `wait` returns when it has stopped, with 128 and the number of the signal.
+  // With `set -m` each job has a process group, and `wait` returns when it has stopped, with 128
+  // and the number of the signal.
   const script = 'set -m; "$0" -e "$1" & wait $!; kill -l $?; kill -CONT -- -$!; wait $!';
   expect(await bash(script)).toBe('TSTP\nstopped: true\n');
 });

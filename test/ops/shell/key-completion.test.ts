@@ -4,7 +4,8 @@ import { completeKey } from '../../../src/ops/shell/key-completion.ts';
 import { FakeKv } from '../../support/fake-kv.ts';
 
 const kv = new FakeKv();
-for (let i = 100; i < 600; i += 1) for (const start of ['app/cache/', 'flat-a']) kv.set(`${start}${i}`, '');
+for (let i = 100; i < 600; i += 1)
+  for (const start of ['app/cache/', 'flat-a']) kv.set(`${start}${i}`, '');
 for (const key of ['app/users/1', 'flat-b', 'x😀', 'x😁']) kv.set(key, '');
 
 it.each([
@@ -15,9 +16,14 @@ it.each([
   ['fl', 'flat-'],
   ['x', null],
 ])('completes %s to %s', async (typed, word) => {
-  expect(completedWord({ from: 0, to: typed.length, candidates: await completeKey(kv, typed) }, typed)).toBe(word);
+  expect(
+    completedWord({ from: 0, to: typed.length, candidates: await completeKey(kv, typed) }, typed),
+  ).toBe(word);
 });
 
 it('offers the folder after a large one', async () => {
-  expect((await completeKey(kv, 'app/')).map(({ text }) => text)).toEqual(['app/cache/', 'app/users/']);
+  expect((await completeKey(kv, 'app/')).map(({ text }) => text)).toEqual([
+    'app/cache/',
+    'app/users/',
+  ]);
 });

@@ -14,15 +14,21 @@ const HISTORY = ['put a 1', 'get a', 'put b 2'];
 function keysOf(script: string): LineEditorInputEvent[] {
   return script.split(/(<[a-z-]+>)/).flatMap((part): LineEditorInputEvent[] => {
     if (part === '') return [];
-    return part.startsWith('<') ? [{ type: 'key', name: part.slice(1, -1) }] : [{ type: 'text', text: part }];
+    return part.startsWith('<')
+      ? [{ type: 'key', name: part.slice(1, -1) }]
+      : [{ type: 'text', text: part }];
   });
 }
 
 function type(script: string, start: LineEditorState = EMPTY_LINE_EDITOR_STATE): LineEditorState {
-  return keysOf(script).reduce((state, key) => applyLineEditorInput(state, key, HISTORY).state, start);
+  return keysOf(script).reduce(
+    (state, key) => applyLineEditorInput(state, key, HISTORY).state,
+    start,
+  );
 }
 
-const shown = (state: LineEditorState): string => `${state.text.slice(0, state.cursor)}|${state.text.slice(state.cursor)}`;
+const shown = (state: LineEditorState): string =>
+  `${state.text.slice(0, state.cursor)}|${state.text.slice(state.cursor)}`;
 
 describe('editLine', () => {
   it.each([
@@ -89,7 +95,10 @@ describe('editLine', () => {
   it('never runs what is pasted', () => {
     const paste = (text: string, state = EMPTY_LINE_EDITOR_STATE) =>
       applyLineEditorInput(state, { type: 'paste', text }, HISTORY);
-    expect(paste('del a\rdel b\r')).toEqual({ state: expect.objectContaining({ text: 'del a\ndel b' }), effect: null });
+    expect(paste('del a\rdel b\r')).toEqual({
+      state: expect.objectContaining({ text: 'del a\ndel b' }),
+      effect: null,
+    });
     expect(paste('a\nb\tc', type('put k "')).state.text).toBe('put k "a\\nb\\tc');
     expect(paste('\x1b[31mred').state.text).toBe('\x1b[31mred');
   });
@@ -131,9 +140,18 @@ const names = [
   'enter',
 ];
 const anyKey: fc.Arbitrary<LineEditorInputEvent> = fc.oneof(
-  fc.record({ type: fc.constant('text' as const), text: fc.string({ unit: anyCodePoint, maxLength: 6 }) }),
-  fc.record({ type: fc.constant('paste' as const), text: fc.string({ unit: anyCodePoint, maxLength: 6 }) }),
-  fc.record({ type: fc.constant('text' as const), text: fc.constantFrom('\u0301', '👨‍👩‍👧', '🇦', '\ud800', '"', '\\') }),
+  fc.record({
+    type: fc.constant('text' as const),
+    text: fc.string({ unit: anyCodePoint, maxLength: 6 }),
+  }),
+  fc.record({
+    type: fc.constant('paste' as const),
+    text: fc.string({ unit: anyCodePoint, maxLength: 6 }),
+  }),
+  fc.record({
+    type: fc.constant('text' as const),
+    text: fc.constantFrom('\u0301', '👨‍👩‍👧', '🇦', '\ud800', '"', '\\'),
+  }),
   fc.record({ type: fc.constant('key' as const), name: fc.constantFrom(...names) }),
 );
 
@@ -176,7 +194,8 @@ describe('editLine, for any keys', () => {
           expect(state.cursor).toBeGreaterThanOrEqual(0);
           expect(state.cursor).toBeLessThanOrEqual(state.text.length);
           expect(
-            /[\ud800-\udbff]$/.test(state.text.slice(0, state.cursor)) && /^[\udc00-\udfff]/.test(state.text.slice(state.cursor)),
+            /[\ud800-\udbff]$/.test(state.text.slice(0, state.cursor)) &&
+              /^[\udc00-\udfff]/.test(state.text.slice(state.cursor)),
           ).toBe(false);
           expect(state.text.isWellFormed()).toBe(true);
         }
@@ -188,7 +207,16 @@ describe('editLine, for any keys', () => {
     const letters = fc.array(
       fc.oneof(
         fc.constantFrom('a', 'b', ' ', '1'),
-        fc.constantFrom('<left>', '<right>', '<home>', '<end>', '<backspace>', '<delete>', '<ctrl-k>', '<ctrl-u>'),
+        fc.constantFrom(
+          '<left>',
+          '<right>',
+          '<home>',
+          '<end>',
+          '<backspace>',
+          '<delete>',
+          '<ctrl-k>',
+          '<ctrl-u>',
+        ),
       ),
       { maxLength: 80 },
     );

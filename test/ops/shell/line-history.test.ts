@@ -2,7 +2,11 @@ import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { isSavedInHistory, LineHistory, MAX_HISTORY_LINES } from '../../../src/ops/shell/line-history.ts';
+import {
+  isSavedInHistory,
+  LineHistory,
+  MAX_HISTORY_LINES,
+} from '../../../src/ops/shell/line-history.ts';
 
 let dir = '';
 beforeEach(() => {
@@ -26,7 +30,8 @@ describe('History', () => {
   it('keeps secrets out', () => {
     const file = join(dir, 'history');
     const history = new LineHistory(file);
-    for (const line of [' put a 1', 'put a hunter2 --secret', 'get a', 'put b\nput c']) history.add(line);
+    for (const line of [' put a 1', 'put a hunter2 --secret', 'get a', 'put b\nput c'])
+      history.add(line);
     expect(readFileSync(file, 'utf8')).toBe('get a\nput b put c\n');
     expect(isSavedInHistory(' put a 1')).toBe(false);
     expect(isSavedInHistory('put a hunter2 --secret')).toBe(false);

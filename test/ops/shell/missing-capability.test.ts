@@ -5,10 +5,16 @@ import { fakeClusterStatus } from '../../support/fake-picture.ts';
 import { contextOf } from '../commands/fake-cluster.ts';
 
 it.each([
-  ['elect n1', 'elect does not work on this cluster: its nodes cannot be told to start an election.'],
+  [
+    'elect n1',
+    'elect does not work on this cluster: its nodes cannot be told to start an election.',
+  ],
   ['disarm', 'disarm does not work on this cluster: it has no alarms'],
   ['power-loss n1', 'started with --operation-log'],
 ])('says why %s does not work on a cluster without that part', async (line, reason) => {
-  const { exit, lines } = await runShellLine(line, contextOf({ ...new FakeDriver(fakeClusterStatus(3)), actionGroups: [] }));
+  const { exit, lines } = await runShellLine(
+    line,
+    contextOf({ ...new FakeDriver(fakeClusterStatus(3)), actionGroups: [] }),
+  );
   expect([exit, lines.join(' ')]).toEqual([2, expect.stringContaining(reason)]);
 });

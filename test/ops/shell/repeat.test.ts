@@ -8,7 +8,11 @@ import { contextOf, fakeCluster } from '../commands/fake-cluster.ts';
 /** Runs a line and keeps what it showed on the way. */
 async function run(
   line: string,
-  { cluster = fakeCluster(), onPart = (_parts: number): void => {}, signal = AbortSignal.any([]) } = {},
+  {
+    cluster = fakeCluster(),
+    onPart = (_parts: number): void => {},
+    signal = AbortSignal.any([]),
+  } = {},
 ) {
   const parts: PartialCommandResult[] = [];
   const emit = (part: PartialCommandResult): void => {
@@ -16,7 +20,12 @@ async function run(
     onPart(parts.length);
   };
   const result = await runShellLine(line, contextOf(cluster, { emit, signal }));
-  return { cluster, result, parts, shown: [...parts.flatMap(({ lines }) => lines), ...result.lines] };
+  return {
+    cluster,
+    result,
+    parts,
+    shown: [...parts.flatMap(({ lines }) => lines), ...result.lines],
+  };
 }
 
 describe('a number before a command', () => {
@@ -28,7 +37,11 @@ describe('a number before a command', () => {
       '2) OK  rev 2  index 2  T3',
       '3) OK  rev 3  index 3  T3',
     ]);
-    expect([...parts, result].map(({ json }) => json)).toMatchObject([{ revision: 1 }, { revision: 2 }, { revision: 3 }]);
+    expect([...parts, result].map(({ json }) => json)).toMatchObject([
+      { revision: 1 },
+      { revision: 2 },
+      { revision: 3 },
+    ]);
     expect(result.trailer).toMatch(/^3 times in /);
     expect(result.exit).toBe(0);
   });
@@ -75,8 +88,12 @@ describe('a number before a command', () => {
 
   it('is bounded, and refuses what is asked for its consequence', async () => {
     expect((await run('0 put k v')).result).toMatchObject({ exit: 2 });
-    expect((await run('10001 put k v')).result.lines[0]).toContain('cannot be run 10001 times (column 1)');
-    expect((await run('5')).result.lines[0]).toContain('(error) which command should run 5 times? (column 2)');
+    expect((await run('10001 put k v')).result.lines[0]).toContain(
+      'cannot be run 10001 times (column 1)',
+    );
+    expect((await run('5')).result.lines[0]).toContain(
+      '(error) which command should run 5 times? (column 2)',
+    );
     expect((await run('2 3 put k v')).result).toMatchObject({ exit: 2 });
     const { cluster, result } = await run('2 kill n1');
     expect(result.lines[0]).toContain('kill is not repeated');

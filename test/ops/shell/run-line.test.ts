@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
-import { formatForPipe, formatForTerminal, stringifyTerminalSafeJson } from '../../../src/ops/commands/render-result.ts';
+import {
+  formatForPipe,
+  formatForTerminal,
+  stringifyTerminalSafeJson,
+} from '../../../src/ops/commands/render-result.ts';
 import { parseShellLineToCommand, runShellLine } from '../../../src/ops/shell/run-line.ts';
 import { clusterStatusOf, contextOf, fakeCluster, faultOf } from '../commands/fake-cluster.ts';
 
@@ -24,10 +28,19 @@ describe('runLine', () => {
       '1) "user:1" "ann b"',
       '2) "user:2" "{\\"a\\": 1}"',
     ]);
-    expect((await runShellLine('keys user:', context)).lines).toEqual(['1) "user:1"', '2) "user:2"']);
+    expect((await runShellLine('keys user:', context)).lines).toEqual([
+      '1) "user:1"',
+      '2) "user:2"',
+    ]);
     expect((await runShellLine('range --count', context)).lines).toEqual(['(integer) 2']);
-    expect(await runShellLine('del user:1', context)).toMatchObject({ lines: ['(integer) 1'], exit: 0 });
-    expect(await runShellLine('del user:1', context)).toMatchObject({ lines: ['(integer) 0'], exit: 3 });
+    expect(await runShellLine('del user:1', context)).toMatchObject({
+      lines: ['(integer) 1'],
+      exit: 0,
+    });
+    expect(await runShellLine('del user:1', context)).toMatchObject({
+      lines: ['(integer) 0'],
+      exit: 3,
+    });
     expect(await runShellLine('get user:1', context)).toMatchObject({
       lines: ['(nil)'],
       exit: 3,
@@ -37,7 +50,10 @@ describe('runLine', () => {
 
   it('compares and swaps', async () => {
     const context = contextOf(fakeCluster());
-    expect(await runShellLine('cas lock taken --absent', context)).toMatchObject({ lines: ['OK'], exit: 0 });
+    expect(await runShellLine('cas lock taken --absent', context)).toMatchObject({
+      lines: ['OK'],
+      exit: 0,
+    });
     expect(await runShellLine('cas lock free mine', context)).toMatchObject({
       lines: ['(unchanged) the value is "taken"'],
       json: { swapped: false, current: 'taken' },
@@ -52,7 +68,8 @@ describe('runLine', () => {
 
   it('reads a long range page by page, in both directions', async () => {
     const context = contextOf(fakeCluster());
-    for (let i = 0; i < 2_500; i += 1) await context.driver.kv.put(`k${String(i).padStart(5, '0')}`, 'v');
+    for (let i = 0; i < 2_500; i += 1)
+      await context.driver.kv.put(`k${String(i).padStart(5, '0')}`, 'v');
     const all = await runShellLine('range --limit 0 --keys-only', context);
     expect(all.lines).toHaveLength(2_500);
     expect(all.json).toMatchObject({ count: 2_500, more: false });
@@ -68,7 +85,10 @@ describe('runLine', () => {
     const context = contextOf(cluster);
     cluster.failWith = new RpcError('UNKNOWN_OUTCOME');
     const write = await runShellLine('put k v', context);
-    expect(write).toMatchObject({ exit: 4, json: { error: { kind: 'UNKNOWN_OUTCOME', outcome: 'unknown' } } });
+    expect(write).toMatchObject({
+      exit: 4,
+      json: { error: { kind: 'UNKNOWN_OUTCOME', outcome: 'unknown' } },
+    });
     expect(write.lines[0]).toMatch(/^\(unknown\) .*may have been applied/);
     cluster.failWith = new RpcError('UNKNOWN_OUTCOME');
     expect(await runShellLine('get k', context)).toMatchObject({
@@ -80,11 +100,16 @@ describe('runLine', () => {
       exit: 4,
       json: { error: { kind: 'NO_QUORUM', outcome: 'definite' } },
     });
-    expect(await runShellLine('put "" v', context)).toMatchObject({ exit: 2, json: { error: { kind: 'INVALID_PARAMS' } } });
+    expect(await runShellLine('put "" v', context)).toMatchObject({
+      exit: 2,
+      json: { error: { kind: 'INVALID_PARAMS' } },
+    });
   });
 
   it('turns fault commands into actions', async () => {
-    const cluster = fakeCluster(clusterStatusOf(5, { leader: 'n2', faults: [faultOf(3, 'kill', 'kill n4', ['n4'])] }));
+    const cluster = fakeCluster(
+      clusterStatusOf(5, { leader: 'n2', faults: [faultOf(3, 'kill', 'kill n4', ['n4'])] }),
+    );
     const context = contextOf(cluster, { marked: [asNodeId('n5')] });
     const lines = [
       'kill leader',
@@ -108,17 +133,51 @@ describe('runLine', () => {
       'elect n4',
       'stop',
     ];
-    for (const line of lines) expect(await runShellLine(line, context), line).toMatchObject({ exit: 0 });
+    for (const line of lines)
+      expect(await runShellLine(line, context), line).toMatchObject({ exit: 0 });
     expect(cluster.actions).toEqual([
       { type: 'kill', nodes: ['n2'], forMs: null },
       { type: 'pause', nodes: ['n3'], forMs: 5_000 },
       { type: 'isolate', nodes: ['n5'], forMs: null },
       { type: 'partition', groups: [['n1', 'n2'], ['n3'], ['n4', 'n5']], forMs: null },
-      { type: 'link', from: 'n1', to: 'n5', bothWays: true, drop: 0.2, delayMs: [80, 120], duplicate: 0, forMs: null },
-      { type: 'link', from: 'n1', to: 'n2', bothWays: false, drop: 1, delayMs: [0, 0], duplicate: 0, forMs: null },
-      { type: 'disk', nodes: ['n2'], effect: { slowMs: [20, 80], hang: false, full: false, fail: null }, forMs: 5_000 },
-      { type: 'disk', nodes: ['n1', 'n2'], effect: { slowMs: [0, 0], hang: true, full: false, fail: 'sync' }, forMs: null },
-      { type: 'disk', nodes: ['n2'], effect: { slowMs: [0, 0], hang: false, full: true, fail: null }, forMs: null },
+      {
+        type: 'link',
+        from: 'n1',
+        to: 'n5',
+        bothWays: true,
+        drop: 0.2,
+        delayMs: [80, 120],
+        duplicate: 0,
+        forMs: null,
+      },
+      {
+        type: 'link',
+        from: 'n1',
+        to: 'n2',
+        bothWays: false,
+        drop: 1,
+        delayMs: [0, 0],
+        duplicate: 0,
+        forMs: null,
+      },
+      {
+        type: 'disk',
+        nodes: ['n2'],
+        effect: { slowMs: [20, 80], hang: false, full: false, fail: null },
+        forMs: 5_000,
+      },
+      {
+        type: 'disk',
+        nodes: ['n1', 'n2'],
+        effect: { slowMs: [0, 0], hang: true, full: false, fail: 'sync' },
+        forMs: null,
+      },
+      {
+        type: 'disk',
+        nodes: ['n2'],
+        effect: { slowMs: [0, 0], hang: false, full: true, fail: null },
+        forMs: null,
+      },
       { type: 'clock', nodes: ['n2'], effect: { rate: 0.5, offsetMs: -3_600_000 }, forMs: null },
       { type: 'clock', nodes: ['n2'], effect: { rate: 1, offsetMs: 30_000 }, forMs: 60_000 },
       { type: 'stall', nodes: ['n3'], stallMs: 2_000 },
@@ -165,7 +224,9 @@ describe('runLine', () => {
     expect(await runShellLine('  ', context)).toEqual({ lines: [], json: null, exit: 0 });
     expect(await runShellLine('# put k v', context)).toEqual({ lines: [], json: null, exit: 0 });
     expect((await runShellLine('help', context)).lines.join('\n')).toContain('partition');
-    expect((await runShellLine('help put', context)).lines[0]).toMatch(/^put KEY VALUE \[--ttl DURATION\]/);
+    expect((await runShellLine('help put', context)).lines[0]).toMatch(
+      /^put KEY VALUE \[--ttl DURATION\]/,
+    );
   });
 
   it('refuses what the cluster cannot do', async () => {
@@ -202,7 +263,9 @@ describe('rendering', () => {
       expect(result.exit, line).toBe(0);
       expect(formatForTerminal(result).join('')).not.toMatch(unsafe);
       expect(stringifyTerminalSafeJson(result.json)).not.toMatch(unsafe);
-      expect(JSON.parse(stringifyTerminalSafeJson(result.json))).toEqual(JSON.parse(JSON.stringify(result.json)));
+      expect(JSON.parse(stringifyTerminalSafeJson(result.json))).toEqual(
+        JSON.parse(JSON.stringify(result.json)),
+      );
     }
   });
 

@@ -36,7 +36,13 @@ beforeEach(() => {
   cluster = fakeCluster(clusterStatusOf(5));
   input = new FakeInput();
   output = new FakeOutput(90, 20);
-  const io = { out: output, err: output, input, env: {}, open: async () => cluster } as unknown as CliIo;
+  const io = {
+    out: output,
+    err: output,
+    input,
+    env: {},
+    open: async () => cluster,
+  } as unknown as CliIo;
   session = new ShellSession(io, GLOBALS, cluster, join(dir, 'history'));
   ended = session.run();
 });
@@ -47,7 +53,10 @@ afterEach(async () => {
   rmSync(dir, { recursive: true });
 });
 
-/** Everything that was typed has been dealt with once a few turns have passed: nothing here waits for time. */
+/**
+ * Everything that was typed has been dealt with once a few turns have passed: nothing here waits
+ * for time.
+ */
 async function type(...pieces: string[]): Promise<void> {
   for (const piece of pieces) {
     input.write(piece);
@@ -128,13 +137,16 @@ describe('the shell at a terminal', () => {
     await type(`put k ${'x'.repeat(300)}END`);
     await output.until(() => screen().length === 2 && /xEND$/.test(screen().at(-1) ?? ''));
     await type('\x01');
-    await output.until(() => screen().length === 2 && /^test n1\*> put k x+$/.test(screen().at(-1) ?? ''));
+    await output.until(
+      () => screen().length === 2 && /^test n1\*> put k x+$/.test(screen().at(-1) ?? ''),
+    );
   });
 
   it('lets no foreign character reach the terminal', async () => {
     await cluster.kv.put('evil\x1b]0;owned\x07\u202e', 'v\x9b31m');
     await type('range\r', 'get evil\t', '\x03');
-    // Our own sequences are CSI; whatever else begins with an escape came from the key or the value.
+    // Our own sequences are CSI; whatever else begins with an escape came from the key or the
+    // value.
     const foreign = stripVTControlCharacters(output.written).replace(/[\r\n]/g, '');
     expect(foreign).not.toMatch(/[\p{Cc}\u202e]/u);
     expect(output.written).not.toContain('\x1b]');
@@ -155,7 +167,13 @@ describe('for a screen reader', () => {
     await type('put alpha 1\r', '\x04');
     await ended;
     input = new FakeInput();
-    const io = { out: output, err: output, input, env: {}, open: async () => cluster } as unknown as CliIo;
+    const io = {
+      out: output,
+      err: output,
+      input,
+      env: {},
+      open: async () => cluster,
+    } as unknown as CliIo;
     session = new ShellSession(io, GLOBALS, cluster, join(dir, 'history'), { spoken: true });
     ended = session.run();
     await type('put');

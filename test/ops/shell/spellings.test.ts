@@ -34,7 +34,10 @@ describe('the spellings of redis-cli and etcdctl', () => {
     ['get city:1 --rev=0', ['"v"']],
     ['get city: --prefix --rev 0 --consistency=s --count-only', ['(integer) 2']],
     ['get city: --prefix --order DESCEND --keys-only', ['1) "city:2"', '2) "city:1"']],
-    ['get city: --prefix=true --order=ascend --sort-by=KEY --keys-only=true', ['1) "city:1"', '2) "city:2"']],
+    [
+      'get city: --prefix=true --order=ascend --sort-by=KEY --keys-only=true',
+      ['1) "city:1"', '2) "city:2"'],
+    ],
     ['get city:1 --prefix=false --order DESCEND --command-timeout 3s', ['"v"']],
     ['get city:1 --keys-only', ['1) "city:1"']],
     ['get city --count-only', ['(integer) 0']],
@@ -53,7 +56,10 @@ describe('the spellings of redis-cli and etcdctl', () => {
     ['del t --from-key', ['(integer) 1']],
     [
       'lease timetolive 7',
-      ['(error) There is no such lease: it has expired, was revoked, or was never granted.', '  lease ls lists the leases'],
+      [
+        '(error) There is no such lease: it has expired, was revoked, or was never granted.',
+        '  lease ls lists the leases',
+      ],
     ],
     ['elect scheduler -l', []],
   ])('understands %s', async (line, lines) => {
@@ -89,7 +95,10 @@ describe('the spellings of redis-cli and etcdctl', () => {
     await runShellLine('elect n2', contextOf(cluster));
     expect(cluster.actions).toEqual([{ type: 'campaign', node: 'n2' }]);
     const stop = new AbortController();
-    await runShellLine('elect jobs worker-1', contextOf(cluster, { signal: stop.signal, emit: () => stop.abort() }));
+    await runShellLine(
+      'elect jobs worker-1',
+      contextOf(cluster, { signal: stop.signal, emit: () => stop.abort() }),
+    );
     expect(cluster.actions).toHaveLength(1);
     expect((await runShellLine('elect n2 n3', contextOf(cluster))).exit).toBe(2);
   });
@@ -102,7 +111,9 @@ describe('the spellings of redis-cli and etcdctl', () => {
     const watch = findCommand('watch');
     assert(watch !== null);
     const words = translateRedisEtcdSyntax(splitCommandLine(line), COMMAND_REGISTRY).slice(1);
-    expect(parseCommandArguments(watch, words)).toEqual(parseCommandArguments(watch, splitCommandLine(own).slice(1)));
+    expect(parseCommandArguments(watch, words)).toEqual(
+      parseCommandArguments(watch, splitCommandLine(own).slice(1)),
+    );
   });
 
   it('hands the leadership over by move-leader', async () => {
@@ -133,7 +144,10 @@ describe('the spellings of redis-cli and etcdctl', () => {
     ['monitor', 'to see every change: watch --prefix ""'],
     ['keys us[ae]r', 'PREFIX*'],
     ['keys "us[ae]r"', 'PREFIX*'],
-    ['del a b', 'redis-cli deletes each of these keys, etcdctl all from the first up to the second'],
+    [
+      'del a b',
+      'redis-cli deletes each of these keys, etcdctl all from the first up to the second',
+    ],
     ['unlink a b', 'unexpected argument "b"'],
     ['exsts k', 'did you mean exists?'],
     ['get k --consistncy stale', 'get has no flag --consistncy'],
@@ -156,7 +170,9 @@ describe('the spellings of redis-cli and etcdctl', () => {
   it('says beside a pipe that a list stops at its usual limit', async () => {
     const context = contextOf(fakeCluster());
     for (let i = 0; i < 1_001; i += 1) await context.driver.kv.put(`k${i}`, 'v');
-    expect((await runShellLine('range', context)).notice).toBe('the first 1000 of 1001 keys; --limit 0 lists all');
+    expect((await runShellLine('range', context)).notice).toBe(
+      'the first 1000 of 1001 keys; --limit 0 lists all',
+    );
     expect((await runShellLine('keys', context)).notice).toBeDefined();
     expect((await runShellLine('range --limit 10', context)).notice).toBeUndefined();
     expect((await runShellLine('range --limit 0', context)).notice).toBeUndefined();

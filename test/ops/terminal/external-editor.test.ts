@@ -4,7 +4,11 @@ import { editInExternalEditor } from '../../../src/ops/terminal/external-editor.
 
 /** An editor that is a shell script; the file is `$1`. */
 const edit = (text: string, script: string) =>
-  editInExternalEditor(text, { PATH: process.env['PATH'], VISUAL: `sh -c '${script}' editor`, EDITOR: 'false' });
+  editInExternalEditor(text, {
+    PATH: process.env['PATH'],
+    VISUAL: `sh -c '${script}' editor`,
+    EDITOR: 'false',
+  });
 
 describe('the external editor', () => {
   it('adds no final newline, and keeps one that was there', async () => {
@@ -18,11 +22,15 @@ describe('the external editor', () => {
 
   it('leaves no file behind', async () => {
     const outcome = await edit('secret', 'echo "$1" > "$1"');
-    expect('text' in outcome && outcome.text.endsWith('value.txt') && !existsSync(outcome.text)).toBe(true);
+    expect(
+      'text' in outcome && outcome.text.endsWith('value.txt') && !existsSync(outcome.text),
+    ).toBe(true);
   });
 
   it('saves nothing if the editor fails or writes bytes that are not UTF-8', async () => {
     expect(await edit('a', 'exit 3')).toEqual({ problem: expect.stringContaining('exit code 3') });
-    expect(await edit('a', 'printf "\\377" > "$1"')).toEqual({ problem: expect.stringContaining('cannot be edited') });
+    expect(await edit('a', 'printf "\\377" > "$1"')).toEqual({
+      problem: expect.stringContaining('cannot be edited'),
+    });
   });
 });

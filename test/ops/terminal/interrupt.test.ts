@@ -1,5 +1,8 @@
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { explainOnInterrupt, installInterruptHandler } from '../../../src/ops/terminal/interrupt.ts';
+import {
+  explainOnInterrupt,
+  installInterruptHandler,
+} from '../../../src/ops/terminal/interrupt.ts';
 
 it('exits at a second Ctrl-C, but not at a forwarded copy of the first', () => {
   const now = vi.spyOn(performance, 'now').mockReturnValue(5_000);

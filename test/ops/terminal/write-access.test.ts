@@ -5,7 +5,11 @@ import { afterEach, describe, expect, it } from 'vitest';
 import { createClusterFolder } from '../../../src/ops/cluster/launch/lifecycle.ts';
 import { createWriteProtection } from '../../../src/ops/cluster/write-gate.ts';
 import { LOCAL_ETCD_CLUSTER_ENGINE } from '../../../src/ops/etcd/local-etcd.ts';
-import { assertClusterNotReadOnly, findPinnedLocalName, protectWrites } from '../../../src/ops/terminal/write-access.ts';
+import {
+  assertClusterNotReadOnly,
+  findPinnedLocalName,
+  protectWrites,
+} from '../../../src/ops/terminal/write-access.ts';
 import { cli } from '../../cli/fake-io.ts';
 import { FakeDriver } from '../../support/fake-driver.ts';
 import { fakeCluster } from '../commands/fake-cluster.ts';
@@ -37,7 +41,10 @@ describe('config read-only', () => {
     async (line) => {
       const env = { ...environmentWith('{ "read-only": "prod" }'), RAFTKV_HOME: '/nowhere' };
       const run = await cli([...line.split(' '), '--cluster', 'prod'], { env });
-      expect(run).toMatchObject({ exit: 1, err: expect.stringContaining('prod is read-only by configuration') });
+      expect(run).toMatchObject({
+        exit: 1,
+        err: expect.stringContaining('prod is read-only by configuration'),
+      });
     },
   );
 
@@ -70,24 +77,35 @@ describe('config read-only', () => {
       line.split(' ').map((word) => word.replace('DIR', dir)),
       { env },
     );
-    expect(run).toMatchObject({ exit: 1, err: expect.stringContaining('prod.eu is read-only by configuration') });
+    expect(run).toMatchObject({
+      exit: 1,
+      err: expect.stringContaining('prod.eu is read-only by configuration'),
+    });
   });
 
   it('knows a local etcd cluster by its URLs', async () => {
     const env = environmentWith('{ "read-only": "real" }');
     const home = join(env.XDG_CONFIG_HOME, 'home');
     const find = async (name: string): Promise<string | undefined> => {
-      const { file } = await createClusterFolder({ home, name, count: 1, engine: LOCAL_ETCD_CLUSTER_ENGINE });
+      const { file } = await createClusterFolder({
+        home,
+        name,
+        count: 1,
+        engine: LOCAL_ETCD_CLUSTER_ENGINE,
+      });
       return findPinnedLocalName(env, home, [`http://localhost:${file.nodes[0]?.port}/`]);
     };
     expect([await find('other'), await find('real')]).toEqual([undefined, 'real']);
   });
 
-  it.each(['"demo, prod"', '["demo", "prod"]'])('understands %s in a file edited by hand', (value) => {
-    const env = environmentWith(`{ "read-only": ${value} }`);
-    expect(() => assertClusterNotReadOnly(env, 'prod')).toThrow(/read-only/);
-    expect(() => assertClusterNotReadOnly(env, 'staging')).not.toThrow();
-  });
+  it.each(['"demo, prod"', '["demo", "prod"]'])(
+    'understands %s in a file edited by hand',
+    (value) => {
+      const env = environmentWith(`{ "read-only": ${value} }`);
+      expect(() => assertClusterNotReadOnly(env, 'prod')).toThrow(/read-only/);
+      expect(() => assertClusterNotReadOnly(env, 'staging')).not.toThrow();
+    },
+  );
 
   it('protects every cluster when its file cannot be read', () => {
     const env = environmentWith('{ "read-only": "prod", }}');

@@ -5,32 +5,66 @@ import { parseRecord } from '../../../src/ops/transfer/formats/json.ts';
 import { Table } from '../../../src/ops/transfer/formats/table.ts';
 
 it.each([
-  ['base64', true, 'aGVsbG8=', { value: 'hello', remarks: [{ kind: 'decoded', names: ['base64'] }] }],
+  [
+    'base64',
+    true,
+    'aGVsbG8=',
+    { value: 'hello', remarks: [{ kind: 'decoded', names: ['base64'] }] },
+  ],
   ['base64', true, '', { value: '' }],
   ['base64', false, '', { value: '' }],
   ['base64', false, 'aGVsbG8=', { value: 'aGVsbG8=', remarks: [] }],
   ['isBase64Encoded', 'TRUE', 'aGVs\nbG8', { value: 'hello' }],
   ['encoding', 'base64url', 'Pz8_', { value: '???' }],
   ['value_encoding', 'hex', '6869', { value: 'hi' }],
-  ['encoding', 'embstr', 'hi', { value: 'hi', remarks: [{ kind: 'dropped', names: ['encoding'] }] }],
+  [
+    'encoding',
+    'embstr',
+    'hi',
+    { value: 'hi', remarks: [{ kind: 'dropped', names: ['encoding'] }] },
+  ],
   ['encoding', 'ziplist', 'hi', { value: 'hi' }],
   ['key_encoding', 'hex', '6869', { value: '6869', remarks: [{ kind: 'dropped' }] }],
-  ['base64', true, 'My page!', { type: 'problem', message: expect.stringContaining('but it is not') }],
+  [
+    'base64',
+    true,
+    'My page!',
+    { type: 'problem', message: expect.stringContaining('but it is not') },
+  ],
   ['encoding', 'hex', '686', { type: 'problem' }],
-  ['encoding', 'gzip+base64', 'aGVsbG8=', { type: 'problem', message: expect.stringContaining('decode it first') }],
-])('reads a record whose %s is %s and whose value is %j, in JSON and in a table', (name, mark, value, expected) => {
-  expect(parseRecord(JSON.stringify({ key: 'k', value, [name]: mark }))).toMatchObject(expected);
-  const table = new Table({ format: 'csv', rows: [] }, { columns: { key: null, value: null }, headerRows: null, skipBad: false });
-  table.read(['key', 'value', name]);
-  expect(table.read(['k', value, String(mark)])).toMatchObject(expected);
-});
+  [
+    'encoding',
+    'gzip+base64',
+    'aGVsbG8=',
+    { type: 'problem', message: expect.stringContaining('decode it first') },
+  ],
+])(
+  'reads a record whose %s is %s and whose value is %j, in JSON and in a table',
+  (name, mark, value, expected) => {
+    expect(parseRecord(JSON.stringify({ key: 'k', value, [name]: mark }))).toMatchObject(expected);
+    const table = new Table(
+      { format: 'csv', rows: [] },
+      { columns: { key: null, value: null }, headerRows: null, skipBad: false },
+    );
+    table.read(['key', 'value', name]);
+    expect(table.read(['k', value, String(mark)])).toMatchObject(expected);
+  },
+);
 
 it.each([
-  ['encoding', 'base64', { value: '2048', remarks: [{ kind: 'dropped' }, { kind: 'not-decoded', names: ['encoding'] }] }],
+  [
+    'encoding',
+    'base64',
+    { value: '2048', remarks: [{ kind: 'dropped' }, { kind: 'not-decoded', names: ['encoding'] }] },
+  ],
   ['encoding', 'gzip', { value: '2048' }],
   ['base64', 'true', { value: '2048' }],
   ['value_encoding', 'hex', { value: '2048' }],
-  ['size_encoding', 'hex', { value: ' H', remarks: [{ kind: 'decoded', names: ['size_encoding'] }] }],
+  [
+    'size_encoding',
+    'hex',
+    { value: ' H', remarks: [{ kind: 'decoded', names: ['size_encoding'] }] },
+  ],
 ])('reads the column size beside a column %s that says %s', (name, mark, expected) => {
   const table = new Table(
     { format: 'csv', rows: [] },
@@ -41,7 +75,9 @@ it.each([
 });
 
 it('does not decode a number', () => {
-  expect(parseRecord('{"key":"k","value":2048,"encoding":"base64"}')).toMatchObject({ value: '2048' });
+  expect(parseRecord('{"key":"k","value":2048,"encoding":"base64"}')).toMatchObject({
+    value: '2048',
+  });
 });
 
 function exported(key: string, value = 'v'): Record<string, string> {
@@ -52,12 +88,19 @@ function exported(key: string, value = 'v'): Record<string, string> {
 it.each([
   ['keeps it', (key: string) => key],
   ['replaces each byte, like jq', (key: string) => key.toWellFormed()],
-  ['replaces each byte three times', (key: string) => key.toWellFormed().replaceAll('\ufffd', '\ufffd'.repeat(3))],
+  [
+    'replaces each byte three times',
+    (key: string) => key.toWellFormed().replaceAll('\ufffd', '\ufffd'.repeat(3)),
+  ],
 ])('restores a binary key after a tool that %s', (_, tool) => {
   for (const key of ['id/\udc80', 'id/\udcff\udcfe/ä', '\ufffd\udcc3'])
     for (const value of ['v', '\udcff']) {
       const row = exported(key, value);
-      expect(parseRecord(JSON.stringify({ ...row, key: tool(row['key'] ?? '') }))).toMatchObject({ key, value, remarks: [] });
+      expect(parseRecord(JSON.stringify({ ...row, key: tool(row['key'] ?? '') }))).toMatchObject({
+        key,
+        value,
+        remarks: [],
+      });
     }
 });
 

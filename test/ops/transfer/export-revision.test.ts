@@ -51,7 +51,10 @@ describe('export of a store that changes', () => {
     });
     const path = join(dir, 'a.ndjson');
     const run = await cli(['export', path], { cluster });
-    expect(run).toMatchObject({ exit: 0, out: expect.stringContaining('exported 2,500 keys at revision 2520') });
+    expect(run).toMatchObject({
+      exit: 0,
+      out: expect.stringContaining('exported 2,500 keys at revision 2520'),
+    });
     expect(new Set(keysIn(readFileSync(path, 'utf8'))).size).toBe(2_500);
   });
 
@@ -66,18 +69,33 @@ describe('export of a store that changes', () => {
     expect(run.err).toContain('is compacted');
     expect([readFileSync(path, 'utf8'), readdirSync(dir)]).toEqual(['old', ['a.ndjson']]);
     const piped = await cli(['export', '-'], { cluster: changing(10, always) });
-    expect(piped).toMatchObject({ exit: 1, err: expect.stringContaining('the output is incomplete') });
+    expect(piped).toMatchObject({
+      exit: 1,
+      err: expect.stringContaining('the output is incomplete'),
+    });
     const moving = await cli(['export', path, '--any-revision'], { cluster: changing(10, always) });
-    expect(moving).toMatchObject({ exit: 0, out: expect.stringContaining('each page at its own revision') });
+    expect(moving).toMatchObject({
+      exit: 0,
+      out: expect.stringContaining('each page at its own revision'),
+    });
   });
 });
 
-it.each(['ndjson', 'tsv'])('ends a failed %s export to a stream with a line that --prune refuses', async (format) => {
-  const cluster = changing(10, (write) => {
-    for (let i = 0; i < 20; i += 1) write('k0000', String(i));
-  });
-  const { out } = await cli(['export', '-', '--format', format], { cluster });
-  expect(out).toContain('k0001');
-  const pruned = await cli(['import', '-', '--prefix', 'app/', '--prune'], { cluster, input: out });
-  expect(pruned).toMatchObject({ exit: 1, err: expect.stringContaining('the export that wrote this input failed') });
-});
+it.each(['ndjson', 'tsv'])(
+  'ends a failed %s export to a stream with a line that --prune refuses',
+  async (format) => {
+    const cluster = changing(10, (write) => {
+      for (let i = 0; i < 20; i += 1) write('k0000', String(i));
+    });
+    const { out } = await cli(['export', '-', '--format', format], { cluster });
+    expect(out).toContain('k0001');
+    const pruned = await cli(['import', '-', '--prefix', 'app/', '--prune'], {
+      cluster,
+      input: out,
+    });
+    expect(pruned).toMatchObject({
+      exit: 1,
+      err: expect.stringContaining('the export that wrote this input failed'),
+    });
+  },
+);

@@ -11,31 +11,55 @@ import { fakeCluster } from '../commands/fake-cluster.ts';
 
 type Records = readonly { readonly key: string; readonly value: string }[];
 
-const numbered = (length: number, value = 'v'): Records => Array.from({ length }, (_, at) => ({ key: `k${1_000 + at}`, value }));
+const numbered = (length: number, value = 'v'): Records =>
+  Array.from({ length }, (_, at) => ({ key: `k${1_000 + at}`, value }));
 const RECORDS = numbered(60);
 
-async function importAll(kv: KvClient, records: Records, options: Partial<KeyValueImportOptions> = {}): Promise<Importer> {
+async function importAll(
+  kv: KvClient,
+  records: Records,
+  options: Partial<KeyValueImportOptions> = {},
+): Promise<Importer> {
   const { signal } = new AbortController();
-  const importer = new Importer(kv, { inFlight: 20, deadlineMs: 5_000, signal, start: IMPORT_START_POSITION, ...options });
+  const importer = new Importer(kv, {
+    inFlight: 20,
+    deadlineMs: 5_000,
+    signal,
+    start: IMPORT_START_POSITION,
+    ...options,
+  });
   for (const [at, record] of [...records.entries()].slice(importer.position.records))
     await importer.put({ type: 'record', ...record, line: at + 1, end: 0 });
   await importer.drain();
   return importer;
 }
 
-/** A client that notes the size of each batch of the import. The third batch is sent through `disturb`. */
-async function connect(cluster: SimCluster, disturb = (send: () => Promise<unknown>): Promise<unknown> => send()) {
+/**
+ * A client that notes the size of each batch of the import. The third batch is sent through
+ * `disturb`.
+ */
+async function connect(
+  cluster: SimCluster,
+  disturb = (send: () => Promise<unknown>): Promise<unknown> => send(),
+) {
   const sizes: number[] = [];
   const kv = clientMachine(cluster).connect((_node, send) => (method, params, timeoutMs) => {
-    const isThird = 'writes' in params && Array.isArray(params.writes) && sizes.push(params.writes.length) === 3;
-    return isThird ? disturb(() => send(method, params, timeoutMs)) : send(method, params, timeoutMs);
+    const isThird =
+      'writes' in params && Array.isArray(params.writes) && sizes.push(params.writes.length) === 3;
+    return isThird
+      ? disturb(() => send(method, params, timeoutMs))
+      : send(method, params, timeoutMs);
   });
   await kv.openSession({});
   return { kv, sizes };
 }
 
 async function expectEachOnce(kv: KvClient, importer: Importer, records = RECORDS): Promise<void> {
-  expect(importer).toMatchObject({ failure: null, imported: records.length, position: { records: records.length } });
+  expect(importer).toMatchObject({
+    failure: null,
+    imported: records.length,
+    position: { records: records.length },
+  });
   const { kvs, revision } = await kv.range({});
   expect({ kvs, revision }).toMatchObject({ kvs: records, revision: records.length });
   expect(importer.witness).toEqual({ key: records.at(-1)?.key, revision: kvs.at(-1)?.modRevision });
@@ -52,23 +76,28 @@ it('gives each record its own revision, within the limits of a batch', () =>
 
 it('keeps the order of a key that repeats', () =>
   inCluster(async ({ kv }) => {
-    const records = RECORDS.map(({ key }, at) => ({ key: at % 7 === 0 ? 'again' : key, value: `${at}` }));
+    const records = RECORDS.map(({ key }, at) => ({
+      key: at % 7 === 0 ? 'again' : key,
+      value: `${at}`,
+    }));
     await importAll(kv, records);
     const expected = records.filter(({ key }) => key === 'again').map((record) => ({ kv: record }));
     expect((await kv.history('again')).versions.toReversed()).toMatchObject(expected);
   }));
 
-it.each(['before', 'after'])('applies each record once if the leader is killed %s it has committed a batch', (when) =>
-  inCluster(async ({ cluster, leader }) => {
-    const { kv } = await connect(cluster, async (send) => {
-      if (when === 'after') await send();
-      const response = send();
-      leader.crash();
-      return response;
-    });
-    await expectEachOnce(kv, await importAll(kv, RECORDS));
-    expect(cluster.leader()).not.toBe(leader);
-  }),
+it.each(['before', 'after'])(
+  'applies each record once if the leader is killed %s it has committed a batch',
+  (when) =>
+    inCluster(async ({ cluster, leader }) => {
+      const { kv } = await connect(cluster, async (send) => {
+        if (when === 'after') await send();
+        const response = send();
+        leader.crash();
+        return response;
+      });
+      await expectEachOnce(kv, await importAll(kv, RECORDS));
+      expect(cluster.leader()).not.toBe(leader);
+    }),
 );
 
 it('continues in a new session when its own has expired, and returns to batches', () =>
@@ -104,12 +133,20 @@ it('stops at a full quota with a true count, and resumes once there is room', ()
     async ({ kv }) => {
       const records = numbered(60, 'x'.repeat(500));
       await kv.put('ballast', 'x'.repeat(50_000));
-      const { failedRecord, failure, imported, position } = await importAll(kv, records, { deadlineMs: 500 });
+      const { failedRecord, failure, imported, position } = await importAll(kv, records, {
+        deadlineMs: 500,
+      });
       expect(failure).toMatchObject({ kind: 'STORAGE_FULL' });
       expect((await kv.range({ prefix: 'k' })).kvs).toMatchObject(records.slice(0, imported));
-      expect([imported > 0, position.records, failedRecord?.line]).toEqual([true, imported, imported + 1]);
+      expect([imported > 0, position.records, failedRecord?.line]).toEqual([
+        true,
+        imported,
+        imported + 1,
+      ]);
       await kv.compact((await kv.delete('ballast')).revision);
-      expect((await importAll(kv, records, { start: position })).imported).toBe(records.length - imported);
+      expect((await importAll(kv, records, { start: position })).imported).toBe(
+        records.length - imported,
+      );
       expect((await kv.range({})).kvs).toMatchObject(records);
     },
     { quotaBytes: 60_000 },
@@ -130,7 +167,10 @@ it('counts only acknowledged records when it is interrupted, and resumes to the 
       imported: 20,
       position: { records: 20 },
     });
-    expect(await importAll(kv, RECORDS, { start: importer.position })).toMatchObject({ failure: null, imported: 40 });
+    expect(await importAll(kv, RECORDS, { start: importer.position })).toMatchObject({
+      failure: null,
+      imported: 40,
+    });
     expect((await kv.range({})).kvs).toMatchObject(RECORDS);
   }));
 
@@ -139,7 +179,10 @@ it('sends batches through a write protection only while that is open', () =>
     const { kv, sizes } = await connect(cluster);
     const gate = createWriteProtection({ isOpen: false, pinned: null });
     const driver = withWriteGate({ ...fakeCluster(), kv }, gate);
-    expect(await importAll(driver.kv, RECORDS)).toMatchObject({ failure: { data: { reason: 'read-only' } }, imported: 0 });
+    expect(await importAll(driver.kv, RECORDS)).toMatchObject({
+      failure: { data: { reason: 'read-only' } },
+      imported: 0,
+    });
     gate.setOpen(true);
     await expectEachOnce(kv, await importAll(driver.kv, RECORDS));
     expect(sizes).toHaveLength(6);

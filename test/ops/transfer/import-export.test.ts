@@ -21,12 +21,16 @@ const file = (name: string, text: string): string => {
   writeFileSync(join(dir, name), text);
   return join(dir, name);
 };
-const records = (count: number): string => Array.from({ length: count }, (_, i) => `{"key":"k${i}","value":"v${i}"}\n`).join('');
+const records = (count: number): string =>
+  Array.from({ length: count }, (_, i) => `{"key":"k${i}","value":"v${i}"}\n`).join('');
 
 describe('import', () => {
   it('puts every record', async () => {
     const cluster = fakeCluster();
-    const run = await cli(['import', file('a.ndjson', records(500)), '--json'], { cluster, env: env() });
+    const run = await cli(['import', file('a.ndjson', records(500)), '--json'], {
+      cluster,
+      env: env(),
+    });
     expect(JSON.parse(run.out)).toMatchObject({ imported: 500, bad: 0, complete: true });
     expect(run).toMatchObject({ exit: 0, err: '' });
     expect(cluster.store.size).toBe(500);
@@ -60,44 +64,80 @@ describe('import', () => {
       return original(key, value, options);
     };
     const second = await cli(['import', path, '--skip-bad', '--json'], { cluster, env: env() });
-    expect(JSON.parse(second.out)).toMatchObject({ imported: 1, bad: 1, resumedAt: 100, complete: true });
+    expect(JSON.parse(second.out)).toMatchObject({
+      imported: 1,
+      bad: 1,
+      resumedAt: 100,
+      complete: true,
+    });
     expect(puts).toEqual(['last']);
     expect(readdirSync(join(dir, 'raftkv-tui', 'imports'))).toEqual([]);
-    const third = await cli(['import', path, '--skip-bad', '--json', '--restart'], { cluster, env: env() });
+    const third = await cli(['import', path, '--skip-bad', '--json', '--restart'], {
+      cluster,
+      env: env(),
+    });
     expect(JSON.parse(third.out)).toMatchObject({ imported: 101, resumedAt: 0 });
   });
 
   it('shares revisions with --transactions, and continues after a bad record', async () => {
     const options = { cluster: fakeCluster(), env: env() };
-    const argv = ['import', file('a.ndjson', `${records(200)}broken\n${records(3)}`), '--transactions', '--json'];
-    expect(JSON.parse((await cli(argv, options)).out)).toMatchObject({ imported: 200, complete: false });
+    const argv = [
+      'import',
+      file('a.ndjson', `${records(200)}broken\n${records(3)}`),
+      '--transactions',
+      '--json',
+    ];
+    expect(JSON.parse((await cli(argv, options)).out)).toMatchObject({
+      imported: 200,
+      complete: false,
+    });
     const second = await cli([...argv, '--skip-bad'], options);
-    expect(JSON.parse(second.out)).toMatchObject({ imported: 3, bad: 1, resumedAt: 200, duplicates: 3, complete: true });
+    expect(JSON.parse(second.out)).toMatchObject({
+      imported: 3,
+      bad: 1,
+      resumedAt: 200,
+      duplicates: 3,
+      complete: true,
+    });
     expect(await options.cluster.kv.get('k0')).toMatchObject({ revision: 3, kv: { version: 2 } });
   });
 
   it('keeps its flags in the command that converts a file', async () => {
     const flags = ['--dry-run', '--prefix', 'my app/', '--cluster', 'prod'];
     const toml = await cli(['import', file('a.toml', 'a = 1\n'), ...flags], { env: env() });
-    expect(toml.err).toContain("| raftkv-tui import - --format json --prefix='my app/' --cluster=prod --dry-run\n");
+    expect(toml.err).toContain(
+      "| raftkv-tui import - --format json --prefix='my app/' --cluster=prod --dry-run\n",
+    );
     const utf32 = join(dir, 'wide.csv');
     writeFileSync(utf32, Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]));
-    const wide = await cli(['import', utf32, '--encoding', 'gbk', '--user', 'ann:secret', ...flags], { env: env() });
-    expect(wide.err).toContain("wide.csv) --user=ann --dry-run --prefix='my app/' --cluster=prod\n");
+    const wide = await cli(
+      ['import', utf32, '--encoding', 'gbk', '--user', 'ann:secret', ...flags],
+      { env: env() },
+    );
+    expect(wide.err).toContain(
+      "wide.csv) --user=ann --dry-run --prefix='my app/' --cluster=prod\n",
+    );
   });
 
   it('says in a dry run where the import would continue, and keeps the checkpoint', async () => {
     const options = { cluster: fakeCluster(), env: env() };
     const path = file('a.ndjson', `${records(2)}broken\n{"key":"last","value":"x"}\n`);
     await cli(['import', path], options);
-    expect((await cli(['import', path, '--skip-bad', '--dry-run', '--restart'], options)).err).not.toContain('after line 2');
-    expect((await cli(['import', path, '--skip-bad', '--dry-run'], options)).err).toContain('would continue after line 2');
+    expect(
+      (await cli(['import', path, '--skip-bad', '--dry-run', '--restart'], options)).err,
+    ).not.toContain('after line 2');
+    expect((await cli(['import', path, '--skip-bad', '--dry-run'], options)).err).toContain(
+      'would continue after line 2',
+    );
   });
 
   it('remarks on the apostrophes of a spreadsheet export that has lost their column', async () => {
     const remarks = async (text: string) =>
-      JSON.parse((await cli(['import', file('a.csv', text), '--json'], { env: env() })).out).remarks;
-    expect(await remarks("key,value\nzip,'007\n")).toMatchObject([{ kind: 'apostrophe', names: ['zip'] }]);
+      JSON.parse((await cli(['import', file('a.csv', text), '--json'], { env: env() })).out)
+        .remarks;
+    expect(await remarks("key,value\nzip,'007\n")).toMatchObject([
+      { kind: 'apostrophe', names: ['zip'] },
+    ]);
     expect(await remarks("key,value,apostrophe\nzip,'007,value\nquote,'tis,\n")).toBeUndefined();
   });
 
@@ -116,9 +156,17 @@ describe('import', () => {
 
   describe('that stopped', () => {
     const text = `${records(10)}broken\n`;
-    const checkpoint = (): string => join(dir, 'raftkv-tui', 'imports', readdirSync(join(dir, 'raftkv-tui', 'imports'))[0] ?? '');
-    const again = async (path: string, cluster: FakeCluster, ...options: string[]): Promise<Record<string, unknown>> =>
-      JSON.parse((await cli(['import', path, '--skip-bad', '--json', ...options], { cluster, env: env() })).out);
+    const checkpoint = (): string =>
+      join(dir, 'raftkv-tui', 'imports', readdirSync(join(dir, 'raftkv-tui', 'imports'))[0] ?? '');
+    const again = async (
+      path: string,
+      cluster: FakeCluster,
+      ...options: string[]
+    ): Promise<Record<string, unknown>> =>
+      JSON.parse(
+        (await cli(['import', path, '--skip-bad', '--json', ...options], { cluster, env: env() }))
+          .out,
+      );
 
     it('begins anew in a cluster that was built anew at the same address', async () => {
       const path = file('a.ndjson', text);
@@ -137,7 +185,9 @@ describe('import', () => {
       const cluster = fakeCluster();
       const path = file('a.tsv', 'id\tname\na\t1\nb\n');
       await cli(['import', path], { cluster, env: env() });
-      expect(await again(path, cluster, '--key-column', 'id', '--value-column', 'name')).toMatchObject({
+      expect(
+        await again(path, cluster, '--key-column', 'id', '--value-column', 'name'),
+      ).toMatchObject({
         resumedAt: 0,
         imported: 1,
       });
@@ -160,7 +210,10 @@ describe('import', () => {
   it('stops at a write that fails, and says what is known', async () => {
     const cluster = fakeCluster();
     cluster.failWith = new RpcError('NO_QUORUM');
-    const run = await cli(['import', file('a.tsv', 'a\t1\nb\t2\n'), '--in-flight', '1'], { cluster, env: env() });
+    const run = await cli(['import', file('a.tsv', 'a\t1\nb\t2\n'), '--in-flight', '1'], {
+      cluster,
+      env: env(),
+    });
     expect(run.exit).toBe(4);
     expect(run.err.trim().split('\n').at(-1)).toMatch(
       /stopped after line 0: the write of line 1 \(key "a"\) failed: No leader .*; 0 records were written; the same command continues from there$/,
@@ -172,10 +225,16 @@ describe('import', () => {
     const cluster = fakeCluster();
     vi.spyOn(cluster.kv, 'put').mockRejectedValue(new RpcError('UNKNOWN_OUTCOME'));
     const run = await cli(['import', file('a.tsv', 'a\t1\n'), '--json'], { cluster, env: env() });
-    expect(run).toMatchObject({ exit: 4, err: expect.stringMatching(/\(unknown\) .*the same command continues/) });
+    expect(run).toMatchObject({
+      exit: 4,
+      err: expect.stringMatching(/\(unknown\) .*the same command continues/),
+    });
     expect(run.err).not.toContain('read the key');
     expect(run.err).toContain('0 records were written, and perhaps some that were in flight');
-    expect(JSON.parse(run.out).error).toMatchObject({ outcome: 'unknown', next: 'repeat the import' });
+    expect(JSON.parse(run.out).error).toMatchObject({
+      outcome: 'unknown',
+      next: 'repeat the import',
+    });
   });
 
   it('does not report the writes that Ctrl-C cancels as a failure to look into', async () => {
@@ -205,14 +264,27 @@ describe('Importer', () => {
     const put = (key: string, value: string): Promise<Written> => {
       order.push(`${key}=${value}`);
       return new Promise((resolve) => {
-        pending.set(`${key}=${value}`, () => resolve({ revision: 1, index: asLogIndex(1), term: asTerm(1) }));
+        pending.set(`${key}=${value}`, () =>
+          resolve({ revision: 1, index: asLogIndex(1), term: asTerm(1) }),
+        );
       });
     };
     return { kv: Object.assign(fakeCluster().kv, { put }), pending, order };
   }
-  const record = (line: number, key: string, value: string) => ({ type: 'record' as const, line, end: line * 10, key, value });
+  const record = (line: number, key: string, value: string) => ({
+    type: 'record' as const,
+    line,
+    end: line * 10,
+    key,
+    value,
+  });
   const importerOf = (kv: KvClient, inFlight = 4): Importer =>
-    new Importer(kv, { inFlight, deadlineMs: 1_000, signal: new AbortController().signal, start: IMPORT_START_POSITION });
+    new Importer(kv, {
+      inFlight,
+      deadlineMs: 1_000,
+      signal: new AbortController().signal,
+      start: IMPORT_START_POSITION,
+    });
   const settle = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
   it('knows only what is certain without a gap', async () => {
@@ -265,7 +337,8 @@ describe('export', () => {
     expect(JSON.parse(run.out)).toMatchObject({ exported: source.store.size, format });
     const copy = fakeCluster();
     expect(await cli(['import', path], { cluster: copy, env: env() })).toMatchObject({ exit: 0 });
-    const content = (store: typeof copy.store): string[][] => [...store.values()].map(({ key, value }) => [key, value]).sort();
+    const content = (store: typeof copy.store): string[][] =>
+      [...store.values()].map(({ key, value }) => [key, value]).sort();
     expect(content(copy.store)).toEqual(content(source.store));
     expect(readdirSync(dir).filter((name) => name.endsWith('.tmp'))).toEqual([]);
   });

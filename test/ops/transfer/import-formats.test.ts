@@ -1,4 +1,7 @@
-/** Configuration files and dumps are stored with their right values, or not at all; the summary names every loss. */
+/**
+ * Configuration files and dumps are stored with their right values, or not at all; the summary
+ * names every loss.
+ */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,7 +30,8 @@ function run(name: string, content: string | Buffer | null, ...flags: string[]):
   return cli(['import', join(dir, name), ...flags], { cluster, env: { XDG_STATE_HOME: dir } });
 }
 
-const stored = (): object => Object.fromEntries([...cluster.store.values()].map(({ key, value }) => [key, value]));
+const stored = (): object =>
+  Object.fromEntries([...cluster.store.values()].map(({ key, value }) => [key, value]));
 const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
 const CONSUL = '{"flags":0,"key":"a","value":"aGVsbG8="}';
 const ETCD = '{"create_revision":2,"key":"YQ==","mod_revision":2,"value":"aGVsbG8=","version":1}';
@@ -49,11 +53,31 @@ it.each<[string, string, object]>([
     'export A = 1.10 \nB=pass#word\nC=$HOME\nD=\nE=C:\\new',
     { A: '1.10', B: 'pass#word', C: '$HOME', D: '', E: 'C:\\new' },
   ],
-  ['.env', 'A="x\r\n\r\n# y " # note\rB=\'C:\\new\'\nC=""', { A: 'x\n\n# y ', B: 'C:\\new', C: '' }],
-  ['a.properties', '# Copyright, 2020\\\na.b=x,\\\r\n  y\n! c\nc:\\u4e2d\nd "007"', { 'a.b': 'x,y', c: '中', d: '"007"' }],
-  ['app.conf', '# Copyright, 2020\ndb.hosts=a,b\ndb.port=1\n', { 'db.hosts': 'a,b', 'db.port': '1' }],
-  ['flags.ndjson', '{"key":"a","value":"true","flags":0}\n{"key":"b","value":"","flags":0}', { a: 'true', b: '' }],
-  ['flags.json', '[{"key":"a","value":"8080","flags":0},{"key":"b","value":"x","flags":0}]', { a: '8080', b: 'x' }],
+  [
+    '.env',
+    'A="x\r\n\r\n# y " # note\rB=\'C:\\new\'\nC=""',
+    { A: 'x\n\n# y ', B: 'C:\\new', C: '' },
+  ],
+  [
+    'a.properties',
+    '# Copyright, 2020\\\na.b=x,\\\r\n  y\n! c\nc:\\u4e2d\nd "007"',
+    { 'a.b': 'x,y', c: '中', d: '"007"' },
+  ],
+  [
+    'app.conf',
+    '# Copyright, 2020\ndb.hosts=a,b\ndb.port=1\n',
+    { 'db.hosts': 'a,b', 'db.port': '1' },
+  ],
+  [
+    'flags.ndjson',
+    '{"key":"a","value":"true","flags":0}\n{"key":"b","value":"","flags":0}',
+    { a: 'true', b: '' },
+  ],
+  [
+    'flags.json',
+    '[{"key":"a","value":"8080","flags":0},{"key":"b","value":"x","flags":0}]',
+    { a: '8080', b: 'x' },
+  ],
   ['decoded.ndjson', '{"key":"/app/foo","value":"x","mod_revision":3}', { '/app/foo': 'x' }],
   ['exported.properties', 'key,value\na,1\n', { a: '1' }],
   ['exported.yaml', 'a\t1\n', { a: '1' }],
@@ -71,7 +95,11 @@ it.each<[string, string, object]>([
   ['pandas.tsv', '\tkey\tvalue\n\ta\t1\n', { a: '1' }],
   ['header', 'name\tvalue\nz\t1\n', { z: '1' }],
   ['urls', '/p?id=1,home\n', { '/p?id=1': 'home' }],
-  ['.env', 'A=C:\\dir\\\nB=host=db port=1\nexport A B # both\n', { A: 'C:\\dir\\', B: 'host=db port=1' }],
+  [
+    '.env',
+    'A=C:\\dir\\\nB=host=db port=1\nexport A B # both\n',
+    { A: 'C:\\dir\\', B: 'host=db port=1' },
+  ],
 ])('reads %s with %j', async (name, text, expected) => {
   expect(await run(name, text)).toMatchObject({ exit: 0, err: '' });
   expect(stored()).toEqual(expected);
@@ -107,7 +135,11 @@ it.each<[string, string | Buffer, string, object]>([
   ['other.csv', 'config_key,config_value\na,1\n', '--header-rows 1', { a: '1' }],
 ])('writes nothing of %s with %j, and names %s', async (name, text, flags, expected) => {
   const refused = await run(name, text);
-  expect([refused.exit > 0, refused.err, stored()]).toEqual([true, expect.stringContaining(flags), {}]);
+  expect([refused.exit > 0, refused.err, stored()]).toEqual([
+    true,
+    expect.stringContaining(flags),
+    {},
+  ]);
   expect(await run(name, text, ...flags.split(' '))).toMatchObject({ exit: 0 });
   expect(stored()).toEqual(expected);
 });
@@ -130,15 +162,25 @@ it.each<[string, string, string | Buffer]>([
   ['.env', 'continues the line', 'OPTS=-Xmx1g \\\n  -Da=b\n'],
 ])('refuses %s: %s', async (name, cause, content) => {
   const refused = await run(name, content);
-  expect([refused.exit > 0, refused.err, stored()]).toEqual([true, expect.stringContaining(cause), {}]);
+  expect([refused.exit > 0, refused.err, stored()]).toEqual([
+    true,
+    expect.stringContaining(cause),
+    {},
+  ]);
 });
 
-it.each(['{"a":*}', '[{"key":"a","value":*}]', '{"key":"a","value":*}'])('refuses a deep value in %s unparsed', async (form) => {
-  const parse = vi.spyOn(JSON, 'parse');
-  const { err } = await run('deep.json', form.replace('*', '['.repeat(600_000) + ']'.repeat(600_000)));
-  expect([err, stored()]).toEqual([expect.stringContaining('key "a"'), {}]);
-  expect(parse.mock.calls.filter(([text]) => text.length > 1_000_000).length).toBe(0);
-});
+it.each(['{"a":*}', '[{"key":"a","value":*}]', '{"key":"a","value":*}'])(
+  'refuses a deep value in %s unparsed',
+  async (form) => {
+    const parse = vi.spyOn(JSON, 'parse');
+    const { err } = await run(
+      'deep.json',
+      form.replace('*', '['.repeat(600_000) + ']'.repeat(600_000)),
+    );
+    expect([err, stored()]).toEqual([expect.stringContaining('key "a"'), {}]);
+    expect(parse.mock.calls.filter(([text]) => text.length > 1_000_000).length).toBe(0);
+  },
+);
 
 it.each([
   // The first value in GBK is valid UTF-8 too.
@@ -163,11 +205,21 @@ it.each<[string, string, string, object]>([
   ['partial', 'a.json', '{"count":3,"header":{"cluster_id":1}}', {}],
   ['holds no records', 'a.csv', 'key,value\n', {}],
   ['if it is a header', 'a.csv', 'city,people\nBern,1\n', { city: 'people', Bern: '1' }],
-  ['if it is a header', 'a.tsv', 'Country\tDial code\nch\t41\n', { Country: 'Dial code', ch: '41' }],
+  [
+    'if it is a header',
+    'a.tsv',
+    'Country\tDial code\nch\t41\n',
+    { Country: 'Dial code', ch: '41' },
+  ],
   ['if it is a header', 'a.tsv', 'id\temail\nu1\ta@b\n', { id: 'email', u1: 'a@b' }],
   ['if it is a record', 'a.tsv', 'key\tvalue\nz\t1\n', { z: '1' }],
   ['single quotes keep it', '.env', 'A="C:\\new\\tmp"', { A: 'C:\new\\tmp' }],
-  ['not expanded ("A", "B")', '.env', `A=\${X}\nB="$(id)"\nC='$(id)'`, { A: `\${X}`, B: '$(id)', C: '$(id)' }],
+  [
+    'not expanded ("A", "B")',
+    '.env',
+    `A=\${X}\nB="$(id)"\nC='$(id)'`,
+    { A: `\${X}`, B: '$(id)', C: '$(id)' },
+  ],
 ])('says %j of %s', async (remark, name, text, expected) => {
   expect(await run(name, text)).toMatchObject({ exit: 0, out: expect.stringContaining(remark) });
   expect(stored()).toEqual(expected);
@@ -175,11 +227,16 @@ it.each<[string, string, string, object]>([
 
 it('does not skip the lines after an open quote as one bad record', async () => {
   const { exit, err } = await run('.env', 'A="open\nB=2\nC="x"\n', '--skip-bad');
-  expect([exit, err]).toEqual([1, expect.stringContaining('line 1: the quote " is not closed on this line')]);
+  expect([exit, err]).toEqual([
+    1,
+    expect.stringContaining('line 1: the quote " is not closed on this line'),
+  ]);
 });
 
 it('says that --raw keeps quotes', async () => {
-  expect((await run('.env', 'A="1"\nB=2\n', '--raw')).out).toContain('quotes as part of the value ("A")');
+  expect((await run('.env', 'A="1"\nB=2\n', '--raw')).out).toContain(
+    'quotes as part of the value ("A")',
+  );
 });
 
 it('suggests UTF-8 where another encoding was given', async () => {
@@ -192,13 +249,19 @@ it('names the key and place of a bad record in a file of one line', async () => 
 });
 
 it('waits for enough of a pipe to know its format', async () => {
-  const source = await openImportSource('-', null, Readable.from(['[\n', CONSUL, ']']), new AbortController().signal);
+  const source = await openImportSource(
+    '-',
+    null,
+    Readable.from(['[\n', CONSUL, ']']),
+    new AbortController().signal,
+  );
   expect(source.head.toString()).toBe(`[\n${CONSUL}]`);
 });
 
 it('remembers keys while its table grows', () => {
   const tags = new KeyTags();
-  const swapAll = (tag: 2 | 3): Set<number> => new Set(Array.from({ length: 5_000 }, (_, i) => tags.swap(`k${i}`, tag)));
+  const swapAll = (tag: 2 | 3): Set<number> =>
+    new Set(Array.from({ length: 5_000 }, (_, i) => tags.swap(`k${i}`, tag)));
   expect([swapAll(2), swapAll(3)]).toEqual([new Set([0]), new Set([2])]);
 });
 
@@ -221,7 +284,12 @@ describe('a checkpoint', () => {
     const reading = '["csv","utf-8",false,{"key":null,"value":null},null]';
     writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), reading }));
     expect(await run('a.csv', null, '--dry-run', '--restart')).toMatchObject({ exit: 1 });
-    expect(await resume()).toMatchObject({ resumedAt: 2, imported: 1, duplicates: 1, complete: true });
+    expect(await resume()).toMatchObject({
+      resumedAt: 2,
+      imported: 1,
+      duplicates: 1,
+      complete: true,
+    });
   });
 
   it('does not hold for another prefix', async () => {
@@ -232,7 +300,15 @@ describe('a checkpoint', () => {
 
 describe('the export for spreadsheets', () => {
   it('protects what a spreadsheet would change', async () => {
-    const content = { '01': '007', a: '+4930123456', b: '3/4', c: 'true', d: 'Mar 3', e: 'x\r\ny', 'user:1': '北京' };
+    const content = {
+      '01': '007',
+      a: '+4930123456',
+      b: '3/4',
+      c: 'true',
+      d: 'Mar 3',
+      e: 'x\r\ny',
+      'user:1': '北京',
+    };
     await run('a.json', JSON.stringify(content));
     const { out } = await cli(['export', '-', '--format', 'spreadsheet'], { cluster });
     expect(out.split('\n')).toEqual([
@@ -261,14 +337,17 @@ describe('the export for spreadsheets', () => {
   });
 });
 
-it.each(['key', 'Name'])('imports its own TSV export whose first record is %s, value', async (key) => {
-  const records = { [key]: 'value', z: '1' };
-  for (const [name, value] of Object.entries(records)) await cluster.kv.put(name, value);
-  await cli(['export', join(dir, 'own.tsv')], { cluster });
-  cluster = fakeCluster();
-  expect(await run('own.tsv', null)).toMatchObject({ exit: 0 });
-  expect(stored()).toEqual(records);
-});
+it.each(['key', 'Name'])(
+  'imports its own TSV export whose first record is %s, value',
+  async (key) => {
+    const records = { [key]: 'value', z: '1' };
+    for (const [name, value] of Object.entries(records)) await cluster.kv.put(name, value);
+    await cli(['export', join(dir, 'own.tsv')], { cluster });
+    cluster = fakeCluster();
+    expect(await run('own.tsv', null)).toMatchObject({ exit: 0 });
+    expect(stored()).toEqual(records);
+  },
+);
 
 it('shows the key whole, and only the encodings that give readable text', async () => {
   const { err } = await run('a.csv', Buffer.from('key,value\nkey2,Gr\xfc\xdfe\n', 'latin1'));
@@ -279,14 +358,23 @@ it('shows the key whole, and only the encodings that give readable text', async 
 describe('gzip', () => {
   it('is recognised if its first bytes arrive one by one', async () => {
     const pieces = [...gzipSync('A=1\n')].map((byte) => Buffer.from([byte]));
-    const source = await openImportSource('-', null, Readable.from(pieces), new AbortController().signal);
+    const source = await openImportSource(
+      '-',
+      null,
+      Readable.from(pieces),
+      new AbortController().signal,
+    );
     expect(source.head.toString()).toBe('A=1\n');
   });
 
   it('prunes nothing if it is cut off far from its beginning', async () => {
     const packed = gzipSync(`A=1\n${`#${'x'.repeat(100_000)}\n`.repeat(80)}`).subarray(0, -4);
     const { exit, err } = await run('a.env.gz', packed, '--prune', '--prefix', 'app/');
-    expect([exit, err, stored()]).toEqual([1, expect.stringMatching(/cut off.*--prune needs every record/), {}]);
+    expect([exit, err, stored()]).toEqual([
+      1,
+      expect.stringMatching(/cut off.*--prune needs every record/),
+      {},
+    ]);
   });
 
   describe.each([1, 100, 1_000_000])('with zero bytes, in pieces of %i bytes', (size) => {
@@ -294,7 +382,9 @@ describe('gzip', () => {
     const zeros = Buffer.alloc(200 - (member.length % 100));
     const open = (...parts: Buffer[]): ReturnType<typeof openImportSource> => {
       const whole = Buffer.concat(parts);
-      const pieces = Array.from({ length: Math.ceil(whole.length / size) }, (_, i) => whole.subarray(i * size, (i + 1) * size));
+      const pieces = Array.from({ length: Math.ceil(whole.length / size) }, (_, i) =>
+        whole.subarray(i * size, (i + 1) * size),
+      );
       return openImportSource('-', null, Readable.from(pieces), new AbortController().signal);
     };
 
@@ -303,7 +393,9 @@ describe('gzip', () => {
     });
 
     it('is damaged if a member follows them', async () => {
-      await expect(open(member, zeros, member)).rejects.toThrow('more data follow after zero bytes');
+      await expect(open(member, zeros, member)).rejects.toThrow(
+        'more data follow after zero bytes',
+      );
     });
   });
 
@@ -314,7 +406,11 @@ describe('gzip', () => {
 });
 
 it.each<[string, RegExp, string | Buffer]>([
-  ['a.env.zst', /zstdcat \S+ > converted-a.env && raftkv-tui import converted-a.env --prune/, bytes('\x28\xb5\x2f\xfd')],
+  [
+    'a.env.zst',
+    /zstdcat \S+ > converted-a.env && raftkv-tui import converted-a.env --prune/,
+    bytes('\x28\xb5\x2f\xfd'),
+  ],
   ['a.env', /iconv .* > converted-a.env && /, bytes('\xff\xfe\0\0')],
   ['a.db', /sqlite3 .* > converted-a.db && /, 'SQLite format 3\0'],
   ['a.toml', /tomlq .* --format json .* --dry-run$/m, 'a = 1\n'],
@@ -337,6 +433,8 @@ it.each([
 it('resumes the import of a YAML document only under its own number', async () => {
   await run('a.yaml', 'a: 1\n"": bad\n---\nb: 2\n"": bad\n', '--document', '1');
   expect((await run('a.yaml', null, '--document', '2')).err).toContain('different options');
-  expect((await run('a.yaml', null, '--document', '2', '--skip-bad')).err).toContain('continuing after line 4');
+  expect((await run('a.yaml', null, '--document', '2', '--skip-bad')).err).toContain(
+    'continuing after line 4',
+  );
   expect(stored()).toEqual({ a: '1', b: '2' });
 });

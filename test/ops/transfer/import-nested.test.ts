@@ -12,11 +12,21 @@ import { fakeCluster } from '../commands/fake-cluster.ts';
 const dir = mkdtempSync(join(tmpdir(), 'raftkv-nested-'));
 afterAll(() => rmSync(dir, { recursive: true }));
 
-async function importFile(name: string, content: string | Buffer, ...flags: string[]): Promise<Run & { readonly keys: object }> {
+async function importFile(
+  name: string,
+  content: string | Buffer,
+  ...flags: string[]
+): Promise<Run & { readonly keys: object }> {
   const cluster = fakeCluster();
   writeFileSync(join(dir, name), content);
-  const run = await cli(['import', join(dir, name), '--quiet', ...flags], { cluster, env: { XDG_STATE_HOME: dir } });
-  return { ...run, keys: Object.fromEntries([...cluster.store.values()].map(({ key, value }) => [key, value])) };
+  const run = await cli(['import', join(dir, name), '--quiet', ...flags], {
+    cluster,
+    env: { XDG_STATE_HOME: dir },
+  });
+  return {
+    ...run,
+    keys: Object.fromEntries([...cluster.store.values()].map(({ key, value }) => [key, value])),
+  };
 }
 
 const SETTINGS = `version: 1.10
@@ -53,7 +63,10 @@ it.each<[string, string | Buffer]>([
   ['dividers.yaml', `---\n# licence\n---\n${SETTINGS}---\n...\n---`],
   ['large.yaml', SETTINGS + '#'.repeat(MIN_THREAD_CHARACTERS)],
   ['packed.yaml.gz', gzipSync(SETTINGS)],
-  ['flow.yaml', '{version: 1.10, office: {zip: 01234, motto: "Grüezi\\n# mitenand\\n", rooms: [1, a b], country: no}}'],
+  [
+    'flow.yaml',
+    '{version: 1.10, office: {zip: 01234, motto: "Grüezi\\n# mitenand\\n", rooms: [1, a b], country: no}}',
+  ],
   [
     'same.json',
     '{"version": 1.10, "office": {"zip": "01234", "motto": "Grüezi\\n# mitenand\\n", "rooms": [1,"a b"], "country": "no"}}',
@@ -72,8 +85,14 @@ it.each<[string, object]>([
   ],
   ['a: [!!str 1, !!int "2", ! 3]\nb: !!float 1.0', { a: '["1",2,"3"]', b: '1.0' }],
   ['a: &x 1\nb: *x\nc: &x 2\nd: [*x]', { a: '1', b: '1', c: '2', d: '[2]' }],
-  ['a: &a {x: 1, y: 1}\nb: {x: 3, <<: [*a, {y: 2, z: 2}]}', { 'a/x': '1', 'a/y': '1', 'b/x': '3', 'b/y': '1', 'b/z': '2' }],
-  ['"<<": {a: 1}\n!!merge <<: {b: 2}\n__proto__: {007: x}', { '<</a': '1', b: '2', '__proto__/007': 'x' }],
+  [
+    'a: &a {x: 1, y: 1}\nb: {x: 3, <<: [*a, {y: 2, z: 2}]}',
+    { 'a/x': '1', 'a/y': '1', 'b/x': '3', 'b/y': '1', 'b/z': '2' },
+  ],
+  [
+    '"<<": {a: 1}\n!!merge <<: {b: 2}\n__proto__: {007: x}',
+    { '<</a': '1', b: '2', '__proto__/007': 'x' },
+  ],
   ['a: "{{ name }}"\nb: Disk {{ name }}', { a: '{{ name }}', b: 'Disk {{ name }}' }],
   ['"\u00a0a": \u00a0x:\u00a0y\nb: |\n  \u3000z', { '\u00a0a': '\u00a0x:\u00a0y', b: '\u3000z\n' }],
   ['---\n# nothing\n', {}],
@@ -88,7 +107,10 @@ it('stores a mapping as one value in its own order, and mentions --flatten', asy
 });
 
 function chainAliases(levels: number, width: number, first = 'x'): string {
-  const lines = Array.from({ length: levels }, (_, i) => `a${i + 1}: &a${i + 1} [${`*a${i}, `.repeat(width)}]\n`);
+  const lines = Array.from(
+    { length: levels },
+    (_, i) => `a${i + 1}: &a${i + 1} [${`*a${i}, `.repeat(width)}]\n`,
+  );
   return `a0: &a0 ${first}\n${lines.join('')}`;
 }
 
@@ -139,7 +161,11 @@ it('does not print the file if the environment has LOG_STREAM', async () => {
   using print = vi.spyOn(console, 'dir');
   onTestFinished(() => void vi.unstubAllEnvs());
   const { keys } = await importFile('a.yaml', 'password: secret');
-  expect([keys, print.mock.calls, process.env['LOG_STREAM']]).toEqual([{ password: 'secret' }, [], 'deployments']);
+  expect([keys, print.mock.calls, process.env['LOG_STREAM']]).toEqual([
+    { password: 'secret' },
+    [],
+    'deployments',
+  ]);
 });
 
 describe('--document', () => {
@@ -148,10 +174,19 @@ describe('--document', () => {
   const LIST =
     '1 (line 3, first key "db"), 2 (line 8, first key "profile"), 3 (line 11, first key "b"), 4 (line 13, a single value)';
 
-  it.each([0, MIN_THREAD_CHARACTERS])('reads only that document, with %i characters of comment', async (length) => {
-    const { exit, keys } = await importFile('a.yaml', PROFILES + '#'.repeat(length), '--flatten', '--document', '2');
-    expect([exit, keys]).toEqual([0, { profile: 'prod', 'db/host': 'b' }]);
-  });
+  it.each([0, MIN_THREAD_CHARACTERS])(
+    'reads only that document, with %i characters of comment',
+    async (length) => {
+      const { exit, keys } = await importFile(
+        'a.yaml',
+        PROFILES + '#'.repeat(length),
+        '--flatten',
+        '--document',
+        '2',
+      );
+      expect([exit, keys]).toEqual([0, { profile: 'prod', 'db/host': 'b' }]);
+    },
+  );
 
   it.each([
     ['a.yaml', PROFILES, [], `choose one with --document N: ${LIST};`],
@@ -179,21 +214,33 @@ it.each([
   ['a.properties', `a=\${X}`, ['variable']],
   ['a.env', 'A="{{ x }}"', ['variable']],
 ])('remarks on %s with %j', async (name, content, kinds) => {
-  const { out } = await importFile(name, content, '--json', ...(name === 'a.json' ? ['--flatten'] : []));
+  const { out } = await importFile(
+    name,
+    content,
+    '--json',
+    ...(name === 'a.json' ? ['--flatten'] : []),
+  );
   expect(JSON.parse(out).remarks).toMatchObject(kinds.map((kind) => ({ kind, records: 1 })));
 });
 
 it.each([
-  ['db: {host: a}', '--flatten --prefix shop', ['"shopdb/host"; for a folder, write --prefix "shop/"']],
+  [
+    'db: {host: a}',
+    '--flatten --prefix shop',
+    ['"shopdb/host"; for a folder, write --prefix "shop/"'],
+  ],
   ['db: {host: a}', '--flatten --prefix shop --dry-run', ['"shop/"']],
   ['port: 1', '--prefix config/shop', ['"config/shop/"']],
   ['/port: 1', '--prefix config/shop', []],
   ['42: a', '--prefix user', []],
   ['port: 1', '--flatten --prefix SHOP_', []],
   ['', '--flatten --prefix shop', []],
-])('warns of a missing slash only where it is due: %j with %s', async (content, flags, expected) => {
-  const { exit, out, err } = await importFile('a.yaml', content, '--json', ...flags.split(' '));
-  const { warnings = [] } = JSON.parse(out);
-  expect([exit, warnings]).toEqual([0, expected.map((text) => expect.stringContaining(text))]);
-  expect(err).toBe(warnings.map((text: string) => `warning: ${text}\n`).join(''));
-});
+])(
+  'warns of a missing slash only where it is due: %j with %s',
+  async (content, flags, expected) => {
+    const { exit, out, err } = await importFile('a.yaml', content, '--json', ...flags.split(' '));
+    const { warnings = [] } = JSON.parse(out);
+    expect([exit, warnings]).toEqual([0, expected.map((text) => expect.stringContaining(text))]);
+    expect(err).toBe(warnings.map((text: string) => `warning: ${text}\n`).join(''));
+  },
+);

@@ -13,7 +13,10 @@ async function collect(items: AsyncIterable<readonly Item[]>): Promise<Item[]> {
 }
 
 /** Cuts what is given into pieces of the given sizes, over and over. */
-async function* pieces<T extends Uint8Array | string>(whole: T, sizes: readonly number[] = [65_536]): AsyncGenerator<T> {
+async function* pieces<T extends Uint8Array | string>(
+  whole: T,
+  sizes: readonly number[] = [65_536],
+): AsyncGenerator<T> {
   for (let at = 0, i = 0; at < whole.length; i += 1) {
     const size = sizes[i % sizes.length] ?? 1;
     yield whole.slice(at, at + size) as T;
@@ -22,20 +25,28 @@ async function* pieces<T extends Uint8Array | string>(whole: T, sizes: readonly 
 }
 
 const options = { columns: { key: null, value: null }, headerRows: null, skipBad: false };
-const lines = (text: string | Uint8Array, format: 'ndjson' | 'tsv' = 'ndjson', sizes?: number[]): Promise<Item[]> =>
+const lines = (
+  text: string | Uint8Array,
+  format: 'ndjson' | 'tsv' = 'ndjson',
+  sizes?: number[],
+): Promise<Item[]> =>
   collect(
     readLines(
       pieces(Buffer.from(text), sizes),
       format === 'tsv' ? tsvParser({ format, rows: [] }, options, false) : { parse: parseRecord },
     ),
   );
-const json = (text: string, sizes?: number[]): Promise<Item[]> => collect(readJson(pieces(text, sizes), 'json'));
+const json = (text: string, sizes?: number[]): Promise<Item[]> =>
+  collect(readJson(pieces(text, sizes), 'json'));
 const short = (items: Item[]): unknown[] =>
-  items.filter((item) => item.type !== 'note').map((item) => (item.type === 'record' ? [item.key, item.value] : item.message));
+  items
+    .filter((item) => item.type !== 'note')
+    .map((item) => (item.type === 'record' ? [item.key, item.value] : item.message));
 
 describe('readLines', () => {
   it('reads records with their places, whatever ends the lines', async () => {
-    const text = '{"key":"a","value":"1"}\r\n\n{"key":"b","value":{"x": [1]}}\n{"key":"é","value":""}';
+    const text =
+      '{"key":"a","value":"1"}\r\n\n{"key":"b","value":{"x": [1]}}\n{"key":"é","value":""}';
     const items = await lines(text);
     expect(short(items)).toEqual([
       ['a', '1'],
@@ -92,12 +103,16 @@ describe('readLines', () => {
   });
 
   it('reads the same however the input is cut', async () => {
-    const text = '{"key":"a\\n","value":"é😀"}\r\n{"key":"b","value":"2"}\n\nbad\n{"key":"c","value":"3"}';
+    const text =
+      '{"key":"a\\n","value":"é😀"}\r\n{"key":"b","value":"2"}\n\nbad\n{"key":"c","value":"3"}';
     const whole = await lines(text);
     await fc.assert(
-      fc.asyncProperty(fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 8 }), async (sizes) => {
-        expect(await lines(text, 'ndjson', sizes)).toEqual(whole);
-      }),
+      fc.asyncProperty(
+        fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 8 }),
+        async (sizes) => {
+          expect(await lines(text, 'ndjson', sizes)).toEqual(whole);
+        },
+      ),
     );
   });
 });
@@ -134,12 +149,19 @@ describe('readJson', () => {
   });
 
   it('reads what JSON.stringify wrote', async () => {
-    const members = fc.dictionary(fc.string({ minLength: 1, maxLength: 10 }), fc.string(), { noNullPrototype: true });
+    const members = fc.dictionary(fc.string({ minLength: 1, maxLength: 10 }), fc.string(), {
+      noNullPrototype: true,
+    });
     await fc.assert(
-      fc.asyncProperty(members, fc.constantFrom(0, 2), fc.integer({ min: 1, max: 7 }), async (object, indent, size) => {
-        const items = await json(JSON.stringify(object, null, indent), [size]);
-        expect(short(items)).toEqual(Object.entries(object));
-      }),
+      fc.asyncProperty(
+        members,
+        fc.constantFrom(0, 2),
+        fc.integer({ min: 1, max: 7 }),
+        async (object, indent, size) => {
+          const items = await json(JSON.stringify(object, null, indent), [size]);
+          expect(short(items)).toEqual(Object.entries(object));
+        },
+      ),
     );
   });
 });
@@ -167,7 +189,8 @@ describe('detectFormat', () => {
     ['-', '{"header":{"cluster_id":1},', 'etcd'],
     ['-', '[\n\t{\n\t\t"key": "a",\n\t\t"flags": 0,\n\t\t"value": "MQ=="},', 'consul'],
   ] as const)('%s beginning with %j is %s', (name, beginning, format) => {
-    const detect = (): string => detectFormat({ name, baseName: name }, { text: beginning, isComplete: true });
+    const detect = (): string =>
+      detectFormat({ name, baseName: name }, { text: beginning, isComplete: true });
     if (format === null) expect(detect).toThrow('JSON and as TSV');
     else expect(detect()).toBe(format);
   });

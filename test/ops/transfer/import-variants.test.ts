@@ -1,4 +1,7 @@
-/** Small files as people, editors and spreadsheets save them again: each is read right, or refused with its line and its cause. */
+/**
+ * Small files as people, editors and spreadsheets save them again: each is read right, or refused
+ * with its line and its cause.
+ */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,8 +24,14 @@ async function imported(
 ): Promise<Run & { store: object }> {
   const cluster = fakeCluster();
   writeFileSync(join(dir, name), content);
-  const run = await cli(['import', join(dir, name), '--restart', ...options], { cluster, env: { XDG_STATE_HOME: dir } });
-  return { ...run, store: Object.fromEntries([...cluster.store.values()].map(({ key, value }) => [key, value])) };
+  const run = await cli(['import', join(dir, name), '--restart', ...options], {
+    cluster,
+    env: { XDG_STATE_HOME: dir },
+  });
+  return {
+    ...run,
+    store: Object.fromEntries([...cluster.store.values()].map(({ key, value }) => [key, value])),
+  };
 }
 
 const lastLine = ({ out, err }: Run): string => `${out}${err}`.trimEnd().split('\n').at(-1) ?? '';
@@ -30,7 +39,8 @@ const lastLine = ({ out, err }: Run): string => `${out}${err}`.trimEnd().split('
 const EXPECTED = { 'city:1': 'Zürich, old', 'city:2': '1.10', 'city:3': 'say "x"' };
 
 const SAMPLES: Readonly<Record<string, string>> = {
-  'a.ndjson': '{"key":"city:1","value":"Zürich, old"}\n{"key":"city:2","value":1.10}\n{"key":"city:3","value":"say \\"x\\""}\n',
+  'a.ndjson':
+    '{"key":"city:1","value":"Zürich, old"}\n{"key":"city:2","value":1.10}\n{"key":"city:3","value":"say \\"x\\""}\n',
   'a.json': '{\n  "city:1": "Zürich, old",\n  "city:2": 1.10,\n  "city:3": "say \\"x\\""\n}\n',
   'records.json':
     '[\n {"key": "city:1", "value": "Zürich, old"},\n {"key": "city:2", "value": 1.10},\n {"value": "say \\"x\\"", "key": "city:3"}]\n',
@@ -89,7 +99,11 @@ describe('CSV', () => {
     ['a line that names the separator', 'sep=;\r\nkey;value\r\ncity:1;Zürich, old\r\n', []],
     ['another letter case', 'Key,VALUE\ncity:1,"Zürich, old"\n', []],
     ['more and other columns', 'country,value,note,key\nCH,"Zürich, old",,city:1\n', []],
-    ['columns that are named', 'id,name,age\ncity:1,"Zürich, old",5\n', ['--key-column', 'id', '--value-column', 'Name']],
+    [
+      'columns that are named',
+      'id,name,age\ncity:1,"Zürich, old",5\n',
+      ['--key-column', 'id', '--value-column', 'Name'],
+    ],
     ['quotes everywhere', '"key","value"\n"city:1","Zürich, old"\n"city:2","1.10"\n', []],
     ['empty rows of a spreadsheet', 'key,value,\n,,\ncity:2,1.10,\n,,\n', []],
     ['a separator that is named', 'city:2;1.10\n', ['--separator', ';']],
@@ -101,9 +115,17 @@ describe('CSV', () => {
   });
 
   it.each([
-    ['city:1;1,5\ncity:2;2,5\n', [], 'line 1: cells may be separated by , or ;: say which with --separator'],
+    [
+      'city:1;1,5\ncity:2;2,5\n',
+      [],
+      'line 1: cells may be separated by , or ;: say which with --separator',
+    ],
     ['Cities\nkey,value\na,1\n', [], 'add --header-rows 2'],
-    ['id,name\na,1\n', ['--key-column', 'ID', '--value-column', 'title'], 'has no column "title"; it has "id", "name"'],
+    [
+      'id,name\na,1\n',
+      ['--key-column', 'ID', '--value-column', 'title'],
+      'has no column "title"; it has "id", "name"',
+    ],
     ['key,value,value\na,1,2\n', [], 'line 1: two columns are named "value"'],
     ['key,value\na,1\nb,hello, world\n', [], 'line 3: the row has 3 cells'],
     ['key,value\na,"1\nb,2\n', [], 'line 2: a quoted cell never ends'],
@@ -112,22 +134,32 @@ describe('CSV', () => {
     const run = await imported('c.csv', text, options);
     expect(run.exit).toBe(1);
     expect(lastLine(run)).toContain(cause);
-    expect(lastLine(run)).toMatch(/; (?:nothing was written|[1-9]\d* records? (?:was|were) written;)/);
+    expect(lastLine(run)).toMatch(
+      /; (?:nothing was written|[1-9]\d* records? (?:was|were) written;)/,
+    );
   });
 
   it.each([
     ['# a 5" disk\n', 2],
     ['# says,"hi\n', 2],
     ['# from "prod"\r\n#\r\n\r\n// by "Ann", today\r\n', 4],
-  ])('advises the header rows for the comment %j, whose quotes are text', async (comments, rows) => {
-    const text = `${comments}key,value\na,1\nb,"2,3"\n`;
-    const refused = await imported('q.csv', text);
-    expect([refused.store, lastLine(refused)]).toEqual([{}, expect.stringContaining(`add --header-rows ${rows} `)]);
-    const options = ['--header-rows', `${rows}`];
-    expect((await imported('q.csv', text, options)).store).toEqual({ a: '1', b: '2,3' });
-    const line = text.split('\n').length;
-    expect(lastLine(await imported('q.csv', `${text}c,5" disk\n`, options))).toContain(`line ${line}: a cell contains a quote`);
-  });
+  ])(
+    'advises the header rows for the comment %j, whose quotes are text',
+    async (comments, rows) => {
+      const text = `${comments}key,value\na,1\nb,"2,3"\n`;
+      const refused = await imported('q.csv', text);
+      expect([refused.store, lastLine(refused)]).toEqual([
+        {},
+        expect.stringContaining(`add --header-rows ${rows} `),
+      ]);
+      const options = ['--header-rows', `${rows}`];
+      expect((await imported('q.csv', text, options)).store).toEqual({ a: '1', b: '2,3' });
+      const line = text.split('\n').length;
+      expect(lastLine(await imported('q.csv', `${text}c,5" disk\n`, options))).toContain(
+        `line ${line}: a cell contains a quote`,
+      );
+    },
+  );
 
   it('keeps the quoted value of a record whose key looks like a comment', async () => {
     const run = await imported('q.csv', '# a,"1\n# 2"\nb,3\n', ['--header-rows', '0']);
@@ -142,9 +174,17 @@ describe('CSV', () => {
 describe('TSV', () => {
   it('reads the header that the options name', async () => {
     const text = 'key\tvalue\na\t1\n';
-    expect((await imported('b.tsv', text, ['--header-rows', '0'])).store).toEqual({ key: 'value', a: '1' });
+    expect((await imported('b.tsv', text, ['--header-rows', '0'])).store).toEqual({
+      key: 'value',
+      a: '1',
+    });
     expect((await imported('b.tsv', text, ['--key-column', 'key'])).store).toEqual({ a: '1' });
-    const wide = await imported('b.tsv', 'age\tid\tname\n5\ta\tAnn\n', ['--key-column', 'id', '--value-column', 'name']);
+    const wide = await imported('b.tsv', 'age\tid\tname\n5\ta\tAnn\n', [
+      '--key-column',
+      'id',
+      '--value-column',
+      'name',
+    ]);
     expect(wide.store).toEqual({ a: 'Ann' });
   });
 
@@ -170,7 +210,13 @@ describe('dumps of other stores', () => {
 
   it.each(['dump.json', 'dump'])('reads what etcdctl prints, as %s', async (name) => {
     const kvs = [
-      { key: base64('city:1'), create_revision: 2, mod_revision: 2, version: 1, value: base64('Zürich, old') },
+      {
+        key: base64('city:1'),
+        create_revision: 2,
+        mod_revision: 2,
+        version: 1,
+        value: base64('Zürich, old'),
+      },
       { key: base64('empty'), create_revision: 3, mod_revision: 3, version: 1 },
     ];
     const dump = JSON.stringify({ header: { cluster_id: 1, revision: 3 }, kvs, count: 2 });
@@ -191,7 +237,10 @@ describe('dumps of other stores', () => {
     const bytes = bytesToText(Uint8Array.of(0x89, 0xff, 0));
     const consul = await imported('consul.json', JSON.stringify([{ key: 'a', flags: 0, value }]));
     expect(consul).toMatchObject({ exit: 0, store: { a: bytes } });
-    const etcd = { header: { cluster_id: 1 }, kvs: [{ key: base64('a'), value, lease: 7587862094 }] };
+    const etcd = {
+      header: { cluster_id: 1 },
+      kvs: [{ key: base64('a'), value, lease: 7587862094 }],
+    };
     const run = await imported('etcd.json', JSON.stringify(etcd));
     expect(run).toMatchObject({ exit: 0, store: { a: bytes } });
     expect(run.out).toContain('line 1: the key had a lease');
@@ -199,12 +248,17 @@ describe('dumps of other stores', () => {
 
   it('reads keys that are not UTF-8, and refuses what is not base64', async () => {
     const etcd = { header: { cluster_id: 1 }, kvs: [{ key: '/w==', value: '' }] };
-    expect(await imported('etcd.json', JSON.stringify(etcd))).toMatchObject({ exit: 0, store: { '\udcff': '' } });
+    expect(await imported('etcd.json', JSON.stringify(etcd))).toMatchObject({
+      exit: 0,
+      store: { '\udcff': '' },
+    });
     const consul = [{ key: 'a', flags: 0, value: 'YQ' }];
-    expect(lastLine(await imported('consul.json', JSON.stringify(consul), ['--format', 'consul']))).toContain(
-      'line 1: the value is not in base64',
+    expect(
+      lastLine(await imported('consul.json', JSON.stringify(consul), ['--format', 'consul'])),
+    ).toContain('line 1: the value is not in base64');
+    expect(lastLine(await imported('a.ndjson', '{"key":"a","base64":"*"}\n'))).toContain(
+      'line 1: "base64" is not base64',
     );
-    expect(lastLine(await imported('a.ndjson', '{"key":"a","base64":"*"}\n'))).toContain('line 1: "base64" is not base64');
   });
 });
 

@@ -17,14 +17,17 @@ async function exportTo(name: string, ...flags: string[]): Promise<Run> {
   return cli(['export', join(dir, name), '--quiet', ...flags], { cluster });
 }
 
-it.each(['app.env', '.env.local', 'app.YAML', 'keys.ndjson.gz'])('warns of %s, and keeps the old file', async (name) => {
-  writeFileSync(join(dir, name), 'PORT=8080\n');
-  const { exit, err } = await exportTo(name);
-  expect([exit, err]).toEqual([0, expect.stringMatching(/^warning: .*--format/)]);
-  expect(err).toContain('may hold secrets');
-  expect(readFileSync(/kept as (.*)/.exec(err)?.[1] ?? '', 'utf8')).toBe('PORT=8080\n');
-  expect(readFileSync(join(dir, name), 'utf8')).toBe('{"key":"PORT","value":"1"}\n');
-});
+it.each(['app.env', '.env.local', 'app.YAML', 'keys.ndjson.gz'])(
+  'warns of %s, and keeps the old file',
+  async (name) => {
+    writeFileSync(join(dir, name), 'PORT=8080\n');
+    const { exit, err } = await exportTo(name);
+    expect([exit, err]).toEqual([0, expect.stringMatching(/^warning: .*--format/)]);
+    expect(err).toContain('may hold secrets');
+    expect(readFileSync(/kept as (.*)/.exec(err)?.[1] ?? '', 'utf8')).toBe('PORT=8080\n');
+    expect(readFileSync(join(dir, name), 'utf8')).toBe('{"key":"PORT","value":"1"}\n');
+  },
+);
 
 it('keeps the original and one earlier export, however often it is repeated', async () => {
   writeFileSync(join(dir, 'app.env'), 'PORT=8080\n');
@@ -33,22 +36,31 @@ it('keeps the original and one earlier export, however often it is repeated', as
   expect(readFileSync(join(dir, 'app.env.before-export'), 'utf8')).toBe('PORT=8080\n');
 });
 
-it.each([['keys'], ['keys.txt'], ['keys.jsonl'], ['app.env.json'], ['app.env.old.csv'], ['app.env', '--format', 'ndjson']])(
-  'replaces %s in silence',
-  async (name = '', ...flags) => {
-    writeFileSync(join(dir, name), 'old');
-    expect(await exportTo(name, ...flags)).toMatchObject({ exit: 0, err: '' });
-    expect(readdirSync(dir)).toEqual([name]);
-  },
-);
+it.each([
+  ['keys'],
+  ['keys.txt'],
+  ['keys.jsonl'],
+  ['app.env.json'],
+  ['app.env.old.csv'],
+  ['app.env', '--format', 'ndjson'],
+])('replaces %s in silence', async (name = '', ...flags) => {
+  writeFileSync(join(dir, name), 'old');
+  expect(await exportTo(name, ...flags)).toMatchObject({ exit: 0, err: '' });
+  expect(readdirSync(dir)).toEqual([name]);
+});
 
 it.each([
   ['monday.backup.gz', /^warning: .*is not compressed/],
   ['monday.backup', /^$/],
-])('says whether the backup %s lacks the compression that its name promises', async (name, warning) => {
-  const { exit, err } = await cli(['backup', join(dir, name), '--quiet'], { cluster: fakeCluster() });
-  expect([exit, err]).toEqual([0, expect.stringMatching(warning)]);
-});
+])(
+  'says whether the backup %s lacks the compression that its name promises',
+  async (name, warning) => {
+    const { exit, err } = await cli(['backup', join(dir, name), '--quiet'], {
+      cluster: fakeCluster(),
+    });
+    expect([exit, err]).toEqual([0, expect.stringMatching(warning)]);
+  },
+);
 
 it.each([
   ['keys.json.gz', []],
@@ -56,7 +68,10 @@ it.each([
   ['keys.csv.ZST', ['--format', 'csv']],
 ])('says that the export %s %j is not compressed, and how to compress it', async (name, flags) => {
   const { exit, err } = await exportTo(name, ...flags);
-  expect([exit, err]).toEqual([0, expect.stringMatching(/^warning: .*is not compressed.*pipe it into gzip/)]);
+  expect([exit, err]).toEqual([
+    0,
+    expect.stringMatching(/^warning: .*is not compressed.*pipe it into gzip/),
+  ]);
   expect(err.includes('NDJSON')).toBe(flags.length === 0);
 });
 

@@ -31,18 +31,24 @@ async function storeWith(
     kv,
     run,
     prune: (input, flags = '') => run(`import - --prefix app/ --prune ${flags}`, input),
-    contents: async () => (await kv.range({})).kvs.map(({ key, value }) => `${key}=${value}`).join(' '),
+    contents: async () =>
+      (await kv.range({})).kvs.map(({ key, value }) => `${key}=${value}`).join(' '),
   };
 }
 
 const OLD = { 'app/A': '1', 'app/B': '2', 'app/C': '3', apple: 'x' };
 const UNCHANGED = 'app/A=1 app/B=2 app/C=3 apple=x';
-const manyRecords = (count: number): string => Array.from({ length: count }, (_, i) => `K${1_000 + i}=v\n`).join('');
+const manyRecords = (count: number): string =>
+  Array.from({ length: count }, (_, i) => `K${1_000 + i}=v\n`).join('');
 
 it('writes only what differs, in one revision, and prints the line that takes it back', async () => {
   const { kv, run, prune, contents } = await storeWith(OLD);
-  const list = '  changed  app/B\n  new      app/D\n  deleted  app/C\n3 records: 1 new, 1 changed, 1 deleted, 1 unchanged\n';
-  expect(await prune('A=1\nB=20\nD=4\n', '--dry-run')).toMatchObject({ exit: 0, out: expect.stringContaining(list) });
+  const list =
+    '  changed  app/B\n  new      app/D\n  deleted  app/C\n3 records: 1 new, 1 changed, 1 deleted, 1 unchanged\n';
+  expect(await prune('A=1\nB=20\nD=4\n', '--dry-run')).toMatchObject({
+    exit: 0,
+    out: expect.stringContaining(list),
+  });
   expect(await contents()).toBe(UNCHANGED);
   const { exit, out } = await prune('A=1\nB=20\nD=4\n');
   expect([exit, out]).toEqual([0, expect.stringContaining(list)]);
@@ -70,8 +76,18 @@ it.each([
   ['--prefix app/ --format env', '# nothing\n', 1, 'no records'],
   ['--prefix app/ --skip-bad', '{"key":"A","value":"9"}\nbroken\n', 1, 'line 2'],
   ['--prefix app/ --format json', '{"A": "9", "B"', 1, 'nothing was written'],
-  ['--prefix app/ --format etcd', '{"kvs":[{"key":"QQ==","value":"OQ=="}],"more":true}', 1, 'partial'],
-  ['--prefix app/ --format etcd', '{"kvs":[{"key":"QQ==","value":"OQ=="}],"count":3}', 1, 'partial'],
+  [
+    '--prefix app/ --format etcd',
+    '{"kvs":[{"key":"QQ==","value":"OQ=="}],"more":true}',
+    1,
+    'partial',
+  ],
+  [
+    '--prefix app/ --format etcd',
+    '{"kvs":[{"key":"QQ==","value":"OQ=="}],"count":3}',
+    1,
+    'partial',
+  ],
   ['--prefix app/ --max-deletes 0', 'A=9\nB=9\n', 2, 'would delete 1 key ("app/C")'],
   ['--prefix app/ --max-deletes 1 --yes', 'A=9\n', 2, 'would delete 2 keys'],
   ['--prefix app/ --max-deletes 1 --dry-run', 'A=9\n', 2, 'would delete 2 keys'],
@@ -86,7 +102,10 @@ it.each([
   ['--prefix app/', 'A\t9\napp/B\t9\n', 2, 'already begins with the prefix'],
 ])('writes nothing for %s with %j', async (flags, input, exit, text) => {
   const { run, contents } = await storeWith(OLD);
-  expect(await run(`import - --prune ${flags}`, input)).toMatchObject({ exit, err: expect.stringContaining(text) });
+  expect(await run(`import - --prune ${flags}`, input)).toMatchObject({
+    exit,
+    err: expect.stringContaining(text),
+  });
   expect(await contents()).toBe(UNCHANGED);
 });
 
@@ -98,7 +117,9 @@ it('accepts a prefix that ends with another separator', async () => {
 
 it('names the line that imports an edited export', async () => {
   const { run, prune, contents } = await storeWith(OLD);
-  const edited = (await run('export - --prefix app/')).out.replace('"2"', '"20"').replace(/.*app\/C.*\n/, '');
+  const edited = (await run('export - --prefix app/')).out
+    .replace('"2"', '"20"')
+    .replace(/.*app\/C.*\n/, '');
   const advised = /write: (.*)/.exec((await prune(edited)).err)?.[1] ?? '';
   expect((await run(advised, edited)).exit).toBe(0);
   expect(await contents()).toBe('app/A=1 app/B=20 apple=x');
@@ -115,22 +136,36 @@ it('leaves keys with a lease, and fails if the file wants another value for one'
 
 it('needs --yes if the history cannot hold the change', async () => {
   const { prune, contents } = await storeWith(OLD, { history: 2 });
-  expect(await prune('D=4\n')).toMatchObject({ exit: 2, err: expect.stringContaining('--prune --yes') });
-  expect(await prune('D=4\n', '--dry-run')).toMatchObject({ exit: 2, out: expect.stringContaining('cannot be undone') });
+  expect(await prune('D=4\n')).toMatchObject({
+    exit: 2,
+    err: expect.stringContaining('--prune --yes'),
+  });
+  expect(await prune('D=4\n', '--dry-run')).toMatchObject({
+    exit: 2,
+    out: expect.stringContaining('cannot be undone'),
+  });
   expect(await contents()).toBe(UNCHANGED);
-  expect(JSON.parse((await prune('D=4\n', '--yes --json')).out)).toMatchObject({ complete: true, deleted: 3, revert: null });
+  expect(JSON.parse((await prune('D=4\n', '--yes --json')).out)).toMatchObject({
+    complete: true,
+    deleted: 3,
+    revert: null,
+  });
 });
 
 describe('a change of several transactions', () => {
   it('stops at a key that another client has changed, deletes last, and finishes when it is repeated', async () => {
     let transactions = 0;
     const network: Network = async (serve, params) => {
-      if ('success' in params && ++transactions === 2) await store.kv.put('app/K1200', 'other', { ordered: false } as object);
+      if ('success' in params && ++transactions === 2)
+        await store.kv.put('app/K1200', 'other', { ordered: false } as object);
       return serve();
     };
     const store: Store = await storeWith(OLD, { network });
     const first = await store.prune(manyRecords(300), '--json');
-    expect(first).toMatchObject({ exit: 3, err: expect.stringContaining('"app/K1200" was changed meanwhile') });
+    expect(first).toMatchObject({
+      exit: 3,
+      err: expect.stringContaining('"app/K1200" was changed meanwhile'),
+    });
     expect(JSON.parse(first.out)).toMatchObject({
       complete: false,
       new: 128,
@@ -147,9 +182,13 @@ describe('a change of several transactions', () => {
 });
 
 it('says that it is waiting while the cluster does not answer', async () => {
-  const network: Network = (serve, params) => ('success' in params ? vi.advanceTimersByTimeAsync(5_000).then(serve) : serve());
+  const network: Network = (serve, params) =>
+    'success' in params ? vi.advanceTimersByTimeAsync(5_000).then(serve) : serve();
   const { prune } = await storeWith(OLD, { network });
-  expect(await prune('A=1\n')).toMatchObject({ exit: 0, err: expect.stringContaining('waiting for the cluster') });
+  expect(await prune('A=1\n')).toMatchObject({
+    exit: 0,
+    err: expect.stringContaining('waiting for the cluster'),
+  });
 });
 
 it('names the line that allows the deletions', async () => {
@@ -175,24 +214,39 @@ it.each([
   ['put app/D new', /^warning: another client changed "app\/D"/],
   ['put app/A 1', /^$/],
   ['put apple y', /^$/],
-])('warns only if a concurrent %s leaves the prefix different from the file', async (line, warning) => {
-  const [verb, key = '', value = ''] = line.split(' ');
-  const unordered = { ordered: false } as object;
-  const network: Network = async (serve, params) => {
-    if ('success' in params) await (verb === 'put' ? store.kv.put(key, value, unordered) : store.kv.delete(key, unordered));
-    return serve();
-  };
-  const store: Store = await storeWith(OLD, { network });
-  expect(await store.prune('A=1\nB=9\n')).toMatchObject({ exit: 0, err: expect.stringMatching(warning) });
-});
+])(
+  'warns only if a concurrent %s leaves the prefix different from the file',
+  async (line, warning) => {
+    const [verb, key = '', value = ''] = line.split(' ');
+    const unordered = { ordered: false } as object;
+    const network: Network = async (serve, params) => {
+      if ('success' in params)
+        await (verb === 'put'
+          ? store.kv.put(key, value, unordered)
+          : store.kv.delete(key, unordered));
+      return serve();
+    };
+    const store: Store = await storeWith(OLD, { network });
+    expect(await store.prune('A=1\nB=9\n')).toMatchObject({
+      exit: 0,
+      err: expect.stringMatching(warning),
+    });
+  },
+);
 
 it('exports no key with a lease under --skip-leased, even if they fill a page', async () => {
   const { kv, run } = await storeWith({ z: '1' });
   const lease = await kv.grantLease(60_000);
   for (let i = 0; i <= 1_000; i += 1) await kv.put(`lock/${i}`, '=held', { lease });
   const err = expect.stringContaining('left out 1,001 keys');
-  expect(await run('export - --skip-leased --format csv')).toMatchObject({ out: 'key,value\nz,1\n', err });
-  expect(await run('export - --skip-leased --format json --prefix lock/')).toMatchObject({ out: '{\n}\n', err });
+  expect(await run('export - --skip-leased --format csv')).toMatchObject({
+    out: 'key,value\nz,1\n',
+    err,
+  });
+  expect(await run('export - --skip-leased --format json --prefix lock/')).toMatchObject({
+    out: '{\n}\n',
+    err,
+  });
 });
 
 describe('a run of zero bytes', () => {
@@ -208,14 +262,20 @@ describe('a run of zero bytes', () => {
     ['json', `{"A":"ol${ZEROS}ue"}`, 'line 1'],
   ])('refuses %s', async (format, input, cause) => {
     const { prune, contents } = await storeWith(OLD);
-    expect(await prune(input, `--format ${format}`)).toMatchObject({ exit: 1, err: expect.stringContaining(cause) });
+    expect(await prune(input, `--format ${format}`)).toMatchObject({
+      exit: 1,
+      err: expect.stringContaining(cause),
+    });
     expect(await contents()).toBe(UNCHANGED);
   });
 
   it('gets a warning within a table, where an export may have written it', async () => {
     const { prune } = await storeWith(OLD);
     const input = `A\t1\nB\t${ZEROS}\n`;
-    expect(await prune(input, '--format tsv')).toMatchObject({ exit: 0, err: expect.stringContaining('zero bytes at "app/B"') });
+    expect(await prune(input, '--format tsv')).toMatchObject({
+      exit: 0,
+      err: expect.stringContaining('zero bytes at "app/B"'),
+    });
     expect(await prune(input, '--format tsv')).toMatchObject({ exit: 0, err: '' });
   });
 });
@@ -224,13 +284,18 @@ it('warns if it deletes keys that another YAML document has', async () => {
   const { prune, contents } = await storeWith(OLD);
   const input = 'x: *missing\n---\nA: 1\nB: 2\n---\nA: 9\n';
   const { exit, out } = await prune(input, '--format yaml --document 3 --json');
-  expect([exit, JSON.parse(out).warnings]).toEqual([0, [expect.stringContaining('deletes "app/B", which another document')]]);
+  expect([exit, JSON.parse(out).warnings]).toEqual([
+    0,
+    [expect.stringContaining('deletes "app/B", which another document')],
+  ]);
   expect(await contents()).toBe('app/A=9 apple=x');
   expect(await prune(input, '--format yaml --document 3')).toMatchObject({ exit: 0, err: '' });
 });
 
 it('warns of a prefix without its slash', async () => {
   const { run, contents } = await storeWith({});
-  expect((await run('import - --prune --flatten --prefix shop', '{"db":{"host":"a"}}')).err).toContain('--prefix "shop/"');
+  expect(
+    (await run('import - --prune --flatten --prefix shop', '{"db":{"host":"a"}}')).err,
+  ).toContain('--prefix "shop/"');
   expect(await contents()).toBe('shopdb/host=a');
 });

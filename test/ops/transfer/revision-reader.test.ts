@@ -19,11 +19,16 @@ function storeWithViews(historyChanges: number, losesConnection = false) {
     new OverloadCounter({ now: () => 0 }),
   );
   const listeners: (() => void)[] = [];
-  const connection = { isOpen: true, bufferedBytes: 0, whenClosed: (listener: () => void) => void listeners.push(listener) };
+  const connection = {
+    isOpen: true,
+    bufferedBytes: 0,
+    whenClosed: (listener: () => void) => void listeners.push(listener),
+  };
   const kv = cluster.kv.wrap((call) =>
     dispatch(
       {
-        'view.open': (params) => handlers['view.open'](parseRpcParams('view.open', params), connection),
+        'view.open': (params) =>
+          handlers['view.open'](parseRpcParams('view.open', params), connection),
         'view.close': () => handlers['view.close']({}, connection),
         'view.read': async (params) => {
           const page = await handlers['view.read'](parseRpcParams('view.read', params), connection);
@@ -35,15 +40,24 @@ function storeWithViews(historyChanges: number, losesConnection = false) {
       call,
     ),
   );
-  return { cluster: { ...cluster, kv: Object.assign(kv, { range: cluster.kv.range }) }, versions: machine.parts().versions };
+  return {
+    cluster: { ...cluster, kv: Object.assign(kv, { range: cluster.kv.range }) },
+    versions: machine.parts().versions,
+  };
 }
 
-it.each(['backup -', 'export -', 'export - --format csv'])('%s outlasts the history', async (line) => {
-  const { cluster, versions } = storeWithViews(10);
-  const run = await cli(line.split(' '), { cluster });
-  expect(run).toMatchObject({ exit: 0, err: expect.stringMatching(/2,?500 keys at revision 2500/) });
-  expect([run.out.includes('new'), versions.pins]).toEqual([false, 0]);
-});
+it.each(['backup -', 'export -', 'export - --format csv'])(
+  '%s outlasts the history',
+  async (line) => {
+    const { cluster, versions } = storeWithViews(10);
+    const run = await cli(line.split(' '), { cluster });
+    expect(run).toMatchObject({
+      exit: 0,
+      err: expect.stringMatching(/2,?500 keys at revision 2500/),
+    });
+    expect([run.out.includes('new'), versions.pins]).toEqual([false, 0]);
+  },
+);
 
 it('continues from the history when the view is lost with its connection', async () => {
   const { out } = await cli(['export', '-'], storeWithViews(100, true));
@@ -51,9 +65,16 @@ it('continues from the history when the view is lost with its connection', async
   expect(await cli(['export', '-'], storeWithViews(10, true))).toMatchObject({ exit: 1 });
 });
 
-it.each(['backup', 'export'])('%s reads from an older release, which has no views', async (command) => {
-  const { cluster } = storeWithViews(10);
-  const older = cluster.kv.wrap((call) => dispatch({ 'view.open': () => Promise.reject(new RpcError('UPGRADE_NEEDED')) }, call));
-  const run = await cli([command, '-'], { cluster: { ...cluster, kv: Object.assign(older, { range: cluster.kv.range }) } });
-  expect(run).toMatchObject({ exit: 0, err: expect.stringMatching(/2,?500 keys/) });
-});
+it.each(['backup', 'export'])(
+  '%s reads from an older release, which has no views',
+  async (command) => {
+    const { cluster } = storeWithViews(10);
+    const older = cluster.kv.wrap((call) =>
+      dispatch({ 'view.open': () => Promise.reject(new RpcError('UPGRADE_NEEDED')) }, call),
+    );
+    const run = await cli([command, '-'], {
+      cluster: { ...cluster, kv: Object.assign(older, { range: cluster.kv.range }) },
+    });
+    expect(run).toMatchObject({ exit: 0, err: expect.stringMatching(/2,?500 keys/) });
+  },
+);

@@ -1,4 +1,7 @@
-/** What is exported and imported again is the same store, byte for byte, in every format, from a file and through a pipe. */
+/**
+ * What is exported and imported again is the same store, byte for byte, in every format, from a
+ * file and through a pipe.
+ */
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -28,7 +31,10 @@ const stores = fc.dictionary(
   { maxKeys: 8, noNullPrototype: true },
 );
 
-/** A row that looks empty, a byte-order mark as text, a key that begins like JSON, rows that look like headers. */
+/**
+ * A row that looks empty, a byte-order mark as text, a key that begins like JSON, rows that look
+ * like headers.
+ */
 const examples: [Record<string, string>][] = [
   [{ ' ': '' }],
   [{ '\ufeffa': '\ufeff' }],
@@ -52,7 +58,9 @@ async function clusterOf(content: Readonly<Record<string, string>>): Promise<Fak
 }
 
 function contentOf({ store }: FakeCluster): string[][] {
-  return [...store.values()].map(({ key, value }) => [key, value]).sort(([a = ''], [b = '']) => (a < b ? -1 : 1));
+  return [...store.values()]
+    .map(({ key, value }) => [key, value])
+    .sort(([a = ''], [b = '']) => (a < b ? -1 : 1));
 }
 
 describe.each(EXPORT_FORMATS)('%s', (format) => {
@@ -61,9 +69,15 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
     await fc.assert(
       fc.asyncProperty(stores, async (content) => {
         const source = await clusterOf(content);
-        expect(await cli(['export', path, '--quiet'], { cluster: source })).toMatchObject({ exit: 0, err: '' });
+        expect(await cli(['export', path, '--quiet'], { cluster: source })).toMatchObject({
+          exit: 0,
+          err: '',
+        });
         const copy = fakeCluster();
-        const run = await cli(['import', path, '--restart'], { cluster: copy, env: { XDG_STATE_HOME: dir } });
+        const run = await cli(['import', path, '--restart'], {
+          cluster: copy,
+          env: { XDG_STATE_HOME: dir },
+        });
         expect(run).toMatchObject({ exit: 0, err: '' });
         expect(contentOf(copy)).toEqual(contentOf(source));
       }),
@@ -76,13 +90,17 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
     await fc.assert(
       fc.asyncProperty(stores, async (content) => {
         const source = await clusterOf(content);
-        const { out } = await cli(['export', '-', '--format', format, '--quiet'], { cluster: source });
+        const { out } = await cli(['export', '-', '--format', format, '--quiet'], {
+          cluster: source,
+        });
         const copy = fakeCluster();
         const run = await cli(['import', '-'], { cluster: copy, input: out });
         if (run.exit === 2) {
           refused += 1;
           expect(run.err).toContain('--format');
-          expect(await cli(['import', '-', '--format', format], { cluster: copy, input: out })).toMatchObject({ exit: 0 });
+          expect(
+            await cli(['import', '-', '--format', format], { cluster: copy, input: out }),
+          ).toMatchObject({ exit: 0 });
         } else expect(run).toMatchObject({ exit: 0, err: '' });
         expect(contentOf(copy)).toEqual(contentOf(source));
       }),
@@ -93,25 +111,34 @@ describe.each(EXPORT_FORMATS)('%s', (format) => {
 });
 
 describe('values that are not UTF-8', () => {
-  const content = { '=a': 'text', photo: bytesToText(Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0xff, 0x0a, 0)), z: '' };
+  const content = {
+    '=a': 'text',
+    photo: bytesToText(Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0xff, 0x0a, 0)),
+    z: '',
+  };
 
   it.each(['ndjson', 'json'])('come back from %s', async (format) => {
     const source = await clusterOf(content);
     const path = join(dir, `bytes.${format}`);
     expect(await cli(['export', path], { cluster: source })).toMatchObject({ exit: 0 });
     const copy = fakeCluster();
-    expect(await cli(['import', path], { cluster: copy, env: { XDG_STATE_HOME: dir } })).toMatchObject({ exit: 0, err: '' });
+    expect(
+      await cli(['import', path], { cluster: copy, env: { XDG_STATE_HOME: dir } }),
+    ).toMatchObject({ exit: 0, err: '' });
     expect(contentOf(copy)).toEqual(contentOf(source));
   });
 
-  it.each(['csv', 'tsv'])('are refused by %s, which leaves the old file as it was', async (format) => {
-    const path = join(dir, `refused.${format}`);
-    writeFileSync(path, 'old');
-    const run = await cli(['export', path], { cluster: await clusterOf(content) });
-    expect(run).toMatchObject({ exit: 2, out: '' });
-    expect(run.err).toMatch(/the value of "photo" is not text \(.*7 B.*\n.*--format ndjson/);
-    expect(readFileSync(path, 'utf8')).toBe('old');
-  });
+  it.each(['csv', 'tsv'])(
+    'are refused by %s, which leaves the old file as it was',
+    async (format) => {
+      const path = join(dir, `refused.${format}`);
+      writeFileSync(path, 'old');
+      const run = await cli(['export', path], { cluster: await clusterOf(content) });
+      expect(run).toMatchObject({ exit: 2, out: '' });
+      expect(run.err).toMatch(/the value of "photo" is not text \(.*7 B.*\n.*--format ndjson/);
+      expect(readFileSync(path, 'utf8')).toBe('old');
+    },
+  );
 
   it('is imported from what get --json and range --json show', async () => {
     const source = await clusterOf(content);
@@ -135,7 +162,15 @@ it('leaves leases out of an export, and says so', async () => {
 
 describe('CSV for spreadsheets', () => {
   it('writes no cell that would be run as a formula, and takes the apostrophes off again', async () => {
-    const content = { '=key': '=1+1', a: '-5', b: '@x', c: "'=kept", d: '\t=1', e: '+1-1', f: 'plain' };
+    const content = {
+      '=key': '=1+1',
+      a: '-5',
+      b: '@x',
+      c: "'=kept",
+      d: '\t=1',
+      e: '+1-1',
+      f: 'plain',
+    };
     const source = await clusterOf(content);
     const path = join(dir, 'formulas.csv');
     await cli(['export', path], { cluster: source });

@@ -4,14 +4,24 @@ import protobuf from 'protobufjs';
 import { describe, expect, it } from 'vitest';
 import { GENERATED_FOLDER, generateFiles } from '../../../build/etcd-proto.ts';
 import { decodeMessage, encodeMessage } from '../../../src/store/etcd-proto/binary.ts';
-import { messageFromJson, messageToJson, parseExactJson } from '../../../src/store/etcd-proto/json.ts';
+import {
+  messageFromJson,
+  messageToJson,
+  parseExactJson,
+} from '../../../src/store/etcd-proto/json.ts';
 import { grpcMethod, methodOfGatewayPath } from '../../../src/store/etcd-proto/services.ts';
 
 const TXN = {
   compare: [{ result: 'NOT_EQUAL', target: 'MOD', key: 'YQ==', mod_revision: '0' }],
   success: [
     { request_put: { key: '/wA=', lease: '9223372036854775807', prev_kv: true } },
-    { request_txn: { failure: [{ request_range: { limit: '-1', revision: '4294967296', sort_order: 'DESCEND' } }] } },
+    {
+      request_txn: {
+        failure: [
+          { request_range: { limit: '-1', revision: '4294967296', sort_order: 'DESCEND' } },
+        ],
+      },
+    },
   ],
 };
 
@@ -23,13 +33,21 @@ describe("etcd's definitions", () => {
 
   it('keep a message from JSON to bytes and back', () => {
     const { requestSerialize, requestDeserialize } = grpcMethod('Txn');
-    expect(messageToJson('TxnRequest', requestDeserialize(requestSerialize(messageFromJson('TxnRequest', TXN))))).toEqual(TXN);
+    expect(
+      messageToJson(
+        'TxnRequest',
+        requestDeserialize(requestSerialize(messageFromJson('TxnRequest', TXN))),
+      ),
+    ).toEqual(TXN);
   });
 
   it('write the bytes that the .proto files describe', () => {
-    const root = new protobuf.Root().loadSync(createRequire(import.meta.url).resolve('etcd3/proto/rpc.proto'), {
-      keepCase: true,
-    });
+    const root = new protobuf.Root().loadSync(
+      createRequire(import.meta.url).resolve('etcd3/proto/rpc.proto'),
+      {
+        keepCase: true,
+      },
+    );
     const type = root.lookupType('TxnRequest');
     const decoded = type.decode(encodeMessage('TxnRequest', messageFromJson('TxnRequest', TXN)));
     const { compare, success } = type.toObject(decoded, { longs: String, bytes: String });
@@ -38,21 +56,39 @@ describe("etcd's definitions", () => {
   });
 
   it('fill in defaults, and use a bigint only where a number is not exact', () => {
-    const bytes = encodeMessage('ResponseHeader', { cluster_id: 2n ** 64n - 1n, revision: 2 ** 53 - 1 });
-    const header = { cluster_id: 2n ** 64n - 1n, member_id: 0, revision: 2 ** 53 - 1, raft_term: 0 };
+    const bytes = encodeMessage('ResponseHeader', {
+      cluster_id: 2n ** 64n - 1n,
+      revision: 2 ** 53 - 1,
+    });
+    const header = {
+      cluster_id: 2n ** 64n - 1n,
+      member_id: 0,
+      revision: 2 ** 53 - 1,
+      raft_term: 0,
+    };
     expect(decodeMessage('ResponseHeader', bytes)).toEqual(header);
   });
 
   it('read JSON as the gateway does', () => {
-    expect(messageFromJson('LeaseGrantRequest', parseExactJson('{"ID":4611686018427387905,"TTL":"5","x":1}'))).toEqual({
+    expect(
+      messageFromJson(
+        'LeaseGrantRequest',
+        parseExactJson('{"ID":4611686018427387905,"TTL":"5","x":1}'),
+      ),
+    ).toEqual({
       ID: 4611686018427387905n,
       TTL: 5,
     });
-    expect(messageFromJson('RangeRequest', { rangeEnd: 'AA==', sort_target: 2, key: null })).toMatchObject({
+    expect(
+      messageFromJson('RangeRequest', { rangeEnd: 'AA==', sort_target: 2, key: null }),
+    ).toMatchObject({
       range_end: Buffer.of(0),
       sort_target: 'CREATE',
     });
-    expect(messageFromJson('RangeRequest', { key: [null, 1], limit: 'null' })).toMatchObject({ key: Buffer.of(0, 1), limit: 0 });
+    expect(messageFromJson('RangeRequest', { key: [null, 1], limit: 'null' })).toMatchObject({
+      key: Buffer.of(0, 1),
+      limit: 0,
+    });
   });
 
   it.each([
@@ -67,7 +103,19 @@ describe("etcd's definitions", () => {
   });
 
   it('find a method by its path in the gateway', () => {
-    const paths = ['/v3/kv/range', '/v3alpha/kv/lease/revoke', '/v3/maintenance/hash', '/v3/maintenance/hashkv', '/v2/keys'];
-    expect(paths.map(methodOfGatewayPath)).toEqual(['Range', 'LeaseRevoke', 'Hash', 'HashKV', null]);
+    const paths = [
+      '/v3/kv/range',
+      '/v3alpha/kv/lease/revoke',
+      '/v3/maintenance/hash',
+      '/v3/maintenance/hashkv',
+      '/v2/keys',
+    ];
+    expect(paths.map(methodOfGatewayPath)).toEqual([
+      'Range',
+      'LeaseRevoke',
+      'Hash',
+      'HashKV',
+      null,
+    ]);
   });
 });

@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
-import { formatFaultCommand, listLinksCutByFault, listNodesAffectedByFault } from '../../../src/store/fault/cluster-faults.ts';
+import {
+  formatFaultCommand,
+  listLinksCutByFault,
+  listNodesAffectedByFault,
+} from '../../../src/store/fault/cluster-faults.ts';
 import type { TortureFaultTargets } from '../../../src/store/fault/descriptor.ts';
 import { LINK_FAULTS, type LinkFaultAction } from '../../../src/store/fault/link-faults.ts';
 import { parseFault } from '../../../src/store/fault/parse-fault.ts';
@@ -10,7 +14,15 @@ const ALL = ['n1', 'n2', 'n3', 'n4', 'n5'].map(asNodeId);
 
 function targets(seed: number): TortureFaultTargets {
   const [leader = asNodeId('n1'), ...followers] = ALL;
-  return { leader, followers, all: ALL, minority: 2, damaged: new Set(), random: createSeededRandom(seed), seed };
+  return {
+    leader,
+    followers,
+    all: ALL,
+    minority: 2,
+    damaged: new Set(),
+    random: createSeededRandom(seed),
+    seed,
+  };
 }
 
 type Draw = (targets: TortureFaultTargets) => LinkFaultAction | null;
@@ -22,7 +34,9 @@ describe('a fault of links', () => {
       const action = draw(targets(seed));
       if (action === null) throw new Error('five nodes are enough for every fault');
       const cut = listLinksCutByFault(action, ALL);
-      expect(parseFault(action.type, formatFaultCommand(action), listNodesAffectedByFault(action))).toEqual(action);
+      expect(
+        parseFault(action.type, formatFaultCommand(action), listNodesAffectedByFault(action)),
+      ).toEqual(action);
       expect(cut.length > 0).toBe(action.type !== 'link' || action.drop === 1);
     }
   });

@@ -13,14 +13,24 @@ const n2 = asNodeId('n2');
 const n3 = asNodeId('n3');
 
 /** The term numbers the messages. */
-const message = (number: number, to: NodeId = n2): RaftMessage => ({ type: 'timeout-now', from: n1, to, term: asTerm(number) });
+const message = (number: number, to: NodeId = n2): RaftMessage => ({
+  type: 'timeout-now',
+  from: n1,
+  to,
+  term: asTerm(number),
+});
 
 function transport(links: readonly LinkFault[], maxHeld?: number) {
   const clock = new FakeClock();
   const filter = new LinkFilter(n1, clock, createSeededRandom(3));
   filter.setPlan({ links });
   const sent: number[] = [];
-  const faulty = new FaultyTransport({ send: (each) => sent.push(each.term) }, filter, clock, maxHeld);
+  const faulty = new FaultyTransport(
+    { send: (each) => sent.push(each.term) },
+    filter,
+    clock,
+    maxHeld,
+  );
   return { clock, filter, faulty, sent };
 }
 
@@ -33,7 +43,9 @@ describe('the faulty transport', () => {
   });
 
   it('applies a rule for one kind of message to no other, and keeps the link', () => {
-    const { faulty, sent, filter } = transport([createLinkFault(n1, n2, { drop: 1, only: 'vote' })]);
+    const { faulty, sent, filter } = transport([
+      createLinkFault(n1, n2, { drop: 1, only: 'vote' }),
+    ]);
     const last = { index: asLogIndex(0), term: asTerm(0) };
     const vote = (term: number, preVote: boolean): RaftMessage => ({
       type: 'vote-request',
@@ -50,7 +62,9 @@ describe('the faulty transport', () => {
   });
 
   it('delivers late what is delayed, and lets messages overtake each other', () => {
-    const { faulty, sent, clock, filter } = transport([createLinkFault(n1, n2, { delayMs: [100, 100] })]);
+    const { faulty, sent, clock, filter } = transport([
+      createLinkFault(n1, n2, { delayMs: [100, 100] }),
+    ]);
     faulty.send(message(1));
     clock.pass(50);
     filter.setPlan({ links: [createLinkFault(n1, n2, { delayMs: [10, 10] })] });
@@ -64,7 +78,9 @@ describe('the faulty transport', () => {
   });
 
   it('delivers what it held back although the fault was healed meanwhile', () => {
-    const { faulty, sent, clock, filter } = transport([createLinkFault(n1, n2, { delayMs: [100, 100] })]);
+    const { faulty, sent, clock, filter } = transport([
+      createLinkFault(n1, n2, { delayMs: [100, 100] }),
+    ]);
     faulty.send(message(1));
     filter.setPlan(NO_ACTIVE_FAULT_RULES);
     faulty.send(message(2));

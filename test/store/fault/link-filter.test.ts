@@ -23,7 +23,8 @@ function fates(made: LinkFilter, count = 10_000): MessageDeliveryDecision[] {
   return Array.from({ length: count }, () => made.fate(n1, n2));
 }
 
-const delaysOf = (fate: MessageDeliveryDecision): readonly number[] => (fate === 'drop' ? [] : fate.delaysMs);
+const delaysOf = (fate: MessageDeliveryDecision): readonly number[] =>
+  fate === 'drop' ? [] : fate.delaysMs;
 
 describe('the link filter', () => {
   it('touches nothing without a plan', () => {
@@ -33,7 +34,10 @@ describe('the link filter', () => {
   });
 
   it('cuts exactly the links that a rule names, in its direction', () => {
-    const { filter: made } = filter([createLinkFault(n1, n2, { drop: 1 }), createLinkFault(n3, n1, { drop: 1 })]);
+    const { filter: made } = filter([
+      createLinkFault(n1, n2, { drop: 1 }),
+      createLinkFault(n3, n1, { drop: 1 }),
+    ]);
     expect(made.fate(n1, n2)).toBe('drop');
     expect(made.fate(n1, n3)).toEqual(UNTOUCHED);
     expect(made.fate(n2, n1)).toEqual(UNTOUCHED);
@@ -41,7 +45,10 @@ describe('the link filter', () => {
   });
 
   it('applies the rules of links toward this node, for the replies to forwarded calls', () => {
-    const { filter: made } = filter([createLinkFault(n3, n2, { drop: 1 }), createLinkFault('*', n1, { drop: 1 })]);
+    const { filter: made } = filter([
+      createLinkFault(n3, n2, { drop: 1 }),
+      createLinkFault('*', n1, { drop: 1 }),
+    ]);
     expect(made.fate(n1, n2)).toEqual(UNTOUCHED);
     expect(made.fate(n2, n1)).toBe('drop');
     expect([made.isCut(n2), made.isCut(n3)]).toEqual([false, false]);
@@ -55,13 +62,19 @@ describe('the link filter', () => {
   });
 
   it('loses about as many as asked for; a message must survive every rule', () => {
-    const lost = (links: readonly LinkFault[]): number => fates(filter(links).filter).filter((fate) => fate === 'drop').length;
+    const lost = (links: readonly LinkFault[]): number =>
+      fates(filter(links).filter).filter((fate) => fate === 'drop').length;
     expect(lost([createLinkFault(n1, n2, { drop: 0 })])).toBe(0);
     expect(Math.abs(lost([createLinkFault(n1, n2, { drop: 0.3 })]) - 3_000)).toBeLessThan(200);
     expect(
-      Math.abs(lost([createLinkFault(n1, n2, { drop: 0.5 }), createLinkFault('*', n2, { drop: 0.5 })]) - 7_500),
+      Math.abs(
+        lost([createLinkFault(n1, n2, { drop: 0.5 }), createLinkFault('*', n2, { drop: 0.5 })]) -
+          7_500,
+      ),
     ).toBeLessThan(200);
-    expect(lost([createLinkFault(n1, n2, { drop: 0.3 }), createLinkFault('*', n2, { drop: 1 })])).toBe(10_000);
+    expect(
+      lost([createLinkFault(n1, n2, { drop: 0.3 }), createLinkFault('*', n2, { drop: 1 })]),
+    ).toBe(10_000);
   });
 
   it('draws delays within their bounds and adds those of several rules', () => {
@@ -77,14 +90,19 @@ describe('the link filter', () => {
   });
 
   it('copies about as often as asked for, each copy with a delay of its own', () => {
-    const { filter: made } = filter([createLinkFault(n1, n2, { duplicate: 0.5, delayMs: [0, 50] })]);
+    const { filter: made } = filter([
+      createLinkFault(n1, n2, { duplicate: 0.5, delayMs: [0, 50] }),
+    ]);
     const doubled = fates(made)
       .map(delaysOf)
       .filter(({ length }) => length === 2);
     expect(Math.abs(doubled.length - 5_000)).toBeLessThan(250);
     expect(doubled.every(([a, b]) => a !== b)).toBe(true);
     expect(
-      filter([createLinkFault(n1, n2, { duplicate: 1 }), createLinkFault(n1, n2, { duplicate: 1 })]).filter.fate(n1, n2),
+      filter([
+        createLinkFault(n1, n2, { duplicate: 1 }),
+        createLinkFault(n1, n2, { duplicate: 1 }),
+      ]).filter.fate(n1, n2),
     ).toEqual({
       delaysMs: [0, 0, 0],
     });
@@ -115,7 +133,9 @@ describe('the link filter', () => {
     const rules = [createLinkFault(n1, '*', { drop: 0.2, duplicate: 0.3, delayMs: [0, 100] })];
     fc.assert(
       fc.property(fc.integer(), (seed) => {
-        expect(fates(filter(rules, seed).filter, 50)).toEqual(fates(filter(rules, seed).filter, 50));
+        expect(fates(filter(rules, seed).filter, 50)).toEqual(
+          fates(filter(rules, seed).filter, 50),
+        );
       }),
     );
   });

@@ -8,7 +8,11 @@ import {
   parseNodeFaultFlags,
   withNodeFaultDefaults,
 } from '../../../src/store/fault/node-fault-effect.ts';
-import { NODE_FAULT_KINDS, NODE_FAULTS, type NodeFaultDescriptor } from '../../../src/store/fault/node-faults.ts';
+import {
+  NODE_FAULT_KINDS,
+  NODE_FAULTS,
+  type NodeFaultDescriptor,
+} from '../../../src/store/fault/node-faults.ts';
 import { parseFault } from '../../../src/store/fault/parse-fault.ts';
 import { activeFaultRulesSchema } from '../../../src/store/fault/plan-schema.ts';
 
@@ -22,18 +26,30 @@ const drawn = NODE_FAULT_KINDS.flatMap((kind) => {
 });
 
 describe('a fault inside of nodes', () => {
-  it.each(drawn)('$name is parsed from its command, fits the plan, and has a description', ({ kind, draw }) => {
-    for (let seed = 1; seed <= 50; seed += 1) {
-      const effect = withNodeFaultDefaults(kind, draw(createSeededRandom(seed)));
-      const flags = formatNodeFaultFlags(kind, effect);
-      const words = flags.map((flag) => flag.slice(2).split(' '));
-      const given = new Map(words.map(([name = '', value]) => [name, value ?? (true as const)]));
-      expect(parseNodeFaultFlags(kind, given)).toEqual(effect);
-      expect(activeFaultRulesSchema().parse({ [`${kind}s`]: [{ node: 'n1', until: null, ...effect }] })).toBeDefined();
-      expect(describeNodeFault(kind, effect, { nodes: [n1], leader: n2 })).toContain('n1');
-      expect(parseFault(kind, `${kind} n1 ${flags.join(' ')}`, [n1])).toEqual({ type: kind, nodes: [n1], effect, forMs: null });
-    }
-  });
+  it.each(drawn)(
+    '$name is parsed from its command, fits the plan, and has a description',
+    ({ kind, draw }) => {
+      for (let seed = 1; seed <= 50; seed += 1) {
+        const effect = withNodeFaultDefaults(kind, draw(createSeededRandom(seed)));
+        const flags = formatNodeFaultFlags(kind, effect);
+        const words = flags.map((flag) => flag.slice(2).split(' '));
+        const given = new Map(words.map(([name = '', value]) => [name, value ?? (true as const)]));
+        expect(parseNodeFaultFlags(kind, given)).toEqual(effect);
+        expect(
+          activeFaultRulesSchema().parse({
+            [`${kind}s`]: [{ node: 'n1', until: null, ...effect }],
+          }),
+        ).toBeDefined();
+        expect(describeNodeFault(kind, effect, { nodes: [n1], leader: n2 })).toContain('n1');
+        expect(parseFault(kind, `${kind} n1 ${flags.join(' ')}`, [n1])).toEqual({
+          type: kind,
+          nodes: [n1],
+          effect,
+          forMs: null,
+        });
+      }
+    },
+  );
 
   it.each([
     ['disk', {}, 'what should the disk do?'],
@@ -51,6 +67,8 @@ describe('a fault inside of nodes', () => {
     const effect = withNodeFaultDefaults('disk', { slowMs: [5, 9], hang: true });
     expect(operationsBlockedBy('disk', effect)).toBe('writes');
     expect(operationsBlockedBy('disk', { ...effect, fail: 'sync' })).toBe('process');
-    expect(operationsBlockedBy('disk', withNodeFaultDefaults('disk', { slowMs: [5, 9] }))).toBeNull();
+    expect(
+      operationsBlockedBy('disk', withNodeFaultDefaults('disk', { slowMs: [5, 9] })),
+    ).toBeNull();
   });
 });

@@ -9,11 +9,13 @@ import {
 } from '../../../src/store/fault/presets.ts';
 
 const nodes = ['n1', 'n2', 'n3', 'n4', 'n5'].map(asNodeId);
-const of = (...numbers: readonly number[]): NodeId[] => numbers.map((number) => asNodeId(`n${number}`));
+const of = (...numbers: readonly number[]): NodeId[] =>
+  numbers.map((number) => asNodeId(`n${number}`));
 
 /** Links as `n1>n2`, sorted; only whole cuts. */
 function cuts(links: readonly LinkFault[]): string[] {
-  for (const { drop, delayMs, duplicate } of links) expect([drop, delayMs, duplicate]).toEqual([1, [0, 0], 0]);
+  for (const { drop, delayMs, duplicate } of links)
+    expect([drop, delayMs, duplicate]).toEqual([1, [0, 0], 0]);
   return links.map(({ from, to }) => `${from}>${to}`).toSorted();
 }
 
@@ -30,16 +32,22 @@ describe('presets', () => {
   });
 
   it('mirror a rule', () => {
-    expect(cuts(toBidirectionalLinkFaults(createLinkFault(asNodeId('n1'), asNodeId('n2'), { drop: 1 })))).toEqual([
-      'n1>n2',
-      'n2>n1',
-    ]);
+    expect(
+      cuts(toBidirectionalLinkFaults(createLinkFault(asNodeId('n1'), asNodeId('n2'), { drop: 1 }))),
+    ).toEqual(['n1>n2', 'n2>n1']);
     expect(toBidirectionalLinkFaults(createLinkFault('*', '*', { drop: 1 }))).toHaveLength(1);
   });
 
   it('isolate one node in both directions, and no other link', () => {
-    expect(cuts(createNodeIsolationFaults(asNodeId('n2'), nodes.slice(0, 3)))).toEqual(['n1>n2', 'n2>n1', 'n2>n3', 'n3>n2']);
-    expect(createNodeIsolationFaults(asNodeId('n2'), of(1, 2), 99).map(({ until }) => until)).toEqual([99, 99]);
+    expect(cuts(createNodeIsolationFaults(asNodeId('n2'), nodes.slice(0, 3)))).toEqual([
+      'n1>n2',
+      'n2>n1',
+      'n2>n3',
+      'n3>n2',
+    ]);
+    expect(
+      createNodeIsolationFaults(asNodeId('n2'), of(1, 2), 99).map(({ until }) => until),
+    ).toEqual([99, 99]);
     expect(createNodeIsolationFaults(asNodeId('n1'), of(1))).toEqual([]);
   });
 

@@ -7,6 +7,9 @@ it('keeps the stored form of a batch', () => {
   expect(splitBatch(encodeBatch(commands))).toEqual(commands);
 });
 
-it.each(['d 2 2 0 b', 'b ', 'b 10 d 2 2 0 b', 'b 9 d 2 2 0 bx', 'b 1 o', 'b 13 b 9 d 2 2 0 b'])('does not split "%s"', (text) => {
-  expect(splitBatch(text)).toEqual([text]);
-});
+it.each(['d 2 2 0 b', 'b ', 'b 10 d 2 2 0 b', 'b 9 d 2 2 0 bx', 'b 1 o', 'b 13 b 9 d 2 2 0 b'])(
+  'does not split "%s"',
+  (text) => {
+    expect(splitBatch(text)).toEqual([text]);
+  },
+);

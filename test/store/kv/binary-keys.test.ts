@@ -11,18 +11,36 @@ import { rangeQueryOf } from '../../../src/store/kv/range.ts';
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
 import { SnapshotSummarizer } from '../../../src/store/kv/snapshot-summarizer.ts';
 import { endWithTextKey } from '../../../src/store/net/api/text-pages.ts';
-import { BackupEncoder, BackupVerifier } from '../../../src/store/storage/snapshots/backup-format.ts';
+import {
+  BackupEncoder,
+  BackupVerifier,
+} from '../../../src/store/storage/snapshots/backup-format.ts';
 import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
 import { searchSize } from '../../support/search-size.ts';
 
 // The second half of U+1F4A9 is the same unit as the escape of the byte A9.
-const part = fc.constantFrom('00', '61', '7f', '80', 'a9', 'c3', 'c3a9', 'c2bf', 'efbfbd', 'f09f', 'f09f92a9', 'f09f9880', 'ff');
+const part = fc.constantFrom(
+  '00',
+  '61',
+  '7f',
+  '80',
+  'a9',
+  'c3',
+  'c3a9',
+  'c2bf',
+  'efbfbd',
+  'f09f',
+  'f09f92a9',
+  'f09f9880',
+  'ff',
+);
 const key = fc
   .tuple(fc.constantFrom('', 'ab', 'x'.repeat(33)), fc.array(part, { minLength: 1, maxLength: 3 }))
   .map(([head, parts]) => head + bytesToText(Buffer.from(parts.join(''), 'hex')));
 const keys = fc.uniqueArray(key, { minLength: 60, maxLength: 120 });
 const hexOf = (text: string): string => textToBytes(text).toString('hex');
-const inByteOrder = (all: readonly string[]): string[] => all.toSorted((a, b) => textToBytes(a).compare(textToBytes(b)));
+const inByteOrder = (all: readonly string[]): string[] =>
+  all.toSorted((a, b) => textToBytes(a).compare(textToBytes(b)));
 
 function storeWith(all: readonly string[]): AppliedStore {
   const store = new AppliedStore();
@@ -41,8 +59,12 @@ it('keeps keys in the order of their bytes, through deletes, snapshots and the h
       const { machine } = store;
       const left = inByteOrder(all.slice(10));
       expect(machine.range(ALL_KEYS).kvs.map(({ key }) => key)).toEqual(left);
-      expect(machine.rangeAt(ALL_KEYS, asRevision(1)).kvs.map(({ key }) => key)).toEqual(inByteOrder(all));
-      expect(machine.range({ ...ALL_KEYS, prefix }).count).toBe(left.filter((it) => hexOf(it).startsWith(hexOf(prefix))).length);
+      expect(machine.rangeAt(ALL_KEYS, asRevision(1)).kvs.map(({ key }) => key)).toEqual(
+        inByteOrder(all),
+      );
+      expect(machine.range({ ...ALL_KEYS, prefix }).count).toBe(
+        left.filter((it) => hexOf(it).startsWith(hexOf(prefix))).length,
+      );
       expect(machine.hash()).toBe(machine.recomputedHash());
     }),
     { numRuns: searchSize(500, 100) },
@@ -57,19 +79,34 @@ it('writes any key as well-formed text, in the log and in the shell', () => {
       expect(splitCommandLine(quoteConsoleShellWord(key).toWellFormed())[0]?.text).toBe(key);
     }),
   );
-  expect(encodeKvCommand({ type: 'delete', key: '\udcffa\udcfe', request: null })).toBe('x 2 8 1 d 0 0 0 ÿaþ');
+  expect(encodeKvCommand({ type: 'delete', key: '\udcffa\udcfe', request: null })).toBe(
+    'x 2 8 1 d 0 0 0 ÿaþ',
+  );
 });
 
-it.each(['x 0 d 0 0 0 k', 'x 1 8 d 0 0 0 k', 'x 1 9 d 0 0 0 ÿ', 'x 2 8 0 d 0 0 0 Ã©', 'x 99999999999 '])(
-  'cannot read %j',
-  (entry) => {
-    expect(decodeKvCommand(entry)).toBeNull();
-  },
-);
+it.each([
+  'x 0 d 0 0 0 k',
+  'x 1 8 d 0 0 0 k',
+  'x 1 9 d 0 0 0 ÿ',
+  'x 2 8 0 d 0 0 0 Ã©',
+  'x 99999999999 ',
+])('cannot read %j', (entry) => {
+  expect(decodeKvCommand(entry)).toBeNull();
+});
 
 it('accepts one spelling of each key, and counts its bytes', () => {
-  const candidates = ['\udcff'.repeat(1_024), `é${'\udcff'.repeat(1_023)}`, '\udcc3\udca9', '\udc7f'];
-  expect(candidates.map((it) => kvKeySchema.safeParse(it).success)).toEqual([true, false, false, false]);
+  const candidates = [
+    '\udcff'.repeat(1_024),
+    `é${'\udcff'.repeat(1_023)}`,
+    '\udcc3\udca9',
+    '\udc7f',
+  ];
+  expect(candidates.map((it) => kvKeySchema.safeParse(it).success)).toEqual([
+    true,
+    false,
+    false,
+    false,
+  ]);
   expect(candidates.map((it) => findKeyProblem(it) === null)).toEqual([true, false, false, false]);
 });
 
@@ -92,11 +129,19 @@ it('restores a backup, which has no record of binary keys', () => {
   const verifier = new BackupVerifier((chunk) => restorer.add(chunk));
   verifier.push(Buffer.concat([encoder.begin(), encoder.add(kvs), encoder.end().bytes]));
   const machine = restorer.finish({ keys: 3, sessions: 0, hash: verifier.end().stateHash });
-  expect([machine.range(ALL_KEYS).kvs, machine.usesBinaryKeys, machine.hash()]).toEqual([kvs, true, machine.recomputedHash()]);
+  expect([machine.range(ALL_KEYS).kvs, machine.usesBinaryKeys, machine.hash()]).toEqual([
+    kvs,
+    true,
+    machine.recomputedHash(),
+  ]);
 });
 
 /** Lists keys as a client that can send only text, until the end or an error. */
-function listWithTextBounds({ machine }: AppliedStore, limit: number, reverse: boolean): { listed: string[]; error?: unknown } {
+function listWithTextBounds(
+  { machine }: AppliedStore,
+  limit: number,
+  reverse: boolean,
+): { listed: string[]; error?: unknown } {
   const listed: string[] = [];
   for (let bound = {}; ; ) {
     const page = machine.range(rangeQueryOf({ ...bound, limit, reverse }));

@@ -11,9 +11,21 @@ import type {
 } from '../../../src/store/kv/commands.ts';
 import { anyKey, anyText } from './text-arbitraries.ts';
 
-/** Bytes that are nearly UTF-8: overlong forms, surrogates, sequences that are cut short or too high. */
+/**
+ * Bytes that are nearly UTF-8: overlong forms, surrogates, sequences that are cut short or too
+ * high.
+ */
 const NEARLY_UTF8 = [
-  ...[[0x80], [0xff], [0xc0, 0x80], [0xc3], [0xc3, 0xa9], [0xe0, 0x80, 0x80], [0xed, 0xa0, 0x80], [0xed, 0xb2, 0x80]],
+  ...[
+    [0x80],
+    [0xff],
+    [0xc0, 0x80],
+    [0xc3],
+    [0xc3, 0xa9],
+    [0xe0, 0x80, 0x80],
+    [0xed, 0xa0, 0x80],
+    [0xed, 0xb2, 0x80],
+  ],
   ...[
     [0xe2, 0x82],
     [0xef, 0xbf, 0xbd],
@@ -25,7 +37,9 @@ const NEARLY_UTF8 = [
   ],
 ];
 export const anyBytes = fc.oneof(
-  fc.array(fc.constantFrom(...NEARLY_UTF8), { maxLength: 5 }).map((parts) => Uint8Array.from(parts.flat())),
+  fc
+    .array(fc.constantFrom(...NEARLY_UTF8), { maxLength: 5 })
+    .map((parts) => Uint8Array.from(parts.flat())),
   fc.uint8Array({ maxLength: 12 }),
 );
 export const anyValue = fc.oneof(anyText, anyBytes.map(bytesToText));
@@ -35,15 +49,29 @@ const positive = fc.oneof(
   fc.maxSafeInteger().filter((n) => n >= 1),
 );
 const request: fc.Arbitrary<SessionRequestId | null> = fc.option(
-  fc.record({ session: positive, sequence: positive, acknowledged: fc.oneof(fc.constant(0), positive) }),
+  fc.record({
+    session: positive,
+    sequence: positive,
+    acknowledged: fc.oneof(fc.constant(0), positive),
+  }),
 );
-const result = fc.constantFrom<TransactionKeyComparison['result'][]>('equal', 'not-equal', 'greater', 'less');
+const result = fc.constantFrom<TransactionKeyComparison['result'][]>(
+  'equal',
+  'not-equal',
+  'greater',
+  'less',
+);
 const comparison: fc.Arbitrary<TransactionKeyComparison> = fc.oneof(
   fc.record({ key: anyKey, result, target: fc.constant('value' as const), operand: anyValue }),
   fc.record({
     key: anyKey,
     result,
-    target: fc.constantFrom('version' as const, 'create-revision' as const, 'mod-revision' as const, 'lease' as const),
+    target: fc.constantFrom(
+      'version' as const,
+      'create-revision' as const,
+      'mod-revision' as const,
+      'lease' as const,
+    ),
     operand: fc.oneof(fc.constant(0), positive),
   }),
 );
@@ -57,7 +85,12 @@ export const anyRangeQuery: fc.Arbitrary<RangeQuery> = fc.record({
   countOnly: fc.boolean(),
 });
 const operation: fc.Arbitrary<TransactionOperation> = fc.oneof(
-  fc.record({ type: fc.constant('put' as const), key: anyKey, value: anyValue, lease: fc.option(positive) }),
+  fc.record({
+    type: fc.constant('put' as const),
+    key: anyKey,
+    value: anyValue,
+    lease: fc.option(positive),
+  }),
   fc.record({ type: fc.constant('delete' as const), start: anyText, end: fc.option(anyText) }),
   fc.record({ type: fc.constant('range' as const), query: anyRangeQuery }),
 );
@@ -67,7 +100,13 @@ export const anyCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   fc.constant<KvCommand>({ type: 'open-session' }),
   fc.record({ type: fc.constant('put' as const), key: anyKey, value: anyText, request }),
   fc.record({ type: fc.constant('delete' as const), key: anyKey, request }),
-  fc.record({ type: fc.constant('cas' as const), key: anyKey, expect: fc.option(anyText), value: anyText, request }),
+  fc.record({
+    type: fc.constant('cas' as const),
+    key: anyKey,
+    expect: fc.option(anyText),
+    value: anyText,
+    request,
+  }),
   fc.record({
     type: fc.constant('transaction' as const),
     compares: fc.array(comparison, { maxLength: 3 }),

@@ -14,7 +14,9 @@ it('misses no deletion, however few ranges it may keep', () => {
     fc.property(fc.array(key, { minLength: 40 }), fc.constantFrom(2, 8, 32), (keys, maxRanges) => {
       const ranges = new DeletedRanges(0, maxRanges);
       for (const [at, key] of keys.entries()) ranges.add(singleKeyRange(key), at + 1);
-      expect(keys.filter((key, at) => !ranges.mayHaveDeletion(singleKeyRange(key), at + 1))).toEqual([]);
+      expect(
+        keys.filter((key, at) => !ranges.mayHaveDeletion(singleKeyRange(key), at + 1)),
+      ).toEqual([]);
       expect(ranges.after(0).length).toBeLessThanOrEqual(maxRanges);
     }),
   );
@@ -26,9 +28,15 @@ it('keeps quiet prefixes apart from busy ones, also from those with shorter keys
   ranges.add(singleKeyRange('/registry/nodes/old'), 1);
   for (let at = 2; at < 10_000; at += 1) {
     const name = random.integer(0, 2 ** 30).toString(36);
-    for (const key of [`t${name}`, `/registry/events/${at}`, `/registry/pods/${name}`]) ranges.add(singleKeyRange(key), at);
+    for (const key of [`t${name}`, `/registry/events/${at}`, `/registry/pods/${name}`])
+      ranges.add(singleKeyRange(key), at);
   }
   const mayHave = (kind: string, from: number) =>
     ranges.mayHaveDeletion({ start: `/registry/${kind}/`, end: `/registry/${kind}0` }, from);
-  expect([mayHave('nodes', 1), mayHave('nodes', 2), mayHave('jobs', 1), mayHave('pods', 2)]).toEqual([true, false, false, true]);
+  expect([
+    mayHave('nodes', 1),
+    mayHave('nodes', 2),
+    mayHave('jobs', 1),
+    mayHave('pods', 2),
+  ]).toEqual([true, false, false, true]);
 });

@@ -39,5 +39,8 @@ it("proves nothing below a user's compaction, even if the history had already dr
   store.restart();
   store.apply({ type: 'compact', revision: asRevision(3), request: null });
   store.restart();
-  expect([2, 3].map((from) => store.machine.droppedPuts(singleKeyRange('a'), from))).toEqual([null, []]);
+  expect([2, 3].map((from) => store.machine.droppedPuts(singleKeyRange('a'), from))).toEqual([
+    null,
+    [],
+  ]);
 });

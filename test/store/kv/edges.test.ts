@@ -1,7 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
 import { asRevision } from '../../../src/base/brand.ts';
-import { bytesToText, maxJsonBytesOf, measureByteText, writeBytesAsJson } from '../../../src/base/byte-text.ts';
+import {
+  bytesToText,
+  maxJsonBytesOf,
+  measureByteText,
+  writeBytesAsJson,
+} from '../../../src/base/byte-text.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { MAX_COPIED_BYTES, ValueBytes } from '../../../src/store/kv/memory/value-bytes.ts';
@@ -41,7 +46,10 @@ describe('a snapshot', () => {
       store.apply({ type: 'compact', revision: asRevision(large + 2), request: null });
       store.restart();
       expect(store.apply(put)).toEqual({ type: 'put', revision: large + 2 });
-      expect(store.machine.get('leased')).toMatchObject({ lease: large + 2, modRevision: large + 1 });
+      expect(store.machine.get('leased')).toMatchObject({
+        lease: large + 2,
+        modRevision: large + 1,
+      });
     },
   );
 
@@ -50,7 +58,10 @@ describe('a snapshot', () => {
     store.apply({ type: 'open-session' });
     store.put(['a', 'b'], BINARY.repeat(LIMITS.valueBytes - 100));
     const read = (sequence: number) =>
-      store.transact({ success: [{ type: 'range', query: ALL_KEYS }], request: { session: 1, sequence, acknowledged: 0 } });
+      store.transact({
+        success: [{ type: 'range', query: ALL_KEYS }],
+        request: { session: 1, sequence, acknowledged: 0 },
+      });
     const replies = [read(1), read(2)];
     expect(replies.map(({ type }) => type)).toEqual(['transaction', 'transaction']);
     store.put(['a', 'b'], '');
@@ -62,7 +73,10 @@ describe('a snapshot', () => {
     const store = new AppliedStore();
     store.apply({ type: 'open-session' });
     store.put(['a', 'b', 'c'], BINARY.repeat(200_000));
-    store.transact({ success: [{ type: 'range', query: ALL_KEYS }], request: { session: 1, sequence: 1, acknowledged: 0 } });
+    store.transact({
+      success: [{ type: 'range', query: ALL_KEYS }],
+      request: { session: 1, sequence: 1, acknowledged: 0 },
+    });
     using source = createSnapshotChunkSource(store.machine, LIMITS.snapshotChunkBytes);
     expect([1, 2, 3, 4].map(() => source.next()?.length === 0)).toEqual([true, true, true, false]);
   });
@@ -71,7 +85,9 @@ describe('a snapshot', () => {
     fc.assert(
       fc.property(anyBytes, (bytes) => {
         const json = Buffer.alloc(3 + maxJsonBytesOf(bytes));
-        expect(json.toString('utf8', 3, writeBytesAsJson(bytes, json, 3))).toBe(JSON.stringify(bytesToText(bytes)));
+        expect(json.toString('utf8', 3, writeBytesAsJson(bytes, json, 3))).toBe(
+          JSON.stringify(bytesToText(bytes)),
+        );
       }),
     );
   });
@@ -81,7 +97,10 @@ describe('a binary value', () => {
   it('has the same size as its text', () => {
     const check = (bytes: Uint8Array): void => {
       const text = bytesToText(bytes);
-      expect(measureByteText(bytes)).toEqual({ units: text.length, maxJsonBytes: maxJsonStringBytes(text) });
+      expect(measureByteText(bytes)).toEqual({
+        units: text.length,
+        maxJsonBytes: maxJsonStringBytes(text),
+      });
     };
     for (let byte = 0; byte < 256; byte += 1) check(Uint8Array.of(byte));
     fc.assert(fc.property(anyBytes, check));
@@ -93,7 +112,9 @@ describe('a binary value', () => {
     store.put(['a'], BINARY.repeat(10_000));
     using decode = vi.spyOn(ValueBytes.prototype, 'toString');
     const request = { session: 1, sequence: 1, acknowledged: 0 };
-    expect(store.transact({ success: [{ type: 'range', query: ALL_KEYS }], request }).type).toBe('transaction');
+    expect(store.transact({ success: [{ type: 'range', query: ALL_KEYS }], request }).type).toBe(
+      'transaction',
+    );
     expect(decode).not.toHaveBeenCalled();
   });
 });
@@ -131,13 +152,21 @@ describe.each([
     store.apply({ type: 'open-session' });
     store.put(['a'], current);
     const swap = (sequence: number) =>
-      store.apply({ type: 'cas', key: 'a', expect: '', value: '', request: { session: 1, sequence, acknowledged: 0 } });
+      store.apply({
+        type: 'cas',
+        key: 'a',
+        expect: '',
+        value: '',
+        request: { session: 1, sequence, acknowledged: 0 },
+      });
     using decode = vi.spyOn(ValueBytes.prototype, 'toString');
     expect([1, 2, 3].map(swap).map(estimateReplyUtf16Units)).toEqual([10_001, 10_001, 10_001]);
     expect(decode).toHaveBeenCalledTimes(unit === BINARY ? 0 : 1);
     store.put(['a'], '');
     store.restart();
-    expect(JSON.stringify(swap(2))).toBe(JSON.stringify({ type: 'cas', swapped: false, current, revision: 1 }));
+    expect(JSON.stringify(swap(2))).toBe(
+      JSON.stringify({ type: 'cas', swapped: false, current, revision: 1 }),
+    );
   });
 
   it('keeps its content and hash when it crosses the size from which it is shared', () => {
@@ -152,27 +181,37 @@ describe.each([
   });
 });
 
-it.each([0, 1, 20])('a lease deletes its keys in order, with %i other keys between them', (count) => {
-  const store = new AppliedStore();
-  store.apply({ type: 'grant-lease', ttlMs: 5_000, request: null });
-  store.put(['a', ...Array.from({ length: count }, (_, at) => `c${at}`)], '');
-  store.put(['\u{10000}', 'b', '\uffff'], '', 1);
-  store.apply({ type: 'revoke-lease', lease: 1, request: null });
-  expect(store.machine.history.changesOf(3)).toMatchObject([{ key: 'b' }, { key: '\uffff' }, { key: '\u{10000}' }]);
-});
+it.each([0, 1, 20])(
+  'a lease deletes its keys in order, with %i other keys between them',
+  (count) => {
+    const store = new AppliedStore();
+    store.apply({ type: 'grant-lease', ttlMs: 5_000, request: null });
+    store.put(['a', ...Array.from({ length: count }, (_, at) => `c${at}`)], '');
+    store.put(['\u{10000}', 'b', '\uffff'], '', 1);
+    store.apply({ type: 'revoke-lease', lease: 1, request: null });
+    expect(store.machine.history.changesOf(3)).toMatchObject([
+      { key: 'b' },
+      { key: '\uffff' },
+      { key: '\u{10000}' },
+    ]);
+  },
+);
 
-it.each([false, true])('a page at an old revision crosses thousands of newer keys (reverse: %s)', (reverse) => {
-  const store = new AppliedStore();
-  store.put(['a', 'k12/5', 'k3', 'z'], 'old');
-  const query = { ...ALL_KEYS, reverse };
-  const before = store.machine.range(query);
-  store.apply({ type: 'delete', key: 'k12/5', request: null });
-  for (let batch = 0; batch < 50; batch += 1)
-    store.put(
-      Array.from({ length: 100 }, (_, at) => `k${batch}/${at}`),
-      'new',
-    );
-  using get = vi.spyOn(store.machine.parts().versions, 'get');
-  expect(store.machine.rangeAt(query, before.revision)).toEqual(before);
-  expect(get.mock.calls.length).toBeLessThan(20);
-});
+it.each([false, true])(
+  'a page at an old revision crosses thousands of newer keys (reverse: %s)',
+  (reverse) => {
+    const store = new AppliedStore();
+    store.put(['a', 'k12/5', 'k3', 'z'], 'old');
+    const query = { ...ALL_KEYS, reverse };
+    const before = store.machine.range(query);
+    store.apply({ type: 'delete', key: 'k12/5', request: null });
+    for (let batch = 0; batch < 50; batch += 1)
+      store.put(
+        Array.from({ length: 100 }, (_, at) => `k${batch}/${at}`),
+        'new',
+      );
+    using get = vi.spyOn(store.machine.parts().versions, 'get');
+    expect(store.machine.rangeAt(query, before.revision)).toEqual(before);
+    expect(get.mock.calls.length).toBeLessThan(20);
+  },
+);

@@ -1,4 +1,7 @@
-/** What etcd's rules make of commands: plain maps, one for each revision. Written apart from the state machine, and slow. */
+/**
+ * What etcd's rules make of commands: plain maps, one for each revision. Written apart from the
+ * state machine, and slow.
+ */
 import { asRevision } from '../../../src/base/brand.ts';
 import { textToBytes } from '../../../src/base/byte-text.ts';
 import type {
@@ -33,7 +36,9 @@ export class EtcdModel {
   apply(index: number, command: KvCommand): KvCommandReply {
     const { now } = this;
     const revision = () => asRevision(this.revision);
-    const refused = (reason: Extract<KvCommandReply, { type: 'refused' }>['reason']): KvCommandReply => {
+    const refused = (
+      reason: Extract<KvCommandReply, { type: 'refused' }>['reason'],
+    ): KvCommandReply => {
       return { type: 'refused', reason, revision: revision() };
     };
     switch (command.type) {
@@ -50,15 +55,23 @@ export class EtcdModel {
       case 'cas': {
         const current = now.get(command.key)?.value ?? null;
         const swapped = current === command.expect;
-        if (swapped) this.#commit([{ type: 'put', key: command.key, value: command.value, lease: null }]);
-        return { type: 'cas', swapped, current: swapped ? command.value : current, revision: revision() };
+        if (swapped)
+          this.#commit([{ type: 'put', key: command.key, value: command.value, lease: null }]);
+        return {
+          type: 'cas',
+          swapped,
+          current: swapped ? command.value : current,
+          revision: revision(),
+        };
       }
       case 'transaction': {
         const succeeded = command.compares.every((comparison) => this.#holds(comparison));
         const operations = succeeded ? command.success : command.failure;
         if (isTwice(command.success) || isTwice(command.failure)) return refused('duplicate-key');
-        const hasLease = ({ lease }: { lease: number | null }): boolean => lease === null || this.leases.has(lease);
-        if (!operations.every((each) => each.type !== 'put' || hasLease(each))) return refused('lease-not-found');
+        const hasLease = ({ lease }: { lease: number | null }): boolean =>
+          lease === null || this.leases.has(lease);
+        if (!operations.every((each) => each.type !== 'put' || hasLease(each)))
+          return refused('lease-not-found');
         const results = this.#commit(operations);
         return { type: 'transaction', succeeded, revision: revision(), results };
       }
@@ -66,9 +79,16 @@ export class EtcdModel {
         this.leases.set(index, command.ttlMs);
         return { type: 'lease', lease: index, ttlMs: command.ttlMs };
       case 'revoke-lease': {
-        const keys = [...now.values()].filter(({ lease }) => lease === command.lease).map(({ key }) => key);
+        const keys = [...now.values()]
+          .filter(({ lease }) => lease === command.lease)
+          .map(({ key }) => key);
         this.#commit(keys.map((key) => ({ type: 'delete', start: key, end: `${key}\0` })));
-        return { type: 'revoked', revoked: this.leases.delete(command.lease), deleted: keys.length, revision: revision() };
+        return {
+          type: 'revoked',
+          revoked: this.leases.delete(command.lease),
+          deleted: keys.length,
+          revision: revision(),
+        };
       }
       case 'compact':
         if (command.revision > this.revision) return refused('future-revision');
@@ -94,8 +114,17 @@ export class EtcdModel {
       if (operation.type === 'put') {
         const { key, value, lease } = operation;
         const old = next.get(key);
-        const revisions = { createRevision: old?.createRevision ?? at, modRevision: at, version: (old?.version ?? 0) + 1 };
-        next.set(key, { key, value: String(value), ...revisions, ...(lease === null ? {} : { lease }) });
+        const revisions = {
+          createRevision: old?.createRevision ?? at,
+          modRevision: at,
+          version: (old?.version ?? 0) + 1,
+        };
+        next.set(key, {
+          key,
+          value: String(value),
+          ...revisions,
+          ...(lease === null ? {} : { lease }),
+        });
         isChanged = true;
         return { type: 'put' };
       }
@@ -118,12 +147,19 @@ export class EtcdModel {
       lease: kv?.lease ?? 0,
     };
     const order =
-      target === 'value' ? Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(String(operand))) : numbers[target] - operand;
-    return { equal: order === 0, 'not-equal': order !== 0, greater: order > 0, less: order < 0 }[result];
+      target === 'value'
+        ? Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(String(operand)))
+        : numbers[target] - operand;
+    return { equal: order === 0, 'not-equal': order !== 0, greater: order > 0, less: order < 0 }[
+      result
+    ];
   }
 }
 
-function isInside(key: string, { start, end }: { readonly start: string; readonly end: string | null }): boolean {
+function isInside(
+  key: string,
+  { start, end }: { readonly start: string; readonly end: string | null },
+): boolean {
   return byBytes(key, start) >= 0 && (end === null || byBytes(key, end) < 0);
 }
 
@@ -133,7 +169,9 @@ function isTwice(operations: readonly TransactionOperation[]): boolean {
       one.type === 'put' &&
       operations.some(
         (other, j) =>
-          i !== j && ((other.type === 'put' && other.key === one.key) || (other.type === 'delete' && isInside(one.key, other))),
+          i !== j &&
+          ((other.type === 'put' && other.key === one.key) ||
+            (other.type === 'delete' && isInside(one.key, other))),
       ),
   );
 }
@@ -145,5 +183,10 @@ function rangeOf(state: State, query: RangeQuery, at: number): RangeResult {
     .toSorted((a, b) => (reverse ? byBytes(b.key, a.key) : byBytes(a.key, b.key)))
     .map((kv) => (keysOnly ? { ...kv, value: '' } : kv));
   const kvs = countOnly ? [] : found.slice(0, limit === 0 ? found.length : limit);
-  return { kvs, count: found.length, more: !countOnly && kvs.length < found.length, revision: asRevision(at) };
+  return {
+    kvs,
+    count: found.length,
+    more: !countOnly && kvs.length < found.length,
+    revision: asRevision(at),
+  };
 }

@@ -11,7 +11,10 @@ it.each(['written', 'restored'])('a %s history holds and counts each large value
   const machine = new KvMachine();
   for (let index = 1; index <= WRITES; index += 1) {
     const value = String(index).padEnd(VALUE_BYTES, '.');
-    machine.apply(asLogIndex(index), encodeKvCommand({ type: 'put', key: `k${index % 3}`, value, request: null }));
+    machine.apply(
+      asLogIndex(index),
+      encodeKvCommand({ type: 'put', key: `k${index % 3}`, value, request: null }),
+    );
   }
   if (how === 'restored') {
     const encoder = new HistoryEncoder(machine, 65_536);
@@ -20,7 +23,10 @@ it.each(['written', 'restored'])('a %s history holds and counts each large value
     restorer.finish(machine);
   }
   const { history } = machine;
-  const values = Array.from({ length: WRITES }, (_, at) => history.packedChangeOf(at + 1, 0).values ?? []).flat();
+  const values = Array.from(
+    { length: WRITES },
+    (_, at) => history.packedChangeOf(at + 1, 0).values ?? [],
+  ).flat();
   expect(new Set(values.filter((value) => value !== '')).size).toBe(WRITES);
   expect(history.bytes / (WRITES * VALUE_BYTES)).toBeCloseTo(1, 1);
   machine.limitHistory(undefined, history.bytes / 2 + VALUE_BYTES / 2);
@@ -32,7 +38,10 @@ it.each(['written', 'restored'])('a %s history holds and counts each large value
 it('a history is shortened to its limits as it is read', () => {
   const machine = new KvMachine();
   for (let index = 1; index <= 30; index += 1)
-    machine.apply(asLogIndex(index), encodeKvCommand({ type: 'put', key: 'k', value: String(index), request: null }));
+    machine.apply(
+      asLogIndex(index),
+      encodeKvCommand({ type: 'put', key: 'k', value: String(index), request: null }),
+    );
   const encoder = new HistoryEncoder(machine, 512);
   const restorer = new HistoryRestorer({ changes: 10, units: 1_000 });
   for (let chunk = encoder.next(); chunk !== null; chunk = encoder.next()) restorer.add(chunk);

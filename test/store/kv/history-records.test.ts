@@ -15,15 +15,24 @@ const key = fc.constantFrom(...KEYS);
 const value = fc.constantFrom('', 'x', 'ü', '\udc80\udcff', 'y'.repeat(3_000));
 const command: fc.Arbitrary<KvCommand> = fc.oneof(
   { weight: 4, arbitrary: fc.tuple(key, value).map(([key, value]) => put([key], value)) },
-  { weight: 2, arbitrary: fc.tuple(fc.subarray(KEYS), value).map(([keys, value]) => put(keys, value)) },
+  {
+    weight: 2,
+    arbitrary: fc.tuple(fc.subarray(KEYS), value).map(([keys, value]) => put(keys, value)),
+  },
   { weight: 2, arbitrary: key.map((key) => ({ type: 'delete', key, request: null }) as const) },
   {
     weight: 1,
-    arbitrary: fc.nat({ max: 20 }).map((at) => ({ type: 'compact', revision: asRevision(at), request: null }) as const),
+    arbitrary: fc
+      .nat({ max: 20 })
+      .map((at) => ({ type: 'compact', revision: asRevision(at), request: null }) as const),
   },
 );
 const commands = fc.array(command, { maxLength: 30, size: 'max' });
-const limits = fc.record({ changes: fc.nat({ max: 60 }), units: fc.constantFrom(50, 10_000, 1e9), loose: fc.nat({ max: 5 }) });
+const limits = fc.record({
+  changes: fc.nat({ max: 60 }),
+  units: fc.constantFrom(50, 10_000, 1e9),
+  loose: fc.nat({ max: 5 }),
+});
 
 function put(keys: readonly string[], value: string): KvCommand {
   const success = keys.map((key) => ({ type: 'put', key, value, lease: null }) as const);
@@ -38,8 +47,12 @@ function apply(machine: KvMachine, log: readonly KvCommand[], from: number, to: 
 /** All that a client can learn of the history. Values become text. */
 function visible(machine: KvMachine): unknown {
   const { compactedBelow, history, revision } = machine;
-  const revisions = Array.from({ length: revision - compactedBelow + 1 }, (_, at) => asRevision(compactedBelow + at));
-  const changes = revisions.map((at) => history.changesOf(at).map((change) => ({ ...change, deletedAt: null })));
+  const revisions = Array.from({ length: revision - compactedBelow + 1 }, (_, at) =>
+    asRevision(compactedBelow + at),
+  );
+  const changes = revisions.map((at) =>
+    history.changesOf(at).map((change) => ({ ...change, deletedAt: null })),
+  );
   const ranges = revisions.toReversed().map((at) => machine.rangeAt(ALL_KEYS, at));
   const versions = KEYS.map((key) => machine.keyHistory({ key, limit: 0, before: null }));
   const dropped = Array.from({ length: history.compactedBelow }, (_, at) =>
@@ -52,30 +65,37 @@ describe('a history that is restored', () => {
   it('is that of a machine which never restarted, also if writes continue while it is saved', () => {
     const chunkBytes = fc.constantFrom(1, 300, 65_536);
     fc.assert(
-      fc.property(commands, commands, limits, chunkBytes, fc.nat({ max: 3 }), (before, after, limit, bytes, writesPerChunk) => {
-        const log = [...before, ...after];
-        const machine = new KvMachine();
-        machine.limitHistory(limit);
-        apply(machine, log, 0, before.length);
-        using source = createSnapshotChunkSource(machine, bytes);
-        const state = new SnapshotRestorer();
-        const history = new HistoryRestorer();
-        for (let chunk = source.next(); chunk !== null; chunk = source.next()) state.add(chunk);
-        const copy = state.finish(source.counts);
-        let applied = before.length;
-        for (let chunk = source.history?.next(); chunk != null; chunk = source.history?.next()) {
-          history.add(chunk);
-          chunk.fill(0);
-          apply(machine, log, applied, applied + writesPerChunk);
-          applied += writesPerChunk;
-        }
-        if (source.history !== null) history.finish(copy);
-        copy.limitHistory(limit);
-        apply(machine, log, applied, log.length);
-        apply(copy, log, before.length, log.length);
-        expect(visible(copy)).toEqual(visible(machine));
-        expect(copy.hash()).toBe(machine.hash());
-      }),
+      fc.property(
+        commands,
+        commands,
+        limits,
+        chunkBytes,
+        fc.nat({ max: 3 }),
+        (before, after, limit, bytes, writesPerChunk) => {
+          const log = [...before, ...after];
+          const machine = new KvMachine();
+          machine.limitHistory(limit);
+          apply(machine, log, 0, before.length);
+          using source = createSnapshotChunkSource(machine, bytes);
+          const state = new SnapshotRestorer();
+          const history = new HistoryRestorer();
+          for (let chunk = source.next(); chunk !== null; chunk = source.next()) state.add(chunk);
+          const copy = state.finish(source.counts);
+          let applied = before.length;
+          for (let chunk = source.history?.next(); chunk != null; chunk = source.history?.next()) {
+            history.add(chunk);
+            chunk.fill(0);
+            apply(machine, log, applied, applied + writesPerChunk);
+            applied += writesPerChunk;
+          }
+          if (source.history !== null) history.finish(copy);
+          copy.limitHistory(limit);
+          apply(machine, log, applied, log.length);
+          apply(copy, log, before.length, log.length);
+          expect(visible(copy)).toEqual(visible(machine));
+          expect(copy.hash()).toBe(machine.hash());
+        },
+      ),
       { numRuns: searchSize(300) },
     );
   });
@@ -94,7 +114,13 @@ describe('a history that is restored', () => {
 
   it('keeps the empty first revision, and the chosen ids of leases whose keys are gone', () => {
     const store = new AppliedStore();
-    store.apply({ type: 'etcd-transaction', compares: [], success: [], failure: [], request: null });
+    store.apply({
+      type: 'etcd-transaction',
+      compares: [],
+      success: [],
+      failure: [],
+      request: null,
+    });
     const leases = ['-7', '8000'].map((alias) => {
       store.apply({ type: 'grant-lease', ttlMs: 1_000, alias, request: null });
       const lease = store.index;

@@ -1,10 +1,21 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { asLogIndex, asRevision, asTerm, asWallClockTime, type Revision } from '../../../src/base/brand.ts';
+import {
+  asLogIndex,
+  asRevision,
+  asTerm,
+  asWallClockTime,
+  type Revision,
+} from '../../../src/base/brand.ts';
 import { RpcError } from '../../../src/base/errors.ts';
 import { StoreModel } from '../../../src/lab/sim/clients/store-model.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
-import type { KeyValue, KvCommand, RangeQuery, RangeResult } from '../../../src/store/kv/commands.ts';
+import type {
+  KeyValue,
+  KvCommand,
+  RangeQuery,
+  RangeResult,
+} from '../../../src/store/kv/commands.ts';
 import type { RevisionHistoryLimits } from '../../../src/store/kv/history.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { DEFAULT_RANGE_LIMITS } from '../../../src/store/kv/range.ts';
@@ -14,11 +25,28 @@ import { anyText, byBytes, fewKeys } from './text-arbitraries.ts';
 const values = fc.constantFrom('', 'x', 'yyyy', 'z'.repeat(30));
 const request = fc.constant(null);
 const command: fc.Arbitrary<KvCommand> = fc.oneof(
-  { weight: 4, arbitrary: fc.record({ type: fc.constant('put' as const), key: fewKeys, value: values, request }) },
-  { weight: 2, arbitrary: fc.record({ type: fc.constant('delete' as const), key: fewKeys, request }) },
+  {
+    weight: 4,
+    arbitrary: fc.record({
+      type: fc.constant('put' as const),
+      key: fewKeys,
+      value: values,
+      request,
+    }),
+  },
+  {
+    weight: 2,
+    arbitrary: fc.record({ type: fc.constant('delete' as const), key: fewKeys, request }),
+  },
   {
     weight: 1,
-    arbitrary: fc.record({ type: fc.constant('cas' as const), key: fewKeys, expect: fc.option(values), value: values, request }),
+    arbitrary: fc.record({
+      type: fc.constant('cas' as const),
+      key: fewKeys,
+      expect: fc.option(values),
+      value: values,
+      request,
+    }),
   },
 );
 const query: fc.Arbitrary<RangeQuery> = fc.record({
@@ -46,7 +74,10 @@ const EVERYTHING: RangeQuery = {
   countOnly: false,
 };
 
-/** One log, applied by the store and by the model; the store may be built anew from a snapshot on the way. */
+/**
+ * One log, applied by the store and by the model; the store may be built anew from a snapshot on
+ * the way.
+ */
 class Pair {
   machine = new KvMachine();
   readonly model = new StoreModel(true);
@@ -76,7 +107,10 @@ class Pair {
 
 function logs() {
   const steps = fc.array(
-    fc.oneof({ weight: 30, arbitrary: command }, { weight: 1, arbitrary: fc.constant('restart' as const) }),
+    fc.oneof(
+      { weight: 30, arbitrary: command },
+      { weight: 1, arbitrary: fc.constant('restart' as const) },
+    ),
     {
       maxLength: 160,
     },
@@ -98,7 +132,12 @@ function naiveRange(
 ): RangeResult {
   const found = model
     .allAt(at)
-    .filter(({ key }) => byBytes(key, start) >= 0 && (end === null || byBytes(key, end) < 0) && key.startsWith(prefix ?? ''))
+    .filter(
+      ({ key }) =>
+        byBytes(key, start) >= 0 &&
+        (end === null || byBytes(key, end) < 0) &&
+        key.startsWith(prefix ?? ''),
+    )
     .toSorted((a, b) => (reverse ? byBytes(b.key, a.key) : byBytes(a.key, b.key)))
     .map((kv) => (keysOnly ? { ...kv, value: '' } : kv));
   const kvs = countOnly ? [] : found.slice(0, limit === 0 ? found.length : limit);
@@ -119,20 +158,36 @@ interface Version {
   readonly kv: KeyValue<unknown> | null;
 }
 
-/** The versions after `compactedBelow`, and the one that the key had at that revision, if it existed. */
-function retainedVersions(model: StoreModel, key: string, compactedBelow: number): readonly Version[] {
+/**
+ * The versions after `compactedBelow`, and the one that the key had at that revision, if it
+ * existed.
+ */
+function retainedVersions(
+  model: StoreModel,
+  key: string,
+  compactedBelow: number,
+): readonly Version[] {
   const all = model.versionsOf(key);
   const oldest = all.findIndex(({ since }) => since <= compactedBelow);
   return oldest < 0 ? all : all.slice(0, all[oldest]?.kv === null ? oldest : oldest + 1);
 }
 
 /** Reads all pages of a key's history, and checks each page. */
-function readVersions(machine: KvMachine, key: string, limit: number, expectedCount: number): readonly Version[] {
+function readVersions(
+  machine: KvMachine,
+  key: string,
+  limit: number,
+  expectedCount: number,
+): readonly Version[] {
   const { compactedBelow, newest } = machine.history;
   const listed: Version[] = [];
   let page: ReturnType<typeof machine.keyHistory>;
   do {
-    page = machine.keyHistory({ key, limit, before: (listed.at(-1)?.since as Revision | undefined) ?? null });
+    page = machine.keyHistory({
+      key,
+      limit,
+      before: (listed.at(-1)?.since as Revision | undefined) ?? null,
+    });
     expect([page.compactedBelow, page.revision]).toEqual([compactedBelow, newest]);
     expect(page.versions.length).toBeLessThanOrEqual(limit === 0 ? expectedCount : limit);
     for (const version of page.versions) {
@@ -147,14 +202,21 @@ function readVersions(machine: KvMachine, key: string, limit: number, expectedCo
 describe('the history of the store', () => {
   it('matches the log at every retained revision', () => {
     fc.assert(
-      fc.property(logs(), fc.array(query, { minLength: 1, maxLength: 4 }), ({ machine, model }, queries) => {
-        const { compactedBelow, newest } = machine.history;
-        for (let at: number = compactedBelow; at <= newest; at += 1) {
-          for (const key of KEYS) expect(machine.getAt(key, asRevision(at))).toEqual(model.at(key, at));
-          for (const each of queries)
-            expect(machine.rangeAt(each, asRevision(at))).toEqual(naiveRange(model, each, asRevision(at)));
-        }
-      }),
+      fc.property(
+        logs(),
+        fc.array(query, { minLength: 1, maxLength: 4 }),
+        ({ machine, model }, queries) => {
+          const { compactedBelow, newest } = machine.history;
+          for (let at: number = compactedBelow; at <= newest; at += 1) {
+            for (const key of KEYS)
+              expect(machine.getAt(key, asRevision(at))).toEqual(model.at(key, at));
+            for (const each of queries)
+              expect(machine.rangeAt(each, asRevision(at))).toEqual(
+                naiveRange(model, each, asRevision(at)),
+              );
+          }
+        },
+      ),
       { numRuns: 400 },
     );
   });
@@ -217,16 +279,25 @@ it.each([
   { valueBytes: 1, writes: 50_010, kept: 50_000 },
   // Each change counts its key and value twice, as the old and the new version.
   { valueBytes: 4_095, writes: 3_000, kept: (16 * 2 ** 20) / (2 * 4_096) },
-])('keeps $kept changes by default, with values of $valueBytes bytes', ({ valueBytes, writes, kept }) => {
-  const machine = new KvMachine();
-  const data = encodeKvCommand({ type: 'put', key: 'k', value: 'v'.repeat(valueBytes), request: null });
-  for (let index = 1; index <= writes; index += 1) machine.apply(asLogIndex(index), data);
-  expect(machine.history.newest - machine.history.compactedBelow).toBe(kept);
-});
+])(
+  'keeps $kept changes by default, with values of $valueBytes bytes',
+  ({ valueBytes, writes, kept }) => {
+    const machine = new KvMachine();
+    const data = encodeKvCommand({
+      type: 'put',
+      key: 'k',
+      value: 'v'.repeat(valueBytes),
+      request: null,
+    });
+    for (let index = 1; index <= writes; index += 1) machine.apply(asLogIndex(index), data);
+    expect(machine.history.newest - machine.history.compactedBelow).toBe(kept);
+  },
+);
 
 describe('a revision that cannot be read', () => {
   const pair = new Pair({ changes: 3, units: 1_000 });
-  for (let i = 0; i < 10; i += 1) pair.apply({ type: 'put', key: 'k', value: String(i), request: null });
+  for (let i = 0; i < 10; i += 1)
+    pair.apply({ type: 'put', key: 'k', value: String(i), request: null });
   const { machine } = pair;
 
   it('is refused with the oldest readable revision', () => {
@@ -237,7 +308,10 @@ describe('a revision that cannot be read', () => {
 
   it('is refused if it is in the future', () => {
     expect(kindOf(() => machine.getAt('k', asRevision(11)))).toEqual(['INVALID_PARAMS', undefined]);
-    expect(kindOf(() => machine.rangeAt(EVERYTHING, asRevision(11)))).toEqual(['INVALID_PARAMS', undefined]);
+    expect(kindOf(() => machine.rangeAt(EVERYTHING, asRevision(11)))).toEqual([
+      'INVALID_PARAMS',
+      undefined,
+    ]);
     expect(machine.getAt('k', asRevision(10))?.value).toBe('9');
   });
 });
@@ -245,19 +319,34 @@ describe('a revision that cannot be read', () => {
 describe('a page of versions', () => {
   it('is limited in bytes, and has at least one version', () => {
     const pair = new Pair({ changes: 100, units: 1e9 });
-    for (let i = 0; i < 5; i += 1) pair.apply({ type: 'put', key: 'k', value: '\0'.repeat(100), request: null });
-    const few = pair.machine.keyHistory({ key: 'k', limit: 0, before: null }, { rows: 10, bytes: 1_300 });
+    for (let i = 0; i < 5; i += 1)
+      pair.apply({ type: 'put', key: 'k', value: '\0'.repeat(100), request: null });
+    const few = pair.machine.keyHistory(
+      { key: 'k', limit: 0, before: null },
+      { rows: 10, bytes: 1_300 },
+    );
     expect([few.versions.length, few.more]).toEqual([2, true]);
-    const one = pair.machine.keyHistory({ key: 'k', limit: 0, before: null }, { rows: 10, bytes: 10 });
+    const one = pair.machine.keyHistory(
+      { key: 'k', limit: 0, before: null },
+      { rows: 10, bytes: 10 },
+    );
     expect([one.versions.length, one.more]).toEqual([1, true]);
-    const rows = pair.machine.rangeAt(EVERYTHING, asRevision(3), { ...DEFAULT_RANGE_LIMITS, bytes: 10 });
+    const rows = pair.machine.rangeAt(EVERYTHING, asRevision(3), {
+      ...DEFAULT_RANGE_LIMITS,
+      bytes: 10,
+    });
     expect([rows.kvs.length, rows.more]).toEqual([1, false]);
   });
 
   it('names the session that wrote a version', () => {
     const pair = new Pair({ changes: 100, units: 1e9 });
     pair.apply({ type: 'open-session' });
-    pair.apply({ type: 'put', key: 'k', value: '1', request: { session: 1, sequence: 1, acknowledged: 0 } });
+    pair.apply({
+      type: 'put',
+      key: 'k',
+      value: '1',
+      request: { session: 1, sequence: 1, acknowledged: 0 },
+    });
     pair.apply({ type: 'delete', key: 'k', request: null });
     const { versions } = pair.machine.keyHistory({ key: 'k', limit: 0, before: null });
     expect(versions.map(({ type, origin }) => [type, origin?.session, origin?.index])).toEqual([

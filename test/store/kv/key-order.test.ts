@@ -16,7 +16,9 @@ describe('the order of keys', () => {
   it('is that of their UTF-8 bytes', () => {
     fc.assert(
       fc.property(anyText, anyText, anyText, (shared, a, b) => {
-        expect(Math.sign(compareKeys(shared + a, shared + b))).toBe(byBytes(shared + a, shared + b));
+        expect(Math.sign(compareKeys(shared + a, shared + b))).toBe(
+          byBytes(shared + a, shared + b),
+        );
       }),
       { numRuns: 2_000 },
     );
@@ -43,7 +45,8 @@ describe('the order of keys', () => {
   it('has nothing between a key and the one after it', () => {
     fc.assert(
       fc.property(anyKey, anyText, (key, other) => {
-        if (compareKeys(other, key) > 0) expect(compareKeys(other, smallestKeyAfter(key))).toBeGreaterThanOrEqual(0);
+        if (compareKeys(other, key) > 0)
+          expect(compareKeys(other, smallestKeyAfter(key))).toBeGreaterThanOrEqual(0);
         expect(compareKeys(key, smallestKeyAfter(key))).toBeLessThan(0);
       }),
     );
@@ -56,7 +59,8 @@ describe('prefixEnd', () => {
       fc.property(anyText, anyText, (prefix, text) => {
         const end = prefixRangeEnd(prefix);
         for (const key of [text, prefix + text]) {
-          const inside = compareKeys(key, prefix) >= 0 && (end === null || compareKeys(key, end) < 0);
+          const inside =
+            compareKeys(key, prefix) >= 0 && (end === null || compareKeys(key, end) < 0);
           expect(inside).toBe(key.startsWith(prefix));
         }
       }),
@@ -109,6 +113,7 @@ describe('what may be stored', () => {
   });
 
   it('takes __proto__ and the like as keys', () => {
-    for (const key of ['__proto__', 'constructor', 'toString']) expect(findKeyProblem(key)).toBeNull();
+    for (const key of ['__proto__', 'constructor', 'toString'])
+      expect(findKeyProblem(key)).toBeNull();
   });
 });

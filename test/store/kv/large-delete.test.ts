@@ -50,42 +50,52 @@ describe.each([
     const { history, revision } = store.machine;
     for (let round = 1; round <= 300; round += 1) store.put([`a${round}`], '');
     expect(history.compactedBelow).toBe(revision);
-    for (let round = 1; round <= 300; round += 1) expect(history.keysOf(revision + round)).toEqual([`a${round}`]);
+    for (let round = 1; round <= 300; round += 1)
+      expect(history.keysOf(revision + round)).toEqual([`a${round}`]);
   });
 });
 
 it.each([
   [1, 12_000],
   [1_500, 0],
-])('an unbounded delete of values of %i bytes leaves %i changes in the history', (bytes, changes) => {
-  const store = new AppliedStore();
-  store.put(['quiet'], '');
-  for (const group of 'ab')
-    store.put(
-      Array.from({ length: 6_000 }, (_, at) => `${group}${at}`),
-      'v'.repeat(bytes),
+])(
+  'an unbounded delete of values of %i bytes leaves %i changes in the history',
+  (bytes, changes) => {
+    const store = new AppliedStore();
+    store.put(['quiet'], '');
+    for (const group of 'ab')
+      store.put(
+        Array.from({ length: 6_000 }, (_, at) => `${group}${at}`),
+        'v'.repeat(bytes),
+      );
+    const range = { start: 'a', end: 'c' };
+    const success = [{ type: 'delete', ...range }] as const;
+    const data = encodeKvCommand({
+      type: 'etcd-transaction',
+      isUnbounded: true,
+      compares: [],
+      success,
+      failure: [],
+      request: null,
+    });
+    const { machine } = store;
+    machine.history.hold(3);
+    expect(machine.beginEntry(asLogIndex(4), data, asWallClockTime(0), 512)).toMatchObject([
+      { revision: 4, results: [{ deleted: 12_000 }] },
+    ]);
+    expect(machine.isBusy).toBe(true);
+    machine.continueRevision(2_000);
+    expect(machine.isBusy).toBe(false);
+    for (let at = 0; at < 300; at += 1) store.put([`x${at}`, 'y'], '');
+    expect([machine.history.countOf(4), machine.history.keysOf(5), machine.size]).toEqual([
+      changes,
+      ['x0', 'y'],
+      302,
+    ]);
+    machine.limitHistory({ changes: 10, units: 1e9 });
+    store.restart();
+    expect([range, { start: 'q', end: 'r' }].map((it) => store.machine.droppedPuts(it, 4))).toEqual(
+      [null, []],
     );
-  const range = { start: 'a', end: 'c' };
-  const success = [{ type: 'delete', ...range }] as const;
-  const data = encodeKvCommand({
-    type: 'etcd-transaction',
-    isUnbounded: true,
-    compares: [],
-    success,
-    failure: [],
-    request: null,
-  });
-  const { machine } = store;
-  machine.history.hold(3);
-  expect(machine.beginEntry(asLogIndex(4), data, asWallClockTime(0), 512)).toMatchObject([
-    { revision: 4, results: [{ deleted: 12_000 }] },
-  ]);
-  expect(machine.isBusy).toBe(true);
-  machine.continueRevision(2_000);
-  expect(machine.isBusy).toBe(false);
-  for (let at = 0; at < 300; at += 1) store.put([`x${at}`, 'y'], '');
-  expect([machine.history.countOf(4), machine.history.keysOf(5), machine.size]).toEqual([changes, ['x0', 'y'], 302]);
-  machine.limitHistory({ changes: 10, units: 1e9 });
-  store.restart();
-  expect([range, { start: 'q', end: 'r' }].map((it) => store.machine.droppedPuts(it, 4))).toEqual([null, []]);
-});
+  },
+);

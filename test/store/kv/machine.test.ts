@@ -29,10 +29,16 @@ function machine() {
       index += 1;
       return store.apply(asLogIndex(index), text);
     },
-    put: (key: string, value = '', request: SessionRequestId | null = null) => run({ type: 'put', key, value, request }),
-    del: (key: string, request: SessionRequestId | null = null) => run({ type: 'delete', key, request }),
-    cas: (key: string, expected: string | null, value: string, request: SessionRequestId | null = null) =>
-      run({ type: 'cas', key, expect: expected, value, request }),
+    put: (key: string, value = '', request: SessionRequestId | null = null) =>
+      run({ type: 'put', key, value, request }),
+    del: (key: string, request: SessionRequestId | null = null) =>
+      run({ type: 'delete', key, request }),
+    cas: (
+      key: string,
+      expected: string | null,
+      value: string,
+      request: SessionRequestId | null = null,
+    ) => run({ type: 'cas', key, expect: expected, value, request }),
     open: () => {
       const reply = run({ type: 'open-session' });
       return reply.type === 'session' ? reply.session : -1;
@@ -40,13 +46,26 @@ function machine() {
   };
 }
 
-const ALL: RangeQuery = { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false };
+const ALL: RangeQuery = {
+  start: '',
+  end: null,
+  prefix: null,
+  limit: 0,
+  reverse: false,
+  keysOnly: false,
+  countOnly: false,
+};
 const keysOf = ({ kvs }: RangeResult<unknown>): string[] => kvs.map(({ key }) => key);
 
 const values = fc.constantFrom('', 'x', 'y');
 type PlainWrite = Extract<KvCommand, { type: 'put' | 'delete' | 'cas' }>;
 const command: fc.Arbitrary<PlainWrite> = fc.oneof(
-  fc.record({ type: fc.constant('put' as const), key: fewKeys, value: values, request: fc.constant(null) }),
+  fc.record({
+    type: fc.constant('put' as const),
+    key: fewKeys,
+    value: values,
+    request: fc.constant(null),
+  }),
   fc.record({ type: fc.constant('delete' as const), key: fewKeys, request: fc.constant(null) }),
   fc.record({
     type: fc.constant('cas' as const),
@@ -82,7 +101,12 @@ class Model {
       case 'cas': {
         const swapped = current === command.expect;
         if (swapped) this.put(command.key, command.value);
-        return { type: 'cas', swapped, current: swapped ? command.value : current, revision: asRevision(this.at) };
+        return {
+          type: 'cas',
+          swapped,
+          current: swapped ? command.value : current,
+          revision: asRevision(this.at),
+        };
       }
     }
   }
@@ -102,7 +126,12 @@ class Model {
 
   range({ start, end, prefix, limit, reverse, keysOnly, countOnly }: RangeQuery): RangeResult {
     const inside = [...this.kvs.values()]
-      .filter(({ key }) => byBytes(key, start) >= 0 && (end === null || byBytes(key, end) < 0) && key.startsWith(prefix ?? ''))
+      .filter(
+        ({ key }) =>
+          byBytes(key, start) >= 0 &&
+          (end === null || byBytes(key, end) < 0) &&
+          key.startsWith(prefix ?? ''),
+      )
       .toSorted((a, b) => byBytes(a.key, b.key) * (reverse ? -1 : 1));
     const kvs = countOnly ? [] : inside.slice(0, limit === 0 ? inside.length : limit);
     return {
@@ -117,16 +146,20 @@ class Model {
 describe('the machine', () => {
   it('answers every command and every range as the model does', () => {
     fc.assert(
-      fc.property(fc.array(command, { maxLength: 60 }), fc.array(query, { maxLength: 10 }), (commands, queries) => {
-        const { store, run } = machine();
-        const model = new Model();
-        for (const each of commands) {
-          expect(run(each)).toEqual(model.apply(each));
-          expect(store.get(each.key)).toEqual(model.kvs.get(each.key) ?? null);
-        }
-        expect([store.size, store.revision]).toEqual([model.kvs.size, model.at]);
-        for (const each of queries) expect(store.range(each)).toEqual(model.range(each));
-      }),
+      fc.property(
+        fc.array(command, { maxLength: 60 }),
+        fc.array(query, { maxLength: 10 }),
+        (commands, queries) => {
+          const { store, run } = machine();
+          const model = new Model();
+          for (const each of commands) {
+            expect(run(each)).toEqual(model.apply(each));
+            expect(store.get(each.key)).toEqual(model.kvs.get(each.key) ?? null);
+          }
+          expect([store.size, store.revision]).toEqual([model.kvs.size, model.at]);
+          for (const each of queries) expect(store.range(each)).toEqual(model.range(each));
+        },
+      ),
       { numRuns: 500 },
     );
   });
@@ -134,7 +167,9 @@ describe('the machine', () => {
   it('has the same hash on every replica after each command', () => {
     fc.assert(
       fc.property(
-        fc.array(fc.oneof(command, fc.constant<KvCommand>({ type: 'open-session' })), { maxLength: 40 }),
+        fc.array(fc.oneof(command, fc.constant<KvCommand>({ type: 'open-session' })), {
+          maxLength: 40,
+        }),
         (commands) => {
           const a = machine();
           const b = machine();
@@ -161,7 +196,13 @@ describe('the machine', () => {
     });
     fc.assert(
       fc.property(
-        fc.array(fc.oneof({ weight: 6, arbitrary: named }, fc.constant<KvCommand>({ type: 'open-session' })), { maxLength: 60 }),
+        fc.array(
+          fc.oneof(
+            { weight: 6, arbitrary: named },
+            fc.constant<KvCommand>({ type: 'open-session' }),
+          ),
+          { maxLength: 60 },
+        ),
         (commands) => {
           const { store, run } = machine();
           for (const each of commands) {
@@ -199,12 +240,24 @@ describe('the machine', () => {
     const { store, put, del } = machine();
     put('k', '1');
     put('k', '1');
-    expect(store.get('k')).toEqual({ key: 'k', value: '1', createRevision: 1, modRevision: 2, version: 2 });
+    expect(store.get('k')).toEqual({
+      key: 'k',
+      value: '1',
+      createRevision: 1,
+      modRevision: 2,
+      version: 2,
+    });
     del('other');
     expect(store.revision).toBe(2);
     del('k');
     put('k', '2');
-    expect(store.get('k')).toEqual({ key: 'k', value: '2', createRevision: 4, modRevision: 4, version: 1 });
+    expect(store.get('k')).toEqual({
+      key: 'k',
+      value: '2',
+      createRevision: 4,
+      modRevision: 4,
+      version: 1,
+    });
   });
 
   it('reports exactly the changes of each command', () => {
@@ -213,9 +266,15 @@ describe('the machine', () => {
     const put = { type: 'put', revision: 1, kv: { value: '1' }, previous: null };
     expect(changesOf({ type: 'put', key: 'k', value: '1', request: null })).toMatchObject([put]);
     const swap = { type: 'put', revision: 2, kv: { value: '2' }, previous: { value: '1' } };
-    expect(changesOf({ type: 'cas', key: 'k', expect: '1', value: '2', request: null })).toMatchObject([swap]);
-    expect(changesOf({ type: 'cas', key: 'k', expect: '1', value: '3', request: null })).toEqual([]);
-    expect(changesOf({ type: 'delete', key: 'k', request: null })).toMatchObject([{ type: 'delete', revision: 3, key: 'k' }]);
+    expect(
+      changesOf({ type: 'cas', key: 'k', expect: '1', value: '2', request: null }),
+    ).toMatchObject([swap]);
+    expect(changesOf({ type: 'cas', key: 'k', expect: '1', value: '3', request: null })).toEqual(
+      [],
+    );
+    expect(changesOf({ type: 'delete', key: 'k', request: null })).toMatchObject([
+      { type: 'delete', revision: 3, key: 'k' },
+    ]);
     expect(changesOf({ type: 'delete', key: 'k', request: null })).toEqual([]);
   });
 
@@ -233,7 +292,9 @@ describe('the machine', () => {
     put('k', '1');
     expect(cas('k', '1', '2', failed)).toEqual(answer);
     expect(store.get('k')?.value).toBe('1');
-    expect(put('k', '1', { session: 999, sequence: 1, acknowledged: 0 })).toEqual({ type: 'session-expired' });
+    expect(put('k', '1', { session: 999, sequence: 1, acknowledged: 0 })).toEqual({
+      type: 'session-expired',
+    });
     expect(store.sessionCount).toBe(1);
   });
 
@@ -268,7 +329,11 @@ describe('a range', () => {
     for (let i = 0; i <= LIMITS.rangeRows; i += 1) put(`k${String(i).padStart(5, '0')}`);
     for (const limit of [0, LIMITS.rangeRows, LIMITS.rangeRows + 1]) {
       const page = store.range({ ...ALL, limit });
-      expect([page.kvs.length, page.count, page.more]).toEqual([LIMITS.rangeRows, LIMITS.rangeRows + 1, true]);
+      expect([page.kvs.length, page.count, page.more]).toEqual([
+        LIMITS.rangeRows,
+        LIMITS.rangeRows + 1,
+        true,
+      ]);
     }
     expect(store.range({ ...ALL, start: 'k00001' }).more).toBe(false);
   });
@@ -299,7 +364,8 @@ describe('a range', () => {
         put('b', value);
         const exact = 2 * (Buffer.byteLength(JSON.stringify(value)) - 2 + 1);
         expect(store.range(ALL, { rows: 10, bytes: exact + 10 * value.length }).more).toBe(false);
-        // Two quotes are not counted; short escapes are counted as long ones, so it never says less than there is.
+        // Two quotes are not counted; short escapes are counted as long ones, so it never says less
+        // than there is.
         expect(store.range(ALL, { rows: 10, bytes: exact - 1 }).more).toBe(true);
       }),
     );

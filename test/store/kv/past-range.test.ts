@@ -5,11 +5,16 @@ import { VersionedKeyStore } from '../../../src/store/kv/versions.ts';
 import { ALL_KEYS, AppliedStore } from '../../support/applied-store.ts';
 
 const keyOf = (number: number): string => String(number).padStart(5, '0');
-const keysOf = (from: number, count: number): string[] => Array.from({ length: count }, (_, i) => keyOf(from + i));
+const keysOf = (from: number, count: number): string[] =>
+  Array.from({ length: count }, (_, i) => keyOf(from + i));
 
 describe('a page at an old revision', () => {
   it('equals the page read at that revision, across long runs of keys created and deleted since', () => {
-    const write = fc.record({ deletes: fc.boolean(), from: fc.nat(1_500), count: fc.constantFrom(1, 5, 64, 65, 400) });
+    const write = fc.record({
+      deletes: fc.boolean(),
+      from: fc.nat(1_500),
+      count: fc.constantFrom(1, 5, 64, 65, 400),
+    });
     const query = fc.record({
       start: fc.nat(500).map(keyOf),
       end: fc.option(fc.nat(2_000).map(keyOf)),
@@ -22,11 +27,17 @@ describe('a page at an old revision', () => {
         const store = new AppliedStore();
         const query = { ...ALL_KEYS, ...fields };
         const pages = writes.map(({ deletes, from, count }) => {
-          if (deletes) store.transact({ success: [{ type: 'delete', start: keyOf(from), end: keyOf(from + count) }] });
+          if (deletes)
+            store.transact({
+              success: [{ type: 'delete', start: keyOf(from), end: keyOf(from + count) }],
+            });
           else store.put(keysOf(from, count), `${store.index}`);
           return store.machine.range(query);
         });
-        for (const page of pages) expect(JSON.stringify(store.machine.rangeAt(query, page.revision))).toBe(JSON.stringify(page));
+        for (const page of pages)
+          expect(JSON.stringify(store.machine.rangeAt(query, page.revision))).toBe(
+            JSON.stringify(page),
+          );
       }),
       { numRuns: 40 },
     );
@@ -49,7 +60,10 @@ describe('a page at an old revision', () => {
     for (let from = 0; from < 10_000; from += 100) store.put(keysOf(from, 100), 'new');
     using keys = vi.spyOn(VersionedKeyStore.prototype, 'get');
     using changes = vi.spyOn(PackedChanges.prototype, 'get');
-    expect(store.machine.rangeAt({ ...ALL_KEYS, reverse }, revision)).toMatchObject({ count: 2, kvs: { length: 2 } });
+    expect(store.machine.rangeAt({ ...ALL_KEYS, reverse }, revision)).toMatchObject({
+      count: 2,
+      kvs: { length: 2 },
+    });
     expect(keys.mock.calls.length + changes.mock.calls.length).toBeLessThan(200);
   });
 });

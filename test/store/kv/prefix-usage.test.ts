@@ -11,11 +11,17 @@ function storeOf(writes: readonly (readonly [key: string, value: string, session
     machine.apply(asLogIndex(index), encodeKvCommand(command));
   };
   const sequences = new Map<number, number>();
-  for (const session of new Set(writes.map(([, , each]) => each))) if (session !== undefined) apply({ type: 'open-session' });
+  for (const session of new Set(writes.map(([, , each]) => each)))
+    if (session !== undefined) apply({ type: 'open-session' });
   for (const [key, value, session] of writes) {
     const sequence = (sequences.get(session ?? 0) ?? 0) + 1;
     sequences.set(session ?? 0, sequence);
-    apply({ type: 'put', key, value, request: session === undefined ? null : { session, sequence, acknowledged: 0 } });
+    apply({
+      type: 'put',
+      key,
+      value,
+      request: session === undefined ? null : { session, sequence, acknowledged: 0 },
+    });
   }
   return machine;
 }
@@ -28,12 +34,17 @@ describe('the usage of prefixes', () => {
       ['user:2:name', 'bob'],
       ['photo/1', 'y'.repeat(1_000)],
     ]);
-    expect(machine.prefixUsage('', '/:').rows.map(({ bytes, keys, prefix }) => [prefix, keys, bytes])).toEqual([
+    expect(
+      machine.prefixUsage('', '/:').rows.map(({ bytes, keys, prefix }) => [prefix, keys, bytes]),
+    ).toEqual([
       ['photo/', 1, 1_007],
       ['user:', 2, 23],
       ['config', 1, 7],
     ]);
-    expect(machine.prefixUsage('user:', '/:').rows.map(({ prefix }) => prefix)).toEqual(['user:2:', 'user:1']);
+    expect(machine.prefixUsage('user:', '/:').rows.map(({ prefix }) => prefix)).toEqual([
+      'user:2:',
+      'user:1',
+    ]);
   });
 
   it('names the sessions that write, the busiest first', () => {
@@ -45,11 +56,15 @@ describe('the usage of prefixes', () => {
       { session: 1, writes: 6 },
       { session: 2, writes: 3 },
     ]);
-    expect(rows.find(({ prefix }) => prefix === 'b:')?.writers).toEqual([{ session: null, writes: 1 }]);
+    expect(rows.find(({ prefix }) => prefix === 'b:')?.writers).toEqual([
+      { session: null, writes: 1 },
+    ]);
   });
 
   it('counts every key once, however many prefixes there are', () => {
-    const machine = storeOf(Array.from({ length: 3_000 }, (_, i) => [`k${i}${i % 3 === 0 ? ':' : ''}`, 'v'] as const));
+    const machine = storeOf(
+      Array.from({ length: 3_000 }, (_, i) => [`k${i}${i % 3 === 0 ? ':' : ''}`, 'v'] as const),
+    );
     const { keys, rows } = machine.prefixUsage('', ':');
     expect(keys).toBe(3_000);
     expect(rows.reduce((sum, row) => sum + row.keys, 0)).toBe(3_000);

@@ -8,11 +8,23 @@ import { hashClientSession, hashSessionReply } from '../../../src/store/kv/state
 
 const EXPIRED: KvCommandReply = { type: 'session-expired' };
 const reply = (n: number): KvCommandReply => ({ type: 'put', revision: asRevision(n) });
-const failedCas = (current: string): KvCommandReply => ({ type: 'cas', swapped: false, current, revision: asRevision(1) });
+const failedCas = (current: string): KvCommandReply => ({
+  type: 'cas',
+  swapped: false,
+  current,
+  revision: asRevision(1),
+});
 
 /** A table with small limits, a log that counts itself, and a list of what was applied. */
-function table(limits: { sessions?: number; sessionReplies?: number; sessionReplyUnits?: number } = {}) {
-  const sessions = new SessionTable({ sessions: 3, sessionReplies: 4, sessionReplyUnits: 100, ...limits });
+function table(
+  limits: { sessions?: number; sessionReplies?: number; sessionReplyUnits?: number } = {},
+) {
+  const sessions = new SessionTable({
+    sessions: 3,
+    sessionReplies: 4,
+    sessionReplyUnits: 100,
+    ...limits,
+  });
   const applied: number[] = [];
   let index = 0;
   return {
@@ -23,7 +35,12 @@ function table(limits: { sessions?: number; sessionReplies?: number; sessionRepl
       expect(sessions.open(index)).toEqual({ type: 'session', session: index });
       return index;
     },
-    once: (session: number, sequence: number, acknowledged = 0, answer = reply(sequence)): KvCommandReply => {
+    once: (
+      session: number,
+      sequence: number,
+      acknowledged = 0,
+      answer = reply(sequence),
+    ): KvCommandReply => {
       index += 1;
       return sessions.applyOnce(index, { session, sequence, acknowledged }, () => {
         applied.push(sequence);
@@ -37,7 +54,12 @@ describe('exactly-once sessions', () => {
   it('apply a request once, and give its duplicates the same reply', () => {
     const { open, once, applied } = table();
     const id = open();
-    expect([once(id, 1), once(id, 1), once(id, 2), once(id, 1)]).toEqual([reply(1), reply(1), reply(2), reply(1)]);
+    expect([once(id, 1), once(id, 1), once(id, 2), once(id, 1)]).toEqual([
+      reply(1),
+      reply(1),
+      reply(2),
+      reply(1),
+    ]);
     expect(applied).toEqual([1, 2]);
   });
 
@@ -87,7 +109,9 @@ describe('exactly-once sessions', () => {
     once(id, 3, 2);
     expect([once(id, 1), once(id, 2), once(id, 3)]).toEqual([EXPIRED, EXPIRED, reply(3)]);
     expect(applied).toEqual([1, 2, 3]);
-    expect([...sessions.records()]).toEqual([{ id, usedAt: 7, forgotten: 2, replies: [[3, reply(3)]] }]);
+    expect([...sessions.records()]).toEqual([
+      { id, usedAt: 7, forgotten: 2, replies: [[3, reply(3)]] },
+    ]);
   });
 
   it('drop many replies at once when the acknowledgement jumps', () => {
@@ -96,7 +120,10 @@ describe('exactly-once sessions', () => {
     once(id, 1);
     once(id, 2);
     once(id, 1_000_001, 1_000_000);
-    expect([...sessions.records()][0]).toMatchObject({ forgotten: 1_000_000, replies: [[1_000_001, reply(1_000_001)]] });
+    expect([...sessions.records()][0]).toMatchObject({
+      forgotten: 1_000_000,
+      replies: [[1_000_001, reply(1_000_001)]],
+    });
     expect(once(id, 5)).toEqual(EXPIRED);
   });
 
@@ -150,7 +177,10 @@ describe('exactly-once sessions', () => {
 
   it('keep the state hash correct when replies and sessions are dropped', () => {
     const sum = new StateHashSum();
-    const sessions = new SessionTable({ sessions: 2, sessionReplies: 3, sessionReplyUnits: 12 }, sum);
+    const sessions = new SessionTable(
+      { sessions: 2, sessionReplies: 3, sessionReplyUnits: 12 },
+      sum,
+    );
     const random = createSeededRandom(1);
     let last = 0;
     for (let index = 1; index <= 2_000; index += 1) {
@@ -159,8 +189,13 @@ describe('exactly-once sessions', () => {
         last = index;
       } else {
         const session = random.next() < 0.8 ? last : index - 10;
-        const request = { session, sequence: random.integer(1, 30), acknowledged: random.integer(0, 12) };
-        const answer = random.next() < 0.5 ? failedCas('x'.repeat(random.integer(0, 8))) : reply(index);
+        const request = {
+          session,
+          sequence: random.integer(1, 30),
+          acknowledged: random.integer(0, 12),
+        };
+        const answer =
+          random.next() < 0.5 ? failedCas('x'.repeat(random.integer(0, 8))) : reply(index);
         sessions.applyOnce(index, request, () => answer);
       }
       const walked = new StateHashSum();

@@ -20,7 +20,10 @@ interface Payload {
 }
 
 /** Applies steps to a list and to a plain Map, comparing every answer. */
-function build(todo: readonly Step[], seed = 1): { list: SkipList<Payload>; model: Map<string, Payload> } {
+function build(
+  todo: readonly Step[],
+  seed = 1,
+): { list: SkipList<Payload>; model: Map<string, Payload> } {
   const list = new SkipList<Payload>(createSeededRandom(seed));
   const model = new Map<string, Payload>();
   for (const [number, step] of todo.entries()) {
@@ -44,7 +47,8 @@ function forwards(list: SkipList<Payload>): string[] {
 
 function backwards(list: SkipList<Payload>): string[] {
   const keys = [];
-  for (let place = list.last; place !== 0; place = list.previous(place)) keys.push(list.keyAt(place));
+  for (let place = list.last; place !== 0; place = list.previous(place))
+    keys.push(list.keyAt(place));
   return keys;
 }
 
@@ -67,7 +71,8 @@ describe('the skip list', () => {
       fc.property(steps, anyText, (todo, text) => {
         const { list, model } = build(todo);
         const sorted = [...model.keys()].toSorted(byBytes);
-        const keyOf = (place: number): string | undefined => (place === 0 ? undefined : list.keyAt(place));
+        const keyOf = (place: number): string | undefined =>
+          place === 0 ? undefined : list.keyAt(place);
         for (const wanted of ['', text, ...sorted]) {
           const rank = sorted.filter((key) => byBytes(key, wanted) < 0).length;
           expect(list.rank(wanted)).toBe(rank);
@@ -82,22 +87,32 @@ describe('the skip list', () => {
     );
   });
 
-  it.each([0, 1, 2, 1_530])('orders keys that share %i units and more, whether they were appended or set', (shared) => {
-    const parts = fc.constantFrom('a', 'b', '\0', '~', '\u007f', 'é', '\uffff', '😀');
-    const key = fc.array(parts, { maxLength: 7 }).map((tail) => 'k'.repeat(shared) + tail.join(''));
-    fc.assert(
-      fc.property(fc.uniqueArray(key, { maxLength: 120, size: 'max' }), fc.integer(), (keys, seed) => {
-        const list = new SkipList<Payload>(createSeededRandom(seed));
-        for (const each of keys.filter((_, at) => at % 2 === 0).sort(byBytes)) list.append(each, { number: 0 });
-        for (const each of keys.filter((_, at) => at % 2 === 1)) list.set(each, { number: 1 });
-        for (const each of keys.filter((_, at) => at % 3 === 0)) list.delete(each);
-        const sorted = keys.filter((_, at) => at % 3 !== 0).sort(byBytes);
-        expect(forwards(list)).toEqual(sorted);
-        expect(sorted.map((each) => list.rank(each))).toEqual(sorted.map((_, rank) => rank));
-      }),
-      { numRuns: 50, seed: 1 },
-    );
-  });
+  it.each([0, 1, 2, 1_530])(
+    'orders keys that share %i units and more, whether they were appended or set',
+    (shared) => {
+      const parts = fc.constantFrom('a', 'b', '\0', '~', '\u007f', 'é', '\uffff', '😀');
+      const key = fc
+        .array(parts, { maxLength: 7 })
+        .map((tail) => 'k'.repeat(shared) + tail.join(''));
+      fc.assert(
+        fc.property(
+          fc.uniqueArray(key, { maxLength: 120, size: 'max' }),
+          fc.integer(),
+          (keys, seed) => {
+            const list = new SkipList<Payload>(createSeededRandom(seed));
+            for (const each of keys.filter((_, at) => at % 2 === 0).sort(byBytes))
+              list.append(each, { number: 0 });
+            for (const each of keys.filter((_, at) => at % 2 === 1)) list.set(each, { number: 1 });
+            for (const each of keys.filter((_, at) => at % 3 === 0)) list.delete(each);
+            const sorted = keys.filter((_, at) => at % 3 !== 0).sort(byBytes);
+            expect(forwards(list)).toEqual(sorted);
+            expect(sorted.map((each) => list.rank(each))).toEqual(sorted.map((_, rank) => rank));
+          },
+        ),
+        { numRuns: 50, seed: 1 },
+      );
+    },
+  );
 
   it('keeps ranks right through thousands of insertions and deletions', () => {
     const random = createSeededRandom(7);
@@ -151,10 +166,13 @@ describe('the skip list', () => {
     const list = new SkipList<Payload>(createSeededRandom(1), () => {
       comparisons += 1;
     });
-    for (let number = 0; number < 10_000; number += 1) list.set(`k${String(number).padStart(5, '0')}`, { number });
+    for (let number = 0; number < 10_000; number += 1)
+      list.set(`k${String(number).padStart(5, '0')}`, { number });
     comparisons = 0;
-    for (let number = 0; number < 10_000; number += 1) list.find(`k${String(number).padStart(5, '0')}`);
-    // log4(10,000) levels of about (1 + 4) / 2 comparisons each are 17; a walk along the lowest level would be 5,000.
+    for (let number = 0; number < 10_000; number += 1)
+      list.find(`k${String(number).padStart(5, '0')}`);
+    // log4(10,000) levels of about (1 + 4) / 2 comparisons each are 17; a walk along the lowest
+    // level would be 5,000.
     expect(comparisons / 10_000).toBeLessThan(25);
     expect(list.height).toBeGreaterThan(4);
   });
@@ -183,24 +201,29 @@ describe('the skip list', () => {
 
   it('takes keys at its end without a search, between all other operations', () => {
     fc.assert(
-      fc.property(fc.array(fc.tuple(fc.constantFrom('append', 'set', 'delete'), fc.nat(99)), { maxLength: 120 }), (steps) => {
-        const list = new SkipList<{ readonly n: number }>(createSeededRandom(3));
-        const model = new Map<string, { readonly n: number }>();
-        let end = 100;
-        for (const [step, n] of steps) {
-          if (step === 'append') end += 1;
-          const key = `k${String(step === 'append' ? end : n).padStart(3, '0')}`;
-          if (step === 'append') list.append(key, { n });
-          else if (step === 'set') list.set(key, { n });
-          else list.delete(key);
-          if (step === 'delete') model.delete(key);
-          else model.set(key, { n });
-        }
-        const sorted = [...model.keys()].sort();
-        expect(sorted.map((key) => list.rank(key))).toEqual(sorted.map((_, i) => i));
-        expect(sorted.map((_, i) => list.keyAt(list.placeOf(i)))).toEqual(sorted);
-        expect(sorted.map((key) => list.find(key))).toEqual(sorted.map((key) => model.get(key)));
-      }),
+      fc.property(
+        fc.array(fc.tuple(fc.constantFrom('append', 'set', 'delete'), fc.nat(99)), {
+          maxLength: 120,
+        }),
+        (steps) => {
+          const list = new SkipList<{ readonly n: number }>(createSeededRandom(3));
+          const model = new Map<string, { readonly n: number }>();
+          let end = 100;
+          for (const [step, n] of steps) {
+            if (step === 'append') end += 1;
+            const key = `k${String(step === 'append' ? end : n).padStart(3, '0')}`;
+            if (step === 'append') list.append(key, { n });
+            else if (step === 'set') list.set(key, { n });
+            else list.delete(key);
+            if (step === 'delete') model.delete(key);
+            else model.set(key, { n });
+          }
+          const sorted = [...model.keys()].sort();
+          expect(sorted.map((key) => list.rank(key))).toEqual(sorted.map((_, i) => i));
+          expect(sorted.map((_, i) => list.keyAt(list.placeOf(i)))).toEqual(sorted);
+          expect(sorted.map((key) => list.find(key))).toEqual(sorted.map((key) => model.get(key)));
+        },
+      ),
     );
     const list = new SkipList<{ readonly n: number }>(createSeededRandom(3));
     list.append('b', { n: 1 });

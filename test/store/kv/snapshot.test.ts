@@ -8,7 +8,10 @@ import { type AppliedCommandResult as Answer, KvMachine } from '../../../src/sto
 import { createSnapshotChunkSource, SnapshotRestorer } from '../../../src/store/kv/snapshot.ts';
 
 const keys = fc.constantFrom('a', 'b', 'c', 'ä', '\u{1f600}', '\ufffd', 'a\0', 'zz');
-const values = fc.oneof(fc.constantFrom('', 'x', '\0\0', 'ü'.repeat(40)), fc.string({ unit: 'grapheme', maxLength: 60 }));
+const values = fc.oneof(
+  fc.constantFrom('', 'x', '\0\0', 'ü'.repeat(40)),
+  fc.string({ unit: 'grapheme', maxLength: 60 }),
+);
 const requests = fc.option(
   fc.record({
     session: fc.integer({ min: 1, max: 6 }),
@@ -17,8 +20,19 @@ const requests = fc.option(
   }),
 );
 const commands: fc.Arbitrary<KvCommand> = fc.oneof(
-  { weight: 4, arbitrary: fc.record({ type: fc.constant('put' as const), key: keys, value: values, request: requests }) },
-  { weight: 2, arbitrary: fc.record({ type: fc.constant('delete' as const), key: keys, request: requests }) },
+  {
+    weight: 4,
+    arbitrary: fc.record({
+      type: fc.constant('put' as const),
+      key: keys,
+      value: values,
+      request: requests,
+    }),
+  },
+  {
+    weight: 2,
+    arbitrary: fc.record({ type: fc.constant('delete' as const), key: keys, request: requests }),
+  },
   {
     weight: 2,
     arbitrary: fc.record({
@@ -45,11 +59,24 @@ class Applied {
   }
 }
 
-const everything = { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false };
+const everything = {
+  start: '',
+  end: null,
+  prefix: null,
+  limit: 0,
+  reverse: false,
+  keysOnly: false,
+  countOnly: false,
+};
 
 describe('a snapshot', () => {
   it('passes over many newer keys in several turns, and is cut into the same chunks all the same', () => {
-    const few: KvCommand[] = ['a', 'b', 'zz'].map((key) => ({ type: 'put', key, value: 'old', request: null }));
+    const few: KvCommand[] = ['a', 'b', 'zz'].map((key) => ({
+      type: 'put',
+      key,
+      value: 'old',
+      request: null,
+    }));
     const chunksWith = (meanwhile: readonly KvCommand[]): { chunks: Buffer[]; turns: number } => {
       const world = new Applied().apply(few);
       using cut = createSnapshotChunkSource(world.machine, 60);
@@ -64,7 +91,12 @@ describe('a snapshot', () => {
     };
     const newer = Array.from(
       { length: 5_000 },
-      (_, i): KvCommand => ({ type: 'put', key: `n${String(i).padStart(5, '0')}`, value: '', request: null }),
+      (_, i): KvCommand => ({
+        type: 'put',
+        key: `n${String(i).padStart(5, '0')}`,
+        value: '',
+        request: null,
+      }),
     );
     const quiet = chunksWith([]);
     const busy = chunksWith(newer);
@@ -107,26 +139,39 @@ describe('a snapshot', () => {
   it('answers what the original answers from then on', () => {
     const put = (key: string): KvCommand => ({ type: 'put', key, value: 'v', request: null });
     fc.assert(
-      fc.property(fc.array(commands, { maxLength: 60 }), fc.array(commands, { maxLength: 40 }), (before, after) => {
-        const world = new Applied().apply(before);
-        const cut = createSnapshotChunkSource(world.machine, 50);
-        const restore = new SnapshotRestorer();
-        for (let chunk = cut.next(); chunk !== null; chunk = cut.next()) restore.add(chunk);
-        const copy = restore.finish(cut.counts);
-        const { revision: at } = copy;
-        // A snapshot holds no history: what was deleted before it is simply not there.
-        const asKnownSince = ({ reply, changes }: Answer): Answer => {
-          const isForgotten = (change: KeyChange): boolean => change.type === 'put' && (change.deletedAt ?? at + 1) <= at;
-          return { reply, changes: changes.map((change) => (isForgotten(change) ? { ...change, deletedAt: null } : change)) };
-        };
-        after.forEach((command, i) => {
-          const index = asLogIndex(before.length + 1 + i);
-          const text = encodeKvCommand(command);
-          expect(copy.apply(index, text)).toEqual(asKnownSince(world.machine.apply(index, text)));
-        });
-        expect(copy.hash()).toBe(world.machine.hash());
-      }),
-      { numRuns: 300, examples: [[[put('k'), { type: 'delete', key: 'k', request: null }], [put('k')]]] },
+      fc.property(
+        fc.array(commands, { maxLength: 60 }),
+        fc.array(commands, { maxLength: 40 }),
+        (before, after) => {
+          const world = new Applied().apply(before);
+          const cut = createSnapshotChunkSource(world.machine, 50);
+          const restore = new SnapshotRestorer();
+          for (let chunk = cut.next(); chunk !== null; chunk = cut.next()) restore.add(chunk);
+          const copy = restore.finish(cut.counts);
+          const { revision: at } = copy;
+          // A snapshot holds no history: what was deleted before it is simply not there.
+          const asKnownSince = ({ reply, changes }: Answer): Answer => {
+            const isForgotten = (change: KeyChange): boolean =>
+              change.type === 'put' && (change.deletedAt ?? at + 1) <= at;
+            return {
+              reply,
+              changes: changes.map((change) =>
+                isForgotten(change) ? { ...change, deletedAt: null } : change,
+              ),
+            };
+          };
+          after.forEach((command, i) => {
+            const index = asLogIndex(before.length + 1 + i);
+            const text = encodeKvCommand(command);
+            expect(copy.apply(index, text)).toEqual(asKnownSince(world.machine.apply(index, text)));
+          });
+          expect(copy.hash()).toBe(world.machine.hash());
+        },
+      ),
+      {
+        numRuns: 300,
+        examples: [[[put('k'), { type: 'delete', key: 'k', request: null }], [put('k')]]],
+      },
     );
   });
 
@@ -150,7 +195,10 @@ describe('a snapshot', () => {
 
   it('keeps nothing once it is taken', () => {
     const world = new Applied().apply(
-      Array.from({ length: 100 }, (_, i): KvCommand => ({ type: 'put', key: `k${i}`, value: 'v', request: null })),
+      Array.from(
+        { length: 100 },
+        (_, i): KvCommand => ({ type: 'put', key: `k${i}`, value: 'v', request: null }),
+      ),
     );
     const { versions } = world.machine.parts();
     const cut = createSnapshotChunkSource(world.machine, 100);
@@ -178,6 +226,8 @@ describe('a snapshot', () => {
     }
     expect(() => new SnapshotRestorer().add(Buffer.from([11]))).toThrow('kind 11');
     expect(() => new SnapshotRestorer().add(chunk.subarray(7))).toThrow('the state comes first');
-    expect(() => new SnapshotRestorer().finish({ keys: 0, sessions: 0, hash: 0 })).toThrow('no state');
+    expect(() => new SnapshotRestorer().finish({ keys: 0, sessions: 0, hash: 0 })).toThrow(
+      'no state',
+    );
   });
 });

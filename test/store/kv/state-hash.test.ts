@@ -32,7 +32,9 @@ describe('the state hash', () => {
 
   it('meets no collision in a hundred thousand small states', () => {
     const seen = new Set(
-      Array.from({ length: 100_000 }, (_, i) => hashOf(`key${i % 1_000}`, `value${Math.floor(i / 1_000)}`, 1)),
+      Array.from({ length: 100_000 }, (_, i) =>
+        hashOf(`key${i % 1_000}`, `value${Math.floor(i / 1_000)}`, 1),
+      ),
     );
     expect(seen.size).toBe(100_000);
   });
@@ -41,9 +43,17 @@ describe('the state hash', () => {
     fc.assert(
       fc.property(anyText, fc.nat({ max: 30 }), fc.nat({ max: 3 }), (piece, times, shift) => {
         const text = piece.repeat(times);
-        const bytes = Buffer.concat([Buffer.alloc(shift, 1), Buffer.from(text), Buffer.alloc(3, 1)]);
+        const bytes = Buffer.concat([
+          Buffer.alloc(shift, 1),
+          Buffer.from(text),
+          Buffer.alloc(3, 1),
+        ]);
         const hash = new StateHasher();
-        hash.bytes(new DataView(bytes.buffer, bytes.byteOffset, bytes.length), shift, Buffer.byteLength(text));
+        hash.bytes(
+          new DataView(bytes.buffer, bytes.byteOffset, bytes.length),
+          shift,
+          Buffer.byteLength(text),
+        );
         expect(hash.value()).toBe(hashOf(text));
       }),
     );

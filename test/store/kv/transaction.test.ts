@@ -29,13 +29,28 @@ const values = fc.constantFrom(
   'x',
   'y',
   'ü'.repeat(20),
-  ...[[0xff], [0xed, 0xa0, 0x80], [0xc3], [0xef, 0xbf, 0xbd, 0xff, 0]].map((bytes) => bytesToText(Uint8Array.from(bytes))),
+  ...[[0xff], [0xed, 0xa0, 0x80], [0xc3], [0xef, 0xbf, 0xbd, 0xff, 0]].map((bytes) =>
+    bytesToText(Uint8Array.from(bytes)),
+  ),
 );
 /** Each run begins with leases 1 to 3. */
 const leaseId = fc.integer({ min: 1, max: 4 });
-const lease = fc.option(fc.oneof({ weight: 8, arbitrary: fc.integer({ min: 1, max: 3 }) }, leaseId), { freq: 2 });
-const result = fc.constantFrom<TransactionKeyComparison['result'][]>('equal', 'not-equal', 'greater', 'less');
-const numbers = fc.constantFrom('version' as const, 'create-revision' as const, 'mod-revision' as const, 'lease' as const);
+const lease = fc.option(
+  fc.oneof({ weight: 8, arbitrary: fc.integer({ min: 1, max: 3 }) }, leaseId),
+  { freq: 2 },
+);
+const result = fc.constantFrom<TransactionKeyComparison['result'][]>(
+  'equal',
+  'not-equal',
+  'greater',
+  'less',
+);
+const numbers = fc.constantFrom(
+  'version' as const,
+  'create-revision' as const,
+  'mod-revision' as const,
+  'lease' as const,
+);
 const comparison: fc.Arbitrary<TransactionKeyComparison> = fc.oneof(
   fc.record({ key: fewKeys, result, target: fc.constant('value' as const), operand: values }),
   fc.record({ key: fewKeys, result, target: numbers, operand: fc.nat({ max: 6 }) }),
@@ -45,10 +60,25 @@ const bounds = fc.oneof(
   fc.record({ start: fc.oneof(fc.constant(''), fewKeys), end: fc.option(fewKeys) }),
 );
 const query: fc.Arbitrary<RangeQuery> = fc
-  .tuple(bounds, fc.option(fewKeys), fc.nat({ max: 3 }), fc.tuple(fc.boolean(), fc.boolean(), fc.boolean()))
-  .map(([range, prefix, limit, [reverse, keysOnly, countOnly]]) => ({ ...range, prefix, limit, reverse, keysOnly, countOnly }));
+  .tuple(
+    bounds,
+    fc.option(fewKeys),
+    fc.nat({ max: 3 }),
+    fc.tuple(fc.boolean(), fc.boolean(), fc.boolean()),
+  )
+  .map(([range, prefix, limit, [reverse, keysOnly, countOnly]]) => ({
+    ...range,
+    prefix,
+    limit,
+    reverse,
+    keysOnly,
+    countOnly,
+  }));
 const operation: fc.Arbitrary<TransactionOperation> = fc.oneof(
-  { weight: 4, arbitrary: fc.record({ type: fc.constant('put' as const), key: fewKeys, value: values, lease }) },
+  {
+    weight: 4,
+    arbitrary: fc.record({ type: fc.constant('put' as const), key: fewKeys, value: values, lease }),
+  },
   { weight: 2, arbitrary: bounds.map((range) => ({ type: 'delete' as const, ...range })) },
   { weight: 2, arbitrary: query.map((each) => ({ type: 'range' as const, query: each })) },
 );
@@ -63,12 +93,24 @@ const command: fc.Arbitrary<KvCommand> = fc.oneof(
   { weight: 8, arbitrary: transaction },
   {
     weight: 3,
-    arbitrary: fc.record({ type: fc.constant('put' as const), key: fewKeys, value: fc.constantFrom('x', 'z'), request }),
+    arbitrary: fc.record({
+      type: fc.constant('put' as const),
+      key: fewKeys,
+      value: fc.constantFrom('x', 'z'),
+      request,
+    }),
   },
-  { weight: 1, arbitrary: fc.record({ type: fc.constant('delete' as const), key: fewKeys, request }) },
+  {
+    weight: 1,
+    arbitrary: fc.record({ type: fc.constant('delete' as const), key: fewKeys, request }),
+  },
   {
     weight: 3,
-    arbitrary: fc.record({ type: fc.constant('grant-lease' as const), ttlMs: fc.constantFrom(1_000, 5_000), request }),
+    arbitrary: fc.record({
+      type: fc.constant('grant-lease' as const),
+      ttlMs: fc.constantFrom(1_000, 5_000),
+      request,
+    }),
   },
   {
     weight: 1,
@@ -76,7 +118,11 @@ const command: fc.Arbitrary<KvCommand> = fc.oneof(
   },
   {
     weight: 1,
-    arbitrary: fc.record({ type: fc.constant('compact' as const), revision: fc.nat({ max: 20 }).map(asRevision), request }),
+    arbitrary: fc.record({
+      type: fc.constant('compact' as const),
+      revision: fc.nat({ max: 20 }).map(asRevision),
+      request,
+    }),
   },
 );
 const limits: fc.Arbitrary<RevisionHistoryLimits> = fc.record({
@@ -92,7 +138,10 @@ function copyOf(machine: KvMachine, chunkBytes: number): KvMachine {
   return restorer.finish(cut.counts);
 }
 
-/** A machine and the model, which apply the same log. The machine may be built anew from its snapshot on the way. */
+/**
+ * A machine and the model, which apply the same log. The machine may be built anew from its
+ * snapshot on the way.
+ */
 class Pair {
   machine = new KvMachine();
   readonly model = new EtcdModel();
@@ -105,10 +154,17 @@ class Pair {
     for (let i = 0; i < 3; i += 1) this.apply({ type: 'grant-lease', ttlMs: 1_000, request: null });
   }
 
-  apply(each: KvCommand): { readonly reply: KvCommandReply; readonly changes: readonly KeyChange[] } {
+  apply(each: KvCommand): {
+    readonly reply: KvCommandReply;
+    readonly changes: readonly KeyChange[];
+  } {
     this.#index += 1;
     const before = this.model.revision;
-    const applied = this.machine.apply(asLogIndex(this.#index), encodeKvCommand(each), asWallClockTime(this.#index));
+    const applied = this.machine.apply(
+      asLogIndex(this.#index),
+      encodeKvCommand(each),
+      asWallClockTime(this.#index),
+    );
     expect(applied.reply).toEqual(this.model.apply(this.#index, each));
     expect(this.machine.revision).toBe(this.model.revision);
     expect(applied.changes.length > 0).toBe(this.model.revision > before);
@@ -125,9 +181,15 @@ class Pair {
 
 const pairs = fc
   .tuple(
-    fc.array(fc.oneof({ weight: 25, arbitrary: command }, { weight: 1, arbitrary: fc.constant('restart' as const) }), {
-      maxLength: 50,
-    }),
+    fc.array(
+      fc.oneof(
+        { weight: 25, arbitrary: command },
+        { weight: 1, arbitrary: fc.constant('restart' as const) },
+      ),
+      {
+        maxLength: 50,
+      },
+    ),
     limits,
   )
   .map(([steps, historyLimits]) => {
@@ -153,14 +215,24 @@ describe('a store with transactions, leases and values of any bytes', () => {
   it('is what the rules of etcd say, now and at every revision that is kept', () => {
     fc.assert(
       fc.property(pairs, fc.array(query, { maxLength: 3 }), ({ machine, model }, queries) => {
-        const leases = [...machine.leases.values()].map(({ id, ttlMs, keys }) => [id, ttlMs, [...keys].sort()]);
-        const keysOf = (id: number) => [...model.now.values()].filter((kv) => kv.lease === id).map(({ key }) => key);
-        expect(leases).toEqual([...model.leases].map(([id, ttlMs]) => [id, ttlMs, keysOf(id).sort()]));
+        const leases = [...machine.leases.values()].map(({ id, ttlMs, keys }) => [
+          id,
+          ttlMs,
+          [...keys].sort(),
+        ]);
+        const keysOf = (id: number) =>
+          [...model.now.values()].filter((kv) => kv.lease === id).map(({ key }) => key);
+        expect(leases).toEqual(
+          [...model.leases].map(([id, ttlMs]) => [id, ttlMs, keysOf(id).sort()]),
+        );
         for (let at: number = machine.compactedBelow; at <= machine.revision; at += 1) {
-          for (const key of KEYS) expect(machine.getAt(key, asRevision(at))).toEqual(model.states[at]?.get(key) ?? null);
-          for (const each of queries) expect(machine.rangeAt(each, asRevision(at))).toEqual(model.range(each, at));
+          for (const key of KEYS)
+            expect(machine.getAt(key, asRevision(at))).toEqual(model.states[at]?.get(key) ?? null);
+          for (const each of queries)
+            expect(machine.rangeAt(each, asRevision(at))).toEqual(model.range(each, at));
         }
-        for (const each of queries) expect(machine.range(each)).toEqual(model.range(each, model.revision));
+        for (const each of queries)
+          expect(machine.range(each)).toEqual(model.range(each, model.revision));
         expect(machine.hash()).toBe(machine.recomputedHash());
       }),
       { numRuns: searchSize(500) },
@@ -190,9 +262,16 @@ describe('a store with transactions, leases and values of any bytes', () => {
         const isOneRevision = history.newest - history.compactedBelow === 1;
         expect(changes <= historyLimits.changes || isOneRevision).toBe(true);
         expect(history.units).toBe(units);
-        const listed = [...history.recentChanges()].map((change) => [getChangedKey(change), change.origin]);
-        const all = [...made].filter(([at]) => at > history.compactedBelow).flatMap(([, each]) => each);
-        expect(listed).toEqual(all.map((change) => [getChangedKey(change), change.origin]).reverse());
+        const listed = [...history.recentChanges()].map((change) => [
+          getChangedKey(change),
+          change.origin,
+        ]);
+        const all = [...made]
+          .filter(([at]) => at > history.compactedBelow)
+          .flatMap(([, each]) => each);
+        expect(listed).toEqual(
+          all.map((change) => [getChangedKey(change), change.origin]).reverse(),
+        );
       }),
       { numRuns: searchSize(400) },
     );
@@ -221,39 +300,65 @@ describe('a store with transactions, leases and values of any bytes', () => {
 
   it('is the same after a snapshot as without one, changes and hashes included', () => {
     fc.assert(
-      fc.property(fc.array(command, { maxLength: 40 }), fc.array(command, { maxLength: 20 }), (before, after) => {
-        const pair = new Pair();
-        for (const each of before) pair.apply(each);
-        const first = before.length + 4;
-        const copy = copyOf(pair.machine, 60);
-        expect([copy.hash(), copy.usesTransactions]).toEqual([pair.machine.hash(), pair.machine.usesTransactions]);
-        const at = copy.revision;
-        after.forEach((each, i) => {
-          const own = pair.apply(each);
-          const other = copy.apply(asLogIndex(first + i), encodeKvCommand(each), asWallClockTime(first + i));
-          expect(other.reply).toEqual(own.reply);
-          // A snapshot holds no history: what was deleted before it is simply not there.
-          const asKnown = (change: KeyChange) =>
-            change.type === 'put' && (change.deletedAt ?? 0) <= at ? { ...change, deletedAt: null } : change;
-          expect(other.changes).toEqual(own.changes.map(asKnown));
-          expect(copy.hash()).toBe(pair.machine.hash());
-        });
-        const bytes = (machine: KvMachine): readonly string[] => {
-          using cut = createSnapshotChunkSource(machine, 80);
-          const chunks: string[] = [];
-          for (let chunk = cut.next(); chunk !== null; chunk = cut.next()) chunks.push(chunk.toString('latin1'));
-          return chunks;
-        };
-        expect(bytes(copy)).toEqual(bytes(pair.machine));
-      }),
+      fc.property(
+        fc.array(command, { maxLength: 40 }),
+        fc.array(command, { maxLength: 20 }),
+        (before, after) => {
+          const pair = new Pair();
+          for (const each of before) pair.apply(each);
+          const first = before.length + 4;
+          const copy = copyOf(pair.machine, 60);
+          expect([copy.hash(), copy.usesTransactions]).toEqual([
+            pair.machine.hash(),
+            pair.machine.usesTransactions,
+          ]);
+          const at = copy.revision;
+          after.forEach((each, i) => {
+            const own = pair.apply(each);
+            const other = copy.apply(
+              asLogIndex(first + i),
+              encodeKvCommand(each),
+              asWallClockTime(first + i),
+            );
+            expect(other.reply).toEqual(own.reply);
+            // A snapshot holds no history: what was deleted before it is simply not there.
+            const asKnown = (change: KeyChange) =>
+              change.type === 'put' && (change.deletedAt ?? 0) <= at
+                ? { ...change, deletedAt: null }
+                : change;
+            expect(other.changes).toEqual(own.changes.map(asKnown));
+            expect(copy.hash()).toBe(pair.machine.hash());
+          });
+          const bytes = (machine: KvMachine): readonly string[] => {
+            using cut = createSnapshotChunkSource(machine, 80);
+            const chunks: string[] = [];
+            for (let chunk = cut.next(); chunk !== null; chunk = cut.next())
+              chunks.push(chunk.toString('latin1'));
+            return chunks;
+          };
+          expect(bytes(copy)).toEqual(bytes(pair.machine));
+        },
+      ),
       { numRuns: searchSize(300) },
     );
   });
 });
 
-const put = (key: string, value = '', id: number | null = null): TransactionOperation => ({ type: 'put', key, value, lease: id });
+const put = (key: string, value = '', id: number | null = null): TransactionOperation => ({
+  type: 'put',
+  key,
+  value,
+  lease: id,
+});
 const everything = { start: '', end: null };
-const whole: RangeQuery = { ...everything, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false };
+const whole: RangeQuery = {
+  ...everything,
+  prefix: null,
+  limit: 0,
+  reverse: false,
+  keysOnly: false,
+  countOnly: false,
+};
 
 function store() {
   const machine = new KvMachine();
@@ -267,7 +372,9 @@ function store() {
   const fill = (count: number, id: number | null = null): void => {
     for (let from = 0; from < count; from += 1_000) {
       transact(
-        ...Array.from({ length: Math.min(1_000, count - from) }, (_, i) => put(`k${String(from + i).padStart(6, '0')}`, '', id)),
+        ...Array.from({ length: Math.min(1_000, count - from) }, (_, i) =>
+          put(`k${String(from + i).padStart(6, '0')}`, '', id),
+        ),
       );
     }
   };
@@ -288,7 +395,9 @@ describe('a transaction', () => {
     const first = run(each);
     run({ type: 'delete', key: 'a', request: null });
     expect(run(each)).toEqual({ reply: first.reply, changes: [] });
-    expect(copyOf(machine, 50).apply(asLogIndex(9), encodeKvCommand(each)).reply).toEqual(first.reply);
+    expect(copyOf(machine, 50).apply(asLogIndex(9), encodeKvCommand(each)).reply).toEqual(
+      first.reply,
+    );
     expect([machine.revision, machine.size]).toEqual([2, 0]);
   });
 
@@ -301,7 +410,9 @@ describe('a transaction', () => {
       reason: 'too-many-changes',
     });
     expect(machine.hash()).toBe(before);
-    expect(transact({ type: 'delete', ...everything }, { type: 'delete', ...everything })).toMatchObject({
+    expect(
+      transact({ type: 'delete', ...everything }, { type: 'delete', ...everything }),
+    ).toMatchObject({
       results: [{ deleted: LIMITS.changesPerRevision }, { deleted: 0 }],
     });
     expect(machine.size).toBe(0);
@@ -311,8 +422,12 @@ describe('a transaction', () => {
     const { machine, transact, fill } = store();
     fill(LIMITS.transactionRows + 1);
     const refused = { type: 'refused', reason: 'reads-too-large', revision: machine.revision };
-    expect(transact({ type: 'range', query: whole }, { type: 'delete', ...everything })).toEqual(refused);
-    expect(transact({ type: 'range', query: { ...whole, limit: LIMITS.transactionRows } })).toMatchObject({
+    expect(transact({ type: 'range', query: whole }, { type: 'delete', ...everything })).toEqual(
+      refused,
+    );
+    expect(
+      transact({ type: 'range', query: { ...whole, limit: LIMITS.transactionRows } }),
+    ).toMatchObject({
       results: [{ more: true }],
     });
     expect(transact({ type: 'range', query: { ...whole, countOnly: true } })).toMatchObject({
@@ -320,9 +435,14 @@ describe('a transaction', () => {
     });
     const large = 'v'.repeat(LIMITS.valueBytes);
     for (const key of ['a', 'b', 'c', 'd', 'e']) transact(put(key, large));
-    const read = (key: string): TransactionOperation => ({ type: 'range', query: { ...whole, ...singleKeyRange(key) } });
+    const read = (key: string): TransactionOperation => ({
+      type: 'range',
+      query: { ...whole, ...singleKeyRange(key) },
+    });
     expect(transact(read('a'), read('b'), read('c'))).toMatchObject({ type: 'transaction' });
-    expect(transact(read('a'), read('b'), read('c'), read('d'), read('e'))).toMatchObject({ reason: 'reads-too-large' });
+    expect(transact(read('a'), read('b'), read('c'), read('d'), read('e'))).toMatchObject({
+      reason: 'reads-too-large',
+    });
   });
 });
 
@@ -358,7 +478,10 @@ describe('a lease', () => {
     const { machine, run, transact, fill } = store();
     run({ type: 'grant-lease', ttlMs: 1_000, request: null });
     fill(LIMITS.changesPerRevision, 1);
-    expect(transact(put('one-more', '', 1))).toMatchObject({ type: 'refused', reason: 'too-many-changes' });
+    expect(transact(put('one-more', '', 1))).toMatchObject({
+      type: 'refused',
+      reason: 'too-many-changes',
+    });
     expect(transact(put('k000000', 'again', 1))).toMatchObject({ type: 'transaction' });
     const { changes, reply } = run({ type: 'revoke-lease', lease: 1, request: null });
     expect(reply).toMatchObject({ revoked: true, deleted: LIMITS.changesPerRevision });
@@ -379,10 +502,15 @@ describe('a lease', () => {
 
   it('is refused when there are too many', () => {
     const { machine, run } = store();
-    for (let i = 0; i < LIMITS.leases; i += 1) run({ type: 'grant-lease', ttlMs: 1_000, request: null });
-    expect(run({ type: 'grant-lease', ttlMs: 1_000, request: null }).reply).toMatchObject({ reason: 'too-many-leases' });
+    for (let i = 0; i < LIMITS.leases; i += 1)
+      run({ type: 'grant-lease', ttlMs: 1_000, request: null });
+    expect(run({ type: 'grant-lease', ttlMs: 1_000, request: null }).reply).toMatchObject({
+      reason: 'too-many-leases',
+    });
     run({ type: 'revoke-lease', lease: 7, request: null });
-    expect(run({ type: 'grant-lease', ttlMs: 1_000, request: null }).reply).toMatchObject({ type: 'lease' });
+    expect(run({ type: 'grant-lease', ttlMs: 1_000, request: null }).reply).toMatchObject({
+      type: 'lease',
+    });
     expect(machine.leases.size).toBe(LIMITS.leases);
   });
 });
@@ -398,7 +526,10 @@ describe('a compaction', () => {
     });
     expect(machine.getAt('k', asRevision(5))?.value).toBe('5');
     expect(() => machine.getAt('k', asRevision(4))).toThrow(
-      expect.objectContaining({ kind: 'COMPACTED', data: expect.objectContaining({ compactedBelow: 5 }) }),
+      expect.objectContaining({
+        kind: 'COMPACTED',
+        data: expect.objectContaining({ compactedBelow: 5 }),
+      }),
     );
     expect(machine.history.changesOf(5)).toHaveLength(1);
     expect(machine.history.changesOf(4)).toEqual([]);
@@ -417,15 +548,33 @@ describe('a compaction', () => {
 });
 
 describe('the steps of a transaction together', () => {
-  const puts = (count: number, from = 0, value = '', lease: number | null = null): TransactionOperation[] =>
+  const puts = (
+    count: number,
+    from = 0,
+    value = '',
+    lease: number | null = null,
+  ): TransactionOperation[] =>
     Array.from({ length: count }, (_, i) => ({ type: 'put', key: `k${from + i}`, value, lease }));
   const readAll: TransactionOperation = {
     type: 'range',
-    query: { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false },
+    query: {
+      start: '',
+      end: null,
+      prefix: null,
+      limit: 0,
+      reverse: false,
+      keysOnly: false,
+      countOnly: false,
+    },
   };
 
-  /** A store with lease 1. Returns whether a transaction's comparisons held, or why it was refused. */
-  function open(): (success: TransactionOperation[], compares?: TransactionKeyComparison[]) => unknown {
+  /**
+   * A store with lease 1. Returns whether a transaction's comparisons held, or why it was refused.
+   */
+  function open(): (
+    success: TransactionOperation[],
+    compares?: TransactionKeyComparison[],
+  ) => unknown {
     const machine = new KvMachine();
     let index = 0;
     const apply = (each: KvCommand): KvCommandReply =>
@@ -433,7 +582,9 @@ describe('the steps of a transaction together', () => {
     apply({ type: 'grant-lease', ttlMs: 1_000, request: null });
     return (success, compares = []) => {
       const reply = apply({ type: 'transaction', compares, success, failure: [], request: null });
-      return reply.type === 'refused' ? reply.reason : reply.type === 'transaction' && reply.succeeded;
+      return reply.type === 'refused'
+        ? reply.reason
+        : reply.type === 'transaction' && reply.succeeded;
     };
   }
 
@@ -443,12 +594,16 @@ describe('the steps of a transaction together', () => {
   ])('share one budget of %s', (_, keys, bytes, fitting) => {
     const run = open();
     run(puts(keys, 0, 'x'.repeat(bytes)));
-    expect([fitting, fitting + 1].map((reads) => run(Array(reads).fill(readAll)))).toEqual([true, 'reads-too-large']);
+    expect([fitting, fitting + 1].map((reads) => run(Array(reads).fill(readAll)))).toEqual([
+      true,
+      'reads-too-large',
+    ]);
   });
 
   it('attach no more keys to a lease than one revision can delete', () => {
     const run = open();
-    for (let from = 0; from < LIMITS.changesPerRevision; from += 100) run(puts(from === 0 ? 99 : 100, from, '', 1));
+    for (let from = 0; from < LIMITS.changesPerRevision; from += 100)
+      run(puts(from === 0 ? 99 : 100, from, '', 1));
     expect([2, 1].map((count) => run(puts(count, -2, '', 1)))).toEqual(['too-many-changes', true]);
   });
 
@@ -456,6 +611,8 @@ describe('the steps of a transaction together', () => {
     const run = open();
     run(puts(1));
     run(puts(1));
-    expect(run([], [{ key: 'k0', target: 'create-revision', result: 'equal', operand: 1 }])).toBe(true);
+    expect(run([], [{ key: 'k0', target: 'create-revision', result: 'equal', operand: 1 }])).toBe(
+      true,
+    );
   });
 });

@@ -20,10 +20,16 @@ const steps = fc.array(
   { maxLength: 120 },
 );
 
-function scan(versions: VersionedKeyStore, pin: RevisionPin, from = '', end: string | null = null): StoredKeyValue[] {
+function scan(
+  versions: VersionedKeyStore,
+  pin: RevisionPin,
+  from = '',
+  end: string | null = null,
+): StoredKeyValue[] {
   const next = versions.walkAt(pin);
   const found: StoredKeyValue[] = [];
-  for (let kv = next(from, end); kv !== null && 'key' in kv; kv = next(`${kv.key}\0`, end)) found.push(kv);
+  for (let kv = next(from, end); kv !== null && 'key' in kv; kv = next(`${kv.key}\0`, end))
+    found.push(kv);
   return found;
 }
 
@@ -35,7 +41,10 @@ function sorted(state: ReadonlyMap<string, StoredKeyValue>): StoredKeyValue[] {
 class Pair {
   readonly versions = new VersionedKeyStore();
   readonly state = new Map<string, StoredKeyValue>();
-  readonly pins: { readonly pin: RevisionPin; readonly state: ReadonlyMap<string, StoredKeyValue> }[] = [];
+  readonly pins: {
+    readonly pin: RevisionPin;
+    readonly state: ReadonlyMap<string, StoredKeyValue>;
+  }[] = [];
   #revision = 0;
 
   apply(step: Step): void {
@@ -51,7 +60,10 @@ class Pair {
       }
       case 'put':
         this.#revision += 1;
-        state.set(step.key, versions.put(step.key, `v${this.#revision}`, asRevision(this.#revision)).kv);
+        state.set(
+          step.key,
+          versions.put(step.key, `v${this.#revision}`, asRevision(this.#revision)).kv,
+        );
         return;
       case 'delete':
         if (versions.delete(step.key, asRevision(this.#revision + 1)) === null) return;
@@ -73,7 +85,8 @@ describe('versions', () => {
         }
         for (const { pin, state: pinned } of pins) {
           expect(scan(versions, pin)).toEqual(sorted(pinned));
-          for (const key of ['a', 'b', '😀', ...state.keys()]) expect(versions.getAt(key, pin)).toEqual(pinned.get(key) ?? null);
+          for (const key of ['a', 'b', '😀', ...state.keys()])
+            expect(versions.getAt(key, pin)).toEqual(pinned.get(key) ?? null);
         }
       }),
       { numRuns: 500 },
@@ -82,7 +95,8 @@ describe('versions', () => {
 
   it('can be written while a reader is scanning', () => {
     const versions = new VersionedKeyStore();
-    for (const [i, key] of ['a', 'b', 'c', 'd'].entries()) versions.put(key, 'old', asRevision(i + 1));
+    for (const [i, key] of ['a', 'b', 'c', 'd'].entries())
+      versions.put(key, 'old', asRevision(i + 1));
     const pin = versions.pin(asRevision(4));
     const next = versions.walkAt(pin);
     expect(next('', null)).toMatchObject({ key: 'a' });
@@ -114,7 +128,8 @@ describe('versions', () => {
 
   it('are kept for a snapshot only for keys that it has not read yet', () => {
     const versions = new VersionedKeyStore();
-    for (const [i, key] of ['a', 'b', 'c', 'd'].entries()) versions.put(key, 'old', asRevision(i + 1));
+    for (const [i, key] of ['a', 'b', 'c', 'd'].entries())
+      versions.put(key, 'old', asRevision(i + 1));
     const view = versions.pin(asRevision(2));
     const pin = versions.pin(asRevision(4), true);
     const next = versions.packedWalkAt(pin);
@@ -161,7 +176,9 @@ describe('versions', () => {
     }
     expect(versions.pastVersions).toBe(100);
     expect(scan(versions, second).map(({ value }) => Number(value))).toEqual(
-      Array.from({ length: 100 }, (_, i) => 101 + i).toSorted((a, b) => byBytes(`k${a - 101}`, `k${b - 101}`)),
+      Array.from({ length: 100 }, (_, i) => 101 + i).toSorted((a, b) =>
+        byBytes(`k${a - 101}`, `k${b - 101}`),
+      ),
     );
   });
 

@@ -5,16 +5,29 @@ import { createServer } from 'node:net';
 import { afterEach, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { realClock } from '../../../src/base/clock.ts';
-import { connectRpcSocket, REAL_DIAL_HOST, type WebSocketDialOptions } from '../../../src/store/net/connect.ts';
+import {
+  connectRpcSocket,
+  REAL_DIAL_HOST,
+  type WebSocketDialOptions,
+} from '../../../src/store/net/connect.ts';
 import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
-import { type NodeWebSocketServer, startWebSocketServer, type TlsCredentials } from '../../../src/store/net/server.ts';
+import {
+  type NodeWebSocketServer,
+  startWebSocketServer,
+  type TlsCredentials,
+} from '../../../src/store/net/server.ts';
 import { accessTokens } from '../../support/access-tokens.ts';
 import { CLUSTER, MEMBERS, TOKENS } from '../../support/fake-node.ts';
 
-const pem = (name: string): string => readFileSync(new URL(`fixtures/${name}.pem`, import.meta.url), 'utf8');
+const pem = (name: string): string =>
+  readFileSync(new URL(`fixtures/${name}.pem`, import.meta.url), 'utf8');
 const full: TlsCredentials = { ca: pem('ca'), cert: pem('n1'), key: pem('n1.key') };
 /** Names the node and no address. */
-const bare: TlsCredentials = { ca: pem('names-ca'), cert: pem('names-n1'), key: pem('names-n1.key') };
+const bare: TlsCredentials = {
+  ca: pem('names-ca'),
+  cert: pem('names-n1'),
+  key: pem('names-n1.key'),
+};
 
 const servers: NodeWebSocketServer[] = [];
 afterEach(async () => {
@@ -40,10 +53,16 @@ async function serve(tls: TlsCredentials | null): Promise<number> {
   return server.port;
 }
 
-async function problemOf(options: Omit<WebSocketDialOptions, 'token'> & { readonly token?: string }): Promise<string> {
+async function problemOf(
+  options: Omit<WebSocketDialOptions, 'token'> & { readonly token?: string },
+): Promise<string> {
   try {
     (
-      await connectRpcSocket({ token: TOKENS.client, ...options }, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST)
+      await connectRpcSocket(
+        { token: TOKENS.client, ...options },
+        { handlers: new Map(), log: () => {} },
+        REAL_DIAL_HOST,
+      )
     ).terminate();
   } catch (error) {
     return error instanceof Error ? error.message : String(error);
@@ -55,7 +74,9 @@ describe('a connection that fails says why', () => {
   it('where nothing listens', async () => {
     const port = await serve(null);
     await servers.splice(0)[0]?.close();
-    expect(await problemOf({ url: `ws://127.0.0.1:${port}/` })).toMatch(/nothing listens at 127\.0\.0\.1:\d+/);
+    expect(await problemOf({ url: `ws://127.0.0.1:${port}/` })).toMatch(
+      /nothing listens at 127\.0\.0\.1:\d+/,
+    );
   });
 
   it('for a wrong token, and takes one with a newline behind it', async () => {
@@ -65,8 +86,12 @@ describe('a connection that fails says why', () => {
   });
 
   it('for ws:// where TLS is spoken, and for wss:// where it is not', async () => {
-    expect(await problemOf({ url: `ws://127.0.0.1:${await serve(full)}/` })).toMatch(/write wss:\/\/ instead of ws:\/\//);
-    expect(await problemOf({ url: `wss://127.0.0.1:${await serve(null)}/` })).toMatch(/write ws:\/\/ instead of wss:\/\//);
+    expect(await problemOf({ url: `ws://127.0.0.1:${await serve(full)}/` })).toMatch(
+      /write wss:\/\/ instead of ws:\/\//,
+    );
+    expect(await problemOf({ url: `wss://127.0.0.1:${await serve(null)}/` })).toMatch(
+      /write ws:\/\/ instead of wss:\/\//,
+    );
   });
 
   it('for an authority that is not trusted', async () => {
@@ -78,7 +103,9 @@ describe('a connection that fails says why', () => {
     const url = `wss://127.0.0.1:${await serve(bare)}/`;
     const tls = { ca: bare.ca };
     expect(await problemOf({ url, tls })).toMatch(/does not name this address/);
-    expect(await problemOf({ url, tls, node: asNodeId('n2') })).toMatch(/does not name this address/);
+    expect(await problemOf({ url, tls, node: asNodeId('n2') })).toMatch(
+      /does not name this address/,
+    );
     expect(await problemOf({ url, tls, node: asNodeId('n1') })).toBe('connected');
   });
 
@@ -92,7 +119,9 @@ describe('a connection that fails says why', () => {
     await new Promise<void>((resolve) => mute.listen(0, '127.0.0.1', resolve));
     const address = mute.address();
     const port = typeof address === 'object' ? address?.port : 0;
-    expect(await problemOf({ url: `ws://127.0.0.1:${port}/`, timeoutMs: 200 })).toMatch(/no answer within 200 ms/);
+    expect(await problemOf({ url: `ws://127.0.0.1:${port}/`, timeoutMs: 200 })).toMatch(
+      /no answer within 200 ms/,
+    );
     await new Promise((resolve) => mute.close(resolve));
   });
 });

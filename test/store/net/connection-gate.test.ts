@@ -23,11 +23,18 @@ function judge(token: string, more: Readonly<Record<string, string>> = {}) {
   );
   const headers = { host: 'localhost', authorization: `Bearer ${token}`, ...more };
   const request = { method: 'GET', url: '/', headers, rawHeaders: [], socket: new Socket() };
-  return { ...gate.judge(request, { isClosing: false, takePlace: () => null }), logged: log.mock.calls.length };
+  return {
+    ...gate.judge(request, { isClosing: false, takePlace: () => null }),
+    logged: log.mock.calls.length,
+  };
 }
 
 it('does not take a command that checks the peer token for another cluster', () => {
-  expect(judge(TOKEN)).toMatchObject({ status: 403, hint: expect.not.stringContaining('another cluster'), logged: 0 });
+  expect(judge(TOKEN)).toMatchObject({
+    status: 403,
+    hint: expect.not.stringContaining('another cluster'),
+    logged: 0,
+  });
 });
 
 it('logs a wrong token and a peer of another cluster', () => {

@@ -32,9 +32,17 @@ describe('the table of connections', () => {
   it('refuses clients at the limit, admins 32 later, and members never', () => {
     const { table, accept, lines } = createTable(2, 8);
     const admitted = (role: 'client' | 'admin' | 'peer'): number =>
-      Array.from({ length: 40 }, () => table.admit(accept(), role)).filter((refusal) => refusal === null).length;
+      Array.from({ length: 40 }, () => table.admit(accept(), role)).filter(
+        (refusal) => refusal === null,
+      ).length;
     expect([admitted('client'), admitted('admin'), admitted('peer')]).toEqual([2, 32, 40]);
-    expect(table.limit.status()).toEqual({ used: 34, limit: 2, source: 'setting', refused: 46, hasRefusedLately: true });
+    expect(table.limit.status()).toEqual({
+      used: 34,
+      limit: 2,
+      source: 'setting',
+      refused: 46,
+      hasRefusedLately: true,
+    });
     expect(lines[0]).toBe(
       'the node has reached its limit of 2 connections (maxConnections in node.json): new connections are refused',
     );
@@ -44,7 +52,10 @@ describe('the table of connections', () => {
     const { table, accept } = createTable(1, 8);
     const first = accept();
     const second = accept();
-    expect([table.admit(first, 'client'), table.admit(second, 'client')?.kind]).toEqual([null, 'OVERLOADED']);
+    expect([table.admit(first, 'client'), table.admit(second, 'client')?.kind]).toEqual([
+      null,
+      'OVERLOADED',
+    ]);
     first.destroy();
     await nextTurn();
     expect([table.admit(second, 'client'), table.limit.used]).toEqual([null, 1]);

@@ -13,7 +13,9 @@ beforeEach(async () => {
 
 /** Whatever was sent: the node serves an honest client afterwards, and no handler met a bug. */
 afterEach(async () => {
-  expect(await (await node.client()).request('kv.put', { key: 'after', value: '' })).toMatchObject({ term: 1 });
+  expect(await (await node.client()).request('kv.put', { key: 'after', value: '' })).toMatchObject({
+    term: 1,
+  });
   expect(node.bugs).toEqual([]);
   for (const client of raw.splice(0)) client.destroy();
   await node.stop();
@@ -21,17 +23,26 @@ afterEach(async () => {
 
 interface Talk {
   /** The first answer, or null when the connection closed without one. */
-  readonly answer: { readonly id: unknown; readonly error?: { readonly code: number }; readonly result?: unknown } | null;
+  readonly answer: {
+    readonly id: unknown;
+    readonly error?: { readonly code: number };
+    readonly result?: unknown;
+  } | null;
   readonly closeCode: number | null;
 }
 
 /** Sends one message over a library's socket and waits for the first answer or the close. */
 function talk(data: string | Buffer): Promise<Talk> {
   return new Promise((resolve, reject) => {
-    const socket = new WebSocket(node.url, { headers: { Authorization: `Bearer ${TOKENS.client}` }, perMessageDeflate: false });
+    const socket = new WebSocket(node.url, {
+      headers: { Authorization: `Bearer ${TOKENS.client}` },
+      perMessageDeflate: false,
+    });
     raw.push({ destroy: () => socket.terminate() });
     socket.on('open', () => socket.send(data));
-    socket.on('message', (message) => resolve({ answer: JSON.parse(message.toString()), closeCode: null }));
+    socket.on('message', (message) =>
+      resolve({ answer: JSON.parse(message.toString()), closeCode: null }),
+    );
     socket.on('close', (closeCode) => resolve({ answer: null, closeCode }));
     socket.on('error', reject);
   });
@@ -54,7 +65,8 @@ async function hangsUpOn(...bytes: readonly Buffer[]): Promise<number | null> {
 const call = (members: object): string =>
   JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'kv.get', params: { key: 'k' }, ...members });
 /** A frame with a number or a text that JSON.stringify would not write. */
-const callText = (id: string, key = '"k"'): string => `{"jsonrpc":"2.0","id":${id},"method":"kv.get","params":{"key":${key}}}`;
+const callText = (id: string, key = '"k"'): string =>
+  `{"jsonrpc":"2.0","id":${id},"method":"kv.get","params":{"key":${key}}}`;
 
 const INVALID_REQUEST = -32_600;
 const INVALID_PARAMS = -32_602;
@@ -73,8 +85,16 @@ describe('a frame is refused with an answer', () => {
     ['no JSON', '{"jsonrpc"', PARSE_ERROR],
     ['nothing', '', PARSE_ERROR],
     ['unbalanced brackets', ']]]][[[[', PARSE_ERROR],
-    ['a batch of 10,000', `[${Array.from({ length: 10_000 }, () => '{}').join(',')}]`, INVALID_REQUEST],
-    ['a batch of 33', JSON.stringify(Array.from({ length: 33 }, (_, id) => JSON.parse(call({ id })))), INVALID_REQUEST],
+    [
+      'a batch of 10,000',
+      `[${Array.from({ length: 10_000 }, () => '{}').join(',')}]`,
+      INVALID_REQUEST,
+    ],
+    [
+      'a batch of 33',
+      JSON.stringify(Array.from({ length: 33 }, (_, id) => JSON.parse(call({ id })))),
+      INVALID_REQUEST,
+    ],
     ['an id that is an object', call({ id: {} }), INVALID_REQUEST],
     ['an id of null', call({ id: null }), INVALID_REQUEST],
     ['an id beyond all numbers', callText('1e400'), INVALID_REQUEST],
@@ -84,7 +104,11 @@ describe('a frame is refused with an answer', () => {
     ['an id with a lone surrogate', callText('"\\ud800"'), INVALID_REQUEST],
     ['another protocol', call({ jsonrpc: '1.0' }), INVALID_REQUEST],
     ['an extra member', call({ extra: 1 }), INVALID_REQUEST],
-    ['an own __proto__', `{"__proto__":{},"jsonrpc":"2.0","id":1,"method":"kv.get"}`, INVALID_REQUEST],
+    [
+      'an own __proto__',
+      `{"__proto__":{},"jsonrpc":"2.0","id":1,"method":"kv.get"}`,
+      INVALID_REQUEST,
+    ],
     ['a call that is also an answer', call({ result: 1 }), INVALID_REQUEST],
     ['a method that is no text', call({ method: ['kv.get'] }), INVALID_REQUEST],
     ['the method constructor', call({ method: 'constructor' }), METHOD_NOT_FOUND],
@@ -144,7 +168,9 @@ describe('a text that only looks dangerous', () => {
   ])('%j is kept as it is: escaping is for whoever shows it', async (text) => {
     const client = await node.client();
     await client.request('kv.put', { key: text, value: text });
-    expect(await client.request('kv.get', { key: text })).toMatchObject({ kv: { key: text, value: text } });
+    expect(await client.request('kv.get', { key: text })).toMatchObject({
+      kv: { key: text, value: text },
+    });
   });
 
   it('an answer to no question is ignored', async () => {
@@ -162,7 +188,9 @@ describe('the server hangs up on', () => {
   });
 
   it('a frame over its size', async () => {
-    expect(await hangsUpOn(frame({ payload: Buffer.alloc(LIMITS.frameBytes + 1, 0x20) }))).toBe(1009);
+    expect(await hangsUpOn(frame({ payload: Buffer.alloc(LIMITS.frameBytes + 1, 0x20) }))).toBe(
+      1009,
+    );
   });
 
   it('the mere claim of a terabyte', async () => {
@@ -208,7 +236,11 @@ describe('the server hangs up on', () => {
   });
 
   it('a close frame with the code 999', async () => {
-    expect(await hangsUpOn(frame({ opcode: OPCODE.close, payload: Buffer.from([999 >> 8, 999 & 0xff]) }))).toBe(1002);
+    expect(
+      await hangsUpOn(
+        frame({ opcode: OPCODE.close, payload: Buffer.from([999 >> 8, 999 & 0xff]) }),
+      ),
+    ).toBe(1002);
   });
 
   it('a close frame of one byte', async () => {

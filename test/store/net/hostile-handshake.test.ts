@@ -22,7 +22,9 @@ async function restartWithShortHandshakes(): Promise<void> {
 
 /** Whatever was tried: the node serves an honest client afterwards, and no handler met a bug. */
 afterEach(async () => {
-  expect(await (await node.client()).request('kv.put', { key: 'after', value: '' })).toMatchObject({ term: 1 });
+  expect(await (await node.client()).request('kv.put', { key: 'after', value: '' })).toMatchObject({
+    term: 1,
+  });
   expect(node.bugs).toEqual([]);
   for (const client of raw.splice(0)) client.destroy();
   await node.stop();
@@ -41,8 +43,10 @@ async function say(text: string): Promise<RawClient> {
   return client;
 }
 
-const upgrade = (headers: Readonly<Record<string, string | null>>, path?: string): Promise<RawClient> =>
-  say(upgradeRequest(node.server.port, headers, path));
+const upgrade = (
+  headers: Readonly<Record<string, string | null>>,
+  path?: string,
+): Promise<RawClient> => say(upgradeRequest(node.server.port, headers, path));
 
 describe('a handshake is refused', () => {
   it.each([
@@ -57,7 +61,11 @@ describe('a handshake is refused', () => {
     ['with another scheme', { Authorization: `Basic ${TOKENS.client}` }, 401],
     ['with a body', { 'Content-Length': '5' }, 400],
     ['with a chunked body', { 'Transfer-Encoding': 'chunked' }, 400],
-    ['with more headers than anyone needs', Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`x-${i}`, 'y'])), 431],
+    [
+      'with more headers than anyone needs',
+      Object.fromEntries(Array.from({ length: 200 }, (_, i) => [`x-${i}`, 'y'])),
+      431,
+    ],
     ['without a key', { 'Sec-WebSocket-Key': null }, 400],
     ['of another version', { 'Sec-WebSocket-Version': '7' }, 400],
   ])('%s', async (_, headers, status) => {
@@ -91,7 +99,13 @@ it('a page that this node served itself may connect, one of another port may not
   const own = `127.0.0.1:${node.server.port}`;
   const other = `127.0.0.1:${node.server.port - 1}`;
   const socket = await dialRaw();
-  socket.write(upgradeRequest(node.server.port, { Host: own, Origin: `http://${own}`, 'Sec-Fetch-Site': 'same-origin' }));
+  socket.write(
+    upgradeRequest(node.server.port, {
+      Host: own,
+      Origin: `http://${own}`,
+      'Sec-Fetch-Site': 'same-origin',
+    }),
+  );
   await expect.poll(() => socket.status).toBe(101);
   expect((await upgrade({ Host: own, Origin: `http://${other}` })).status).toBe(403);
   expect((await upgrade({ Host: 'evil.test', Origin: 'http://evil.test' })).status).toBe(403);
@@ -121,17 +135,21 @@ const tableFor = (limit: number) =>
 
 describe('what is no handshake', () => {
   it.each(['GET', 'POST', 'PUT', 'OPTIONS'])('%s is told what this port speaks', async (method) => {
-    const client = await say(`${method} / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 2\r\n\r\n{}`);
+    const client = await say(
+      `${method} / HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 2\r\n\r\n{}`,
+    );
     expect(client.status).toBe(426);
     expect(client.text).toContain('docs/reference/protocol.md');
   });
 
-  it.each(['\x16\x03\x01\x02\x00\x01\x00', '{"jsonrpc":"2.0"}\n', 'GET /\r\n\r\n', '\0'.repeat(100)])(
-    '%j is cut off',
-    async (bytes) => {
-      expect((await say(bytes)).status).not.toBe(101);
-    },
-  );
+  it.each([
+    '\x16\x03\x01\x02\x00\x01\x00',
+    '{"jsonrpc":"2.0"}\n',
+    'GET /\r\n\r\n',
+    '\0'.repeat(100),
+  ])('%j is cut off', async (bytes) => {
+    expect((await say(bytes)).status).not.toBe(101);
+  });
 
   it('is cut off when it comes a byte at a time', async () => {
     await restartWithShortHandshakes();
@@ -180,12 +198,20 @@ describe('room', () => {
     const follower = await FakeNode.start({ id: 'n2' });
     await leader.client();
     follower.service.known = leader.service.known;
-    const put = (await follower.client()).request('kv.put', { key: 'k', value: 'v', forward: true });
+    const put = (await follower.client()).request('kv.put', {
+      key: 'k',
+      value: 'v',
+      forward: true,
+    });
     expect(await put).toMatchObject({ term: 1 });
-    const pretender = { url: leader.url, token: TOKENS.client, headers: { 'x-raftkv-forwarder': TOKENS.client } };
-    await expect(connectRpcSocket(pretender, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST)).rejects.toThrow(
-      'maxConnections',
-    );
+    const pretender = {
+      url: leader.url,
+      token: TOKENS.client,
+      headers: { 'x-raftkv-forwarder': TOKENS.client },
+    };
+    await expect(
+      connectRpcSocket(pretender, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST),
+    ).rejects.toThrow('maxConnections');
     await Promise.all([leader.stop(), follower.stop()]);
   });
 });
@@ -196,7 +222,11 @@ describe('a client learns why it was refused', () => {
     [TOKENS.peer, 'FORBIDDEN'],
   ])('token %s: %s', async (token, kind) => {
     await expect(
-      connectRpcSocket({ url: node.url, token }, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST),
+      connectRpcSocket(
+        { url: node.url, token },
+        { handlers: new Map(), log: () => {} },
+        REAL_DIAL_HOST,
+      ),
     ).rejects.toMatchObject({
       kind,
     });

@@ -10,7 +10,8 @@ import { create, setUpRealNodes, urlOf } from '../node/real-nodes.ts';
 
 setUpRealNodes();
 
-const fixture = (name: string): Buffer => readFileSync(new URL(`fixtures/${name}`, import.meta.url));
+const fixture = (name: string): Buffer =>
+  readFileSync(new URL(`fixtures/${name}`, import.meta.url));
 const probe = (url: string) => probeAddress(url, new AbortController().signal);
 const ignoreErrors = (socket: Socket): Socket => socket.on('error', () => {}).resume();
 
@@ -23,7 +24,10 @@ it.each<readonly [string, () => Server, string, RegExp]>([
   ],
   [
     'an HTTPS server',
-    () => createHttpsServer({ cert: fixture('n1.pem'), key: fixture('n1.key.pem') }, (_, response) => response.end()),
+    () =>
+      createHttpsServer({ cert: fixture('n1.pem'), key: fixture('n1.key.pem') }, (_, response) =>
+        response.end(),
+      ),
     'other-program',
     /200 OK", with a certificate for/,
   ],
@@ -33,10 +37,18 @@ it.each<readonly [string, () => Server, string, RegExp]>([
     'other-program',
     /"SSH-2.0-x\?"/,
   ],
-  ['a proxy without a target', () => createServer((socket) => socket.destroy()), 'closed', /closes them/],
+  [
+    'a proxy without a target',
+    () => createServer((socket) => socket.destroy()),
+    'closed',
+    /closes them/,
+  ],
   [
     'a path on which only the short request arrives',
-    () => createServer((socket) => ignoreErrors(socket).on('data', (bytes) => bytes.includes('GET /') && socket.destroy())),
+    () =>
+      createServer((socket) =>
+        ignoreErrors(socket).on('data', (bytes) => bytes.includes('GET /') && socket.destroy()),
+      ),
     'closed',
     /TLS handshake stalls.*MTU/,
   ],

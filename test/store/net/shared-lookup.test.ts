@@ -7,17 +7,20 @@ it.each([
   [0, 0, 2],
   [5_000, 1_000, 1],
   [5_000, 3_000, 2],
-])('after an answer that took %d ms and a pause of %d ms, three calls have needed %d lookups', async (tookMs, pauseMs, count) => {
-  let now = 0;
-  const resolve = vi.fn(async () => {
-    now += tookMs;
-  });
-  const shared = shareLookups({ now: () => asMillis(now) }, resolve);
-  await Promise.all([shared('a'), shared('a')]);
-  now += pauseMs;
-  await shared('a');
-  expect(resolve).toHaveBeenCalledTimes(count);
-});
+])(
+  'after an answer that took %d ms and a pause of %d ms, three calls have needed %d lookups',
+  async (tookMs, pauseMs, count) => {
+    let now = 0;
+    const resolve = vi.fn(async () => {
+      now += tookMs;
+    });
+    const shared = shareLookups({ now: () => asMillis(now) }, resolve);
+    await Promise.all([shared('a'), shared('a')]);
+    now += pauseMs;
+    await shared('a');
+    expect(resolve).toHaveBeenCalledTimes(count);
+  },
+);
 
 it.each([
   [['a'], ['a', 'a']],

@@ -3,9 +3,17 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import type { WebSocket } from 'ws';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { realClock } from '../../../src/base/clock.ts';
-import { connectRpcSocket, dialWebSocket, REAL_DIAL_HOST, type WebSocketDialOptions } from '../../../src/store/net/connect.ts';
+import {
+  connectRpcSocket,
+  dialWebSocket,
+  REAL_DIAL_HOST,
+  type WebSocketDialOptions,
+} from '../../../src/store/net/connect.ts';
 import { ConnectionTable } from '../../../src/store/net/connection-table.ts';
-import { type AuthenticatedCaller, PEER_HANDSHAKE_HEADERS } from '../../../src/store/net/handshake-authenticator.ts';
+import {
+  type AuthenticatedCaller,
+  PEER_HANDSHAKE_HEADERS,
+} from '../../../src/store/net/handshake-authenticator.ts';
 import { RpcSocket } from '../../../src/store/net/rpc/rpc-socket.ts';
 import { type NodeWebSocketServer, startWebSocketServer } from '../../../src/store/net/server.ts';
 import { accessTokens } from '../../support/access-tokens.ts';
@@ -13,9 +21,14 @@ import { CLUSTER, MEMBERS, TOKENS } from '../../support/fake-node.ts';
 import { RawClient } from '../../support/raw-client.ts';
 
 /** Made for these tests alone, by an authority whose key was thrown away. */
-const pem = (name: string): string => readFileSync(new URL(`fixtures/${name}.pem`, import.meta.url), 'utf8');
+const pem = (name: string): string =>
+  readFileSync(new URL(`fixtures/${name}.pem`, import.meta.url), 'utf8');
 const ca = pem('ca');
-const member = (id: string): { ca: string; cert: string; key: string } => ({ ca, cert: pem(id), key: pem(`${id}.key`) });
+const member = (id: string): { ca: string; cert: string; key: string } => ({
+  ca,
+  cert: pem(id),
+  key: pem(`${id}.key`),
+});
 
 let server: NodeWebSocketServer;
 let connections: ConnectionTable;
@@ -38,7 +51,12 @@ async function serve(limits: { handshakeMs?: number } = {}): Promise<void> {
     connections,
     onConnection: (socket: WebSocket, identity) => {
       identities.push(identity);
-      new RpcSocket(socket, { role: identity.role, handlers: echo, log: () => {}, clock: realClock });
+      new RpcSocket(socket, {
+        role: identity.role,
+        handlers: echo,
+        log: () => {},
+        clock: realClock,
+      });
     },
   });
 }
@@ -54,13 +72,20 @@ const url = (): string => `wss://127.0.0.1:${server.port}/`;
 
 /** The first call must come back; the connection is closed then. */
 async function call(options: Omit<WebSocketDialOptions, 'url'>): Promise<unknown> {
-  const socket = await connectRpcSocket({ url: url(), ...options }, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST);
+  const socket = await connectRpcSocket(
+    { url: url(), ...options },
+    { handlers: new Map(), log: () => {} },
+    REAL_DIAL_HOST,
+  );
   const answer = await socket.request('echo', { n: 1 });
   socket.terminate();
   return answer;
 }
 
-function callAsPeer(node: string, tls: NonNullable<WebSocketDialOptions['tls']>): Promise<RpcSocket> {
+function callAsPeer(
+  node: string,
+  tls: NonNullable<WebSocketDialOptions['tls']>,
+): Promise<RpcSocket> {
   const headers = {
     [PEER_HANDSHAKE_HEADERS.cluster]: CLUSTER,
     [PEER_HANDSHAKE_HEADERS.node]: node,
@@ -85,11 +110,16 @@ describe('under TLS', () => {
 
   it('a client needs the authority and its token, no certificate', async () => {
     expect(await call({ token: TOKENS.client, tls: { ca } })).toEqual({ n: 1 });
-    await expect(call({ token: 'wrong', tls: { ca } })).rejects.toMatchObject({ kind: 'UNAUTHENTICATED' });
+    await expect(call({ token: 'wrong', tls: { ca } })).rejects.toMatchObject({
+      kind: 'UNAUTHENTICATED',
+    });
   });
 
   it('a client that does not know the authority does not talk', async () => {
-    await expect(call({ token: TOKENS.client })).rejects.toMatchObject({ kind: 'NO_QUORUM', outcome: 'definite' });
+    await expect(call({ token: TOKENS.client })).rejects.toMatchObject({
+      kind: 'NO_QUORUM',
+      outcome: 'definite',
+    });
     expect(identities).toEqual([]);
   });
 
@@ -97,7 +127,11 @@ describe('under TLS', () => {
     await server.close();
     await serve({ handshakeMs: 200 });
     const connect = () =>
-      connectRpcSocket({ url: url(), token: TOKENS.client, tls: { ca } }, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST);
+      connectRpcSocket(
+        { url: url(), token: TOKENS.client, tls: { ca } },
+        { handlers: new Map(), log: () => {} },
+        REAL_DIAL_HOST,
+      );
     // On a busy machine, a handshake may miss so short a limit.
     const socket = await vi.waitFor(connect, 20_000);
     // The limit has passed when the server closes a connection that sent nothing.

@@ -9,20 +9,28 @@ afterEach(() => {
   for (const server of servers.splice(0)) server.close();
 });
 
-/** The bytes of the first frame that a client sends to a server on this machine that it knows as `host`. */
+/**
+ * The bytes of the first frame that a client sends to a server on this machine that it knows as
+ * `host`.
+ */
 async function firstFrameSentTo(host: string): Promise<string> {
   const server = new WebSocketServer({ host: '127.0.0.1', port: 0 });
   servers.push(server);
   await new Promise((resolve) => server.once('listening', resolve));
   const { promise, resolve } = Promise.withResolvers<string>();
   server.on('connection', (_, request) => {
-    // Before ws, which takes the mask off in place. The liveness check of the client sends a ping first.
+    // Before ws, which takes the mask off in place. The liveness check of the client sends a ping
+    // first.
     request.socket.prependListener('data', (chunk: Buffer) => {
       if (chunk.length > 20) resolve(chunk.toString('latin1'));
     });
   });
   const url = `ws://${host}:${(server.address() as AddressInfo).port}/`;
-  const client = await connectRpcSocket({ url, token: 'token' }, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST);
+  const client = await connectRpcSocket(
+    { url, token: 'token' },
+    { handlers: new Map(), log: () => {} },
+    REAL_DIAL_HOST,
+  );
   client.notify('hello', { to: host });
   const sent = await promise;
   client.terminate();

@@ -50,7 +50,9 @@ it('guards a restored folder that is copied again like an empty disk', async () 
   await restore('n2', THREE);
   await start('n2', 'n3');
   await reaches('n2', { waitsFor: expect.stringContaining('waits for n1 to answer') });
-  await expect(call('n2', 'kv.get', { key: 'precious', consistency: 'stale' })).rejects.toMatchObject({ kind: 'NO_QUORUM' });
+  await expect(
+    call('n2', 'kv.get', { key: 'precious', consistency: 'stale' }),
+  ).rejects.toMatchObject({ kind: 'NO_QUORUM' });
   await start('n1');
   await settled();
   await has('n2', 'precious');
@@ -69,8 +71,12 @@ it('stops the outdated folder of a first node permanently, and fills the current
   await put('n2', 'meanwhile');
   await stop(...THREE);
   await start('n1');
-  await expect(call('n1', 'kv.get', { key: 'kept', consistency: 'stale' })).rejects.toThrow(/outdated folder/);
-  await expect(call('n1', 'kv.put', { key: 'alone', value: '', forward: false })).rejects.toMatchObject({ outcome: 'definite' });
+  await expect(call('n1', 'kv.get', { key: 'kept', consistency: 'stale' })).rejects.toThrow(
+    /outdated folder/,
+  );
+  await expect(
+    call('n1', 'kv.put', { key: 'alone', value: '', forward: false }),
+  ).rejects.toMatchObject({ outcome: 'definite' });
   await stop('n1');
   await restore('n1', ['n1'], THREE);
   await start(...THREE);
@@ -81,8 +87,13 @@ it('refuses commands while two clusters answer, and names the way out', async ()
   configure('n1', ['n1']);
   configure('n2', ['n2'], { clusterId: 'b'.repeat(32) });
   await start('n1', 'n2');
-  const opening = connectByUrls(['n1', 'n2'].map(urlOf), join(root, 'client'), { watch: false, operatorDir: './prod' });
-  await expect(opening).rejects.toThrow(/a{32} at n1 .*b{32} at n2 .*sync NODE --cluster \.\/prod/s);
+  const opening = connectByUrls(['n1', 'n2'].map(urlOf), join(root, 'client'), {
+    watch: false,
+    operatorDir: './prod',
+  });
+  await expect(opening).rejects.toThrow(
+    /a{32} at n1 .*b{32} at n2 .*sync NODE --cluster \.\/prod/s,
+  );
 });
 
 it('follows a leader that joined while the node was down', async () => {
@@ -115,14 +126,19 @@ it('moves a stopped cluster to the addresses in node.json, for every later start
   }
   await start('n1', 'n2');
   const members = ['n1', 'n2'].map((id) => ({ id, url: urlOf(id) }));
-  await eventually(async () => expect(await call('n1', 'cluster.members')).toMatchObject({ members }));
+  await eventually(async () =>
+    expect(await call('n1', 'cluster.members')).toMatchObject({ members }),
+  );
   await put('n2', 'moved');
 });
 
 it('grants the first lease with one node down and the others restarted', async () => {
   await create(THREE);
-  for (const id of THREE) await eventually(() => expect(readFeatures(realFiles, join(root, id, 'data')).size).toBe(2));
+  for (const id of THREE)
+    await eventually(() => expect(readFeatures(realFiles, join(root, id, 'data')).size).toBe(2));
   await stop(...THREE);
   await start('n1', 'n2');
-  expect(await eventually(() => call('n1', 'lease.grant', { ttlMs: 60_000 }))).toHaveProperty('lease');
+  expect(await eventually(() => call('n1', 'lease.grant', { ttlMs: 60_000 }))).toHaveProperty(
+    'lease',
+  );
 });

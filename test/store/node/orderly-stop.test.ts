@@ -1,4 +1,6 @@
-/** SIGTERM on simulated nodes, under writes without a session, which no client can repeat safely. */
+/**
+ * SIGTERM on simulated nodes, under writes without a session, which no client can repeat safely.
+ */
 import { describe, expect, it } from 'vitest';
 import { sleep } from '../../../src/base/clock.ts';
 import type { RpcError } from '../../../src/base/errors.ts';
@@ -18,7 +20,11 @@ class World {
   #keys = 0;
 
   constructor(seed: number, latencyMs: number) {
-    this.cluster = simCluster({ random: createSeededRandom(seed), latencyMs: [latencyMs / 2, latencyMs], syncMs: [1, 5] });
+    this.cluster = simCluster({
+      random: createSeededRandom(seed),
+      latencyMs: [latencyMs / 2, latencyMs],
+      syncMs: [1, 5],
+    });
   }
 
   get nodes(): readonly SimNode[] {
@@ -49,7 +55,11 @@ class World {
     const host = this.cluster.clientHost(`client-of-${id}`);
     const target = { url: simUrlOf(id), token: SIM_TOKENS.client };
     for (; ; await sleep(host.clock, 50)) {
-      const socket = await connectRpcSocket(target, { handlers: new Map(), log: () => {} }, host).catch(() => null);
+      const socket = await connectRpcSocket(
+        target,
+        { handlers: new Map(), log: () => {} },
+        host,
+      ).catch(() => null);
       for (; socket?.isOpen; await sleep(host.clock, 5)) {
         this.#keys += 1;
         const key = `key${this.#keys}`;
@@ -67,22 +77,27 @@ class World {
 }
 
 describe('SIGTERM', () => {
-  it.each([10, 50])('leaves no write in doubt in a rolling restart, with links of up to %i ms', async (latencyMs) => {
-    const world = new World(latencyMs, latencyMs);
-    const { cluster, outcomes } = world;
-    const first = await world.startUnderLoad();
-    for (const node of [first, ...world.nodes.filter((each) => each !== first)]) {
-      expect(await world.terminate(node)).toBeLessThan(LIMITS.stopMs);
-      expect(cluster.leader()).not.toBeNull();
-      node.start();
-      await cluster.pass(700);
-    }
-    const kinds = new Set(outcomes.values());
-    expect([...kinds]).toEqual(expect.arrayContaining(['ok', 'SHUTTING_DOWN']));
-    expect(kinds).not.toContain('UNKNOWN_OUTCOME');
-    const store = cluster.leader()?.replica?.machine;
-    expect([...outcomes].filter(([key, outcome]) => (outcome === 'ok') !== Boolean(store?.get(key)))).toEqual([]);
-  });
+  it.each([10, 50])(
+    'leaves no write in doubt in a rolling restart, with links of up to %i ms',
+    async (latencyMs) => {
+      const world = new World(latencyMs, latencyMs);
+      const { cluster, outcomes } = world;
+      const first = await world.startUnderLoad();
+      for (const node of [first, ...world.nodes.filter((each) => each !== first)]) {
+        expect(await world.terminate(node)).toBeLessThan(LIMITS.stopMs);
+        expect(cluster.leader()).not.toBeNull();
+        node.start();
+        await cluster.pass(700);
+      }
+      const kinds = new Set(outcomes.values());
+      expect([...kinds]).toEqual(expect.arrayContaining(['ok', 'SHUTTING_DOWN']));
+      expect(kinds).not.toContain('UNKNOWN_OUTCOME');
+      const store = cluster.leader()?.replica?.machine;
+      expect(
+        [...outcomes].filter(([key, outcome]) => (outcome === 'ok') !== Boolean(store?.get(key))),
+      ).toEqual([]);
+    },
+  );
 
   it('does not wait for a majority that has gone', async () => {
     const world = new World(1, 1);
@@ -103,10 +118,15 @@ describe('SIGTERM', () => {
     const world = new World(1, 1);
     const leader = await world.startUnderLoad();
     const stopped = leader.terminate();
-    await world.cluster.queue.advance(world.cluster.queue.now + 100, () => leader.replica?.coreStatus().transferTo !== null);
+    await world.cluster.queue.advance(
+      world.cluster.queue.now + 100,
+      () => leader.replica?.coreStatus().transferTo !== null,
+    );
     world.nodes.find(({ id }) => id === leader.replica?.coreStatus().transferTo)?.crash();
     await world.cluster.pass(LIMITS.stopMs);
     await stopped;
-    expect(world.nodes.filter(({ isRunning }) => isRunning).map(({ replica }) => replica?.term)).toEqual([2]);
+    expect(
+      world.nodes.filter(({ isRunning }) => isRunning).map(({ replica }) => replica?.term),
+    ).toEqual([2]);
   });
 });

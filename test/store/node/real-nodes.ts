@@ -17,7 +17,8 @@ let spare: number[] = [];
 export let group: ConfiguredNodes;
 export let root = '';
 
-export const eventually = <T>(check: () => T | Promise<T>): Promise<T> => vi.waitFor(check, { timeout: 20_000 });
+export const eventually = <T>(check: () => T | Promise<T>): Promise<T> =>
+  vi.waitFor(check, { timeout: 20_000 });
 
 /** Gives each test of the file a folder and ports, and stops its nodes afterwards. */
 export function setUpRealNodes(): void {
@@ -49,12 +50,20 @@ export async function stop(...ids: readonly string[]): Promise<void> {
   await Promise.all(ids.map((id) => group.stopNode(id)));
 }
 
-/** Polls reuse their connection, since a handshake costs several times as much as a call. A node closes it when it stops. */
+/**
+ * Polls reuse their connection, since a handshake costs several times as much as a call. A node
+ * closes it when it stops.
+ */
 async function connect(id: string): Promise<NodeConnection> {
   const node = group.running.get(id) ?? expect.fail(`${id} is not running`);
   const known = connections.get(node);
   if (known?.open) return known;
-  const to = { url: `ws://127.0.0.1:${node.port}/`, token: tokenOf('admin'), ca: null, timeoutMs: 5_000 };
+  const to = {
+    url: `ws://127.0.0.1:${node.port}/`,
+    token: tokenOf('admin'),
+    ca: null,
+    timeoutMs: 5_000,
+  };
   const connection = await dialNode({ ...to, onNotification: () => {}, onClose: () => {} });
   connections.set(node, connection);
   return connection;
@@ -65,15 +74,18 @@ export async function call(id: string, method: string, params: object = {}): Pro
 }
 
 export const status = (id: string) => call(id, 'node.status') as Promise<MemberStatus>;
-export const reaches = (id: string, state: object) => eventually(async () => expect(await status(id)).toMatchObject(state));
-export const put = (id: string, key: string) => eventually(() => call(id, 'kv.put', { key, value: 'v' }));
+export const reaches = (id: string, state: object) =>
+  eventually(async () => expect(await status(id)).toMatchObject(state));
+export const put = (id: string, key: string) =>
+  eventually(() => call(id, 'kv.put', { key, value: 'v' }));
 export const has = (id: string, key: string) =>
   eventually(async () => expect(await call(id, 'kv.get', { key })).toMatchObject({ kv: { key } }));
 export const callLeader = (method: string, params: object) =>
   Promise.any([...group.running.keys()].map((id) => call(id, method, params)));
 
 export async function settled(): Promise<void> {
-  for (const id of group.running.keys()) await reaches(id, { leader: expect.any(String), repairing: false });
+  for (const id of group.running.keys())
+    await reaches(id, { leader: expect.any(String), repairing: false });
 }
 
 export async function create(ids: readonly string[]): Promise<void> {

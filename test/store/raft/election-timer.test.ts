@@ -11,9 +11,16 @@ const N3 = asNodeId('n3');
 const LONG_MS = 5_000;
 const STEP_MS = 10;
 
-/** The leader n1 dies. n2 has a long timeout, and an entry that n3 lacks, so only n2 can be elected. Returns how long that takes. */
+/**
+ * The leader n1 dies. n2 has a long timeout, and an entry that n3 lacks, so only n2 can be elected.
+ * Returns how long that takes.
+ */
 function timeUntilElection(seed: number): number {
-  const cluster = new CoreCluster({ ids: [N1, N2, N3], seed, electionMsOf: (id) => (id === N2 ? LONG_MS : 500) }).startAll(true);
+  const cluster = new CoreCluster({
+    ids: [N1, N2, N3],
+    seed,
+    electionMsOf: (id) => (id === N2 ? LONG_MS : 500),
+  }).startAll(true);
   const deliverAll = (): void => {
     for (let message = cluster.wire[0]; message !== undefined; message = cluster.wire[0]) {
       cluster.deliver(message);
@@ -36,15 +43,26 @@ function timeUntilElection(seed: number): number {
   return cluster.now - diedAt;
 }
 
-it.each([1, 2, 3])('waits only for its shortest timeout while a candidate with an older log keeps asking (seed %i)', (seed) => {
-  const tookMs = timeUntilElection(seed);
-  expect(tookMs).toBeGreaterThanOrEqual(LONG_MS);
-  expect(tookMs).toBeLessThanOrEqual(LONG_MS + LIMITS.leaderGoneMaxMs + STEP_MS);
-});
+it.each([1, 2, 3])(
+  'waits only for its shortest timeout while a candidate with an older log keeps asking (seed %i)',
+  (seed) => {
+    const tookMs = timeUntilElection(seed);
+    expect(tookMs).toBeGreaterThanOrEqual(LONG_MS);
+    expect(tookMs).toBeLessThanOrEqual(LONG_MS + LIMITS.leaderGoneMaxMs + STEP_MS);
+  },
+);
 
-/** Three of four voters run, so two candidates in one term split the votes. Returns the term of the first leader. */
+/**
+ * Three of four voters run, so two candidates in one term split the votes. Returns the term of the
+ * first leader.
+ */
 function termsUntilElection(seed: number, latencyMs: number, writeMs: number): number {
-  const cluster = new CoreCluster({ ids: [N1, N2, N3, 'n4'], seed, quickDisks: false, sharesMessages: true });
+  const cluster = new CoreCluster({
+    ids: [N1, N2, N3, 'n4'],
+    seed,
+    quickDisks: false,
+    sharesMessages: true,
+  });
   const dueTimes = new Map<object, number>();
   const hasWaited = (item: object, ms: number): boolean => {
     const dueAt = dueTimes.get(item) ?? cluster.now + ms;
@@ -54,10 +72,15 @@ function termsUntilElection(seed: number, latencyMs: number, writeMs: number): n
   for (const id of [N1, N2, N3]) cluster.start(id);
   while (cluster.now < 60_000) {
     cluster.advance(STEP_MS);
-    for (const message of cluster.wire.filter((each) => hasWaited(each, latencyMs))) cluster.deliver(message);
+    for (const message of cluster.wire.filter((each) => hasWaited(each, latencyMs)))
+      cluster.deliver(message);
     for (const { core, id, unsynced } of cluster.up()) {
       if (core?.isLeader) return core.term;
-      while (unsynced[0] !== undefined && hasWaited(unsynced[0], unsynced[0].persist === null ? 0 : writeMs)) cluster.persist(id);
+      while (
+        unsynced[0] !== undefined &&
+        hasWaited(unsynced[0], unsynced[0].persist === null ? 0 : writeMs)
+      )
+        cluster.persist(id);
       cluster.tick(id);
     }
   }
@@ -67,10 +90,15 @@ function termsUntilElection(seed: number, latencyMs: number, writeMs: number): n
 it.each([
   { latencyMs: 90, writeMs: 720 },
   { latencyMs: 90, writeMs: 10 },
-])('soon ends a series of split votes when a message takes $latencyMs ms and a write $writeMs ms', ({ latencyMs, writeMs }) => {
-  const terms = Array.from({ length: 1_000 }, (_, seed) => termsUntilElection(seed, latencyMs, writeMs));
-  expect(terms.filter((term) => term > 5).length).toBeLessThanOrEqual(2);
-});
+])(
+  'soon ends a series of split votes when a message takes $latencyMs ms and a write $writeMs ms',
+  ({ latencyMs, writeMs }) => {
+    const terms = Array.from({ length: 1_000 }, (_, seed) =>
+      termsUntilElection(seed, latencyMs, writeMs),
+    );
+    expect(terms.filter((term) => term > 5).length).toBeLessThanOrEqual(2);
+  },
+);
 
 it('waits long after many failed terms only if a vote has come too late', () => {
   const now = asMillis(0);

@@ -73,7 +73,10 @@ describe('a node with an empty disk', () => {
     };
     cluster.start(N3);
     runUntil(cluster, () => first !== null);
-    expect(first).toEqual({ type: 'append-reply', hardState: { term: 1, votedFor: N3, repairFrom: 2 } });
+    expect(first).toEqual({
+      type: 'append-reply',
+      hardState: { term: 1, votedFor: N3, repairFrom: 2 },
+    });
     runUntil(cluster, () => !cluster.status(N3).repairing);
     expect(cluster.status(N3)).toMatchObject({ term: 1, commitIndex: 5 });
     expect(cluster.status(N1)).toMatchObject({ role: 'leader', term: 1 });
@@ -131,7 +134,12 @@ describe('a node with an empty disk', () => {
     cluster.start(N2);
     cluster.propose(N1, 'e');
     run(cluster, 400);
-    expect(cluster.status(N1)).toMatchObject({ role: 'leader', term: 1, lastIndex: 6, commitIndex: 5 });
+    expect(cluster.status(N1)).toMatchObject({
+      role: 'leader',
+      term: 1,
+      lastIndex: 6,
+      commitIndex: 5,
+    });
     cluster.accepts = () => true;
     runUntil(cluster, () => cluster.up().every(({ appliedIndex }) => appliedIndex >= 6));
   });
@@ -147,16 +155,24 @@ describe('a node with an empty disk', () => {
     // n2 answers n1 before it has the entry that n3 will send it.
     cluster.accepts = ({ from, to }) => from !== N3 && to !== N3;
     cluster.start(N1);
-    runUntil(cluster, () => cluster.status(N1).waitsFor === 'n1 has an empty disk and waits for n3 to answer');
+    runUntil(
+      cluster,
+      () => cluster.status(N1).waitsFor === 'n1 has an empty disk and waits for n3 to answer',
+    );
     cluster.accepts = ({ from, to }) => from !== N1 && to !== N1;
     runUntil(cluster, () => cluster.status(N2).commitIndex > 0);
     lose(cluster, N3);
     cluster.accepts = ({ from, to }) => from !== N2 && to !== N2;
     cluster.start(N3);
-    runUntil(cluster, () => cluster.status(N1).waitsFor === 'n1 has an empty disk and is asking the other nodes again');
+    runUntil(
+      cluster,
+      () =>
+        cluster.status(N1).waitsFor === 'n1 has an empty disk and is asking the other nodes again',
+    );
     cluster.accepts = () => true;
     run(cluster, 3_000);
-    for (const id of [N1, N3]) expect(cluster.status(id).waitsFor).toMatch(/^2 of 3 disks are empty \(n1, n3\)/);
+    for (const id of [N1, N3])
+      expect(cluster.status(id).waitsFor).toMatch(/^2 of 3 disks are empty \(n1, n3\)/);
   });
 
   it('votes at once in a cluster of two, which could elect nobody else', () => {
@@ -175,27 +191,31 @@ describe('a cluster in which damage has left no entry', () => {
     { damaged: [N1, N2, N3], lost: [] },
     { damaged: [N1, N2], lost: [N3] },
     { damaged: [N1], lost: [N2, N3] },
-  ])('halts instead of starting empty, with the logs of $damaged damaged and the disks of $lost lost', ({ damaged, lost }) => {
-    const cluster = working();
-    lose(cluster, ...lost);
-    for (const id of damaged) {
-      cluster.crash(id);
-      cluster.node(id).disk.damage(asLogIndex(1));
-    }
-    // The second start finds no damage any more.
-    for (let start = 1; start <= 2; start += 1) {
-      cluster.startAll();
-      run(cluster, 5_000);
-      for (const id of [N1, N2, N3]) {
-        expect(cluster.status(id)).toMatchObject({ leader: null, repairing: true, lastIndex: 0 });
+  ])(
+    'halts instead of starting empty, with the logs of $damaged damaged and the disks of $lost lost',
+    ({ damaged, lost }) => {
+      const cluster = working();
+      lose(cluster, ...lost);
+      for (const id of damaged) {
         cluster.crash(id);
+        cluster.node(id).disk.damage(asLogIndex(1));
       }
-    }
-  });
+      // The second start finds no damage any more.
+      for (let start = 1; start <= 2; start += 1) {
+        cluster.startAll();
+        run(cluster, 5_000);
+        for (const id of [N1, N2, N3]) {
+          expect(cluster.status(id)).toMatchObject({ leader: null, repairing: true, lastIndex: 0 });
+          cluster.crash(id);
+        }
+      }
+    },
+  );
 
   it('elects its first leader if the damaged log is the only one, and the other disks are whole', () => {
     const cluster = new CoreCluster({ ids: ['n1', 'n2', 'n3'], hellos: true });
-    for (const id of [N1, N2, N3]) cluster.node(id).disk.hardState = { term: asTerm(1), votedFor: id, repairFrom: null };
+    for (const id of [N1, N2, N3])
+      cluster.node(id).disk.hardState = { term: asTerm(1), votedFor: id, repairFrom: null };
     cluster.node(N1).disk.damage(asLogIndex(1));
     cluster.startAll();
     runUntil(cluster, () => cluster.leader() !== null && !cluster.status(N1).repairing);

@@ -44,7 +44,8 @@ class Greeters {
           const hellos = core.ready().messages.filter((message) => message.type === 'hello');
           this.sent.push(...hellos);
           for (const message of hellos) {
-            if (!loses(message)) this.cores.get(message.to)?.step(asMillis(this.now), { type: 'message', message });
+            if (!loses(message))
+              this.cores.get(message.to)?.step(asMillis(this.now), { type: 'message', message });
           }
         }
       }
@@ -73,7 +74,12 @@ describe('hellos between members', () => {
       for (const [to, answers] of incarnations) {
         if (to === from) continue;
         const last = sent.findLast((hello) => hello.from === from && hello.to === to);
-        expect(last).toMatchObject({ incarnation, answers: { incarnation: answers }, disk: 'whole', asks: false });
+        expect(last).toMatchObject({
+          incarnation,
+          answers: { incarnation: answers },
+          disk: 'whole',
+          asks: false,
+        });
       }
     }
     three.run(10_000);
@@ -89,7 +95,9 @@ describe('hellos between members', () => {
     three.take();
     three.start(N2, 23, 9);
     three.run(3_000);
-    const told = three.take().filter(({ from, to, answers }) => from === N2 && to === N1 && answers?.incarnation === 11);
+    const told = three
+      .take()
+      .filter(({ from, to, answers }) => from === N2 && to === N1 && answers?.incarnation === 11);
     expect(told.at(-1)).toMatchObject({ incarnation: 23, term: 9, disk: 'whole' });
     three.run(10_000);
     expect(three.take()).toEqual([]);

@@ -1,6 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { asLogIndex, asMillis, asNodeId, asTerm, asWallClockTime, type NodeId } from '../../../src/base/brand.ts';
+import {
+  asLogIndex,
+  asMillis,
+  asNodeId,
+  asTerm,
+  asWallClockTime,
+  type NodeId,
+} from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { RaftCore } from '../../../src/store/raft/core.ts';
 import type { RaftMessage, VoteRefusalReason } from '../../../src/store/raft/messages.ts';
@@ -11,16 +18,28 @@ const number = fc.oneof(
   { weight: 8, arbitrary: fc.integer({ min: 0, max: 6 }) },
   {
     weight: 1,
-    arbitrary: fc.constantFrom(-1, Number.MAX_SAFE_INTEGER, Number.MAX_SAFE_INTEGER - 1, 2 ** 52, 2 ** 52 - 1, 2 ** 31),
+    arbitrary: fc.constantFrom(
+      -1,
+      Number.MAX_SAFE_INTEGER,
+      Number.MAX_SAFE_INTEGER - 1,
+      2 ** 52,
+      2 ** 52 - 1,
+      2 ** 31,
+    ),
   },
 );
-const peer: fc.Arbitrary<NodeId> = fc.constantFrom('n1', 'n2', 'n2', 'n3', 'n3', 'stranger').map(asNodeId);
+const peer: fc.Arbitrary<NodeId> = fc
+  .constantFrom('n1', 'n2', 'n2', 'n3', 'n3', 'stranger')
+  .map(asNodeId);
 const routed = fc.record({
   from: peer,
   to: fc.constantFrom('n1', 'n1', 'n1', 'n1', 'n2').map(asNodeId),
   term: number.map(asTerm),
 });
-const position: fc.Arbitrary<LogEntryId> = fc.record({ index: number.map(asLogIndex), term: number.map(asTerm) });
+const position: fc.Arbitrary<LogEntryId> = fc.record({
+  index: number.map(asLogIndex),
+  term: number.map(asTerm),
+});
 const entry: fc.Arbitrary<LogEntry> = fc.record({
   index: number.map(asLogIndex),
   term: number.map(asTerm),
@@ -32,21 +51,35 @@ const entry: fc.Arbitrary<LogEntry> = fc.record({
 const entriesAfter = ({ index, term: at }: LogEntryId): fc.Arbitrary<LogEntry[]> =>
   fc.oneof(
     fc.array(entry, { maxLength: 3 }),
-    fc
-      .array(entry, { maxLength: 3 })
-      .map((list) =>
-        list.map((each, place) => ({ ...each, index: asLogIndex(index + place + 1), term: asTerm(Math.max(at, 1)) })),
-      ),
+    fc.array(entry, { maxLength: 3 }).map((list) =>
+      list.map((each, place) => ({
+        ...each,
+        index: asLogIndex(index + place + 1),
+        term: asTerm(Math.max(at, 1)),
+      })),
+    ),
   );
-const refusal: fc.Arbitrary<VoteRefusalReason | null> = fc.constantFrom('already-voted', 'log-behind', null);
+const refusal: fc.Arbitrary<VoteRefusalReason | null> = fc.constantFrom(
+  'already-voted',
+  'log-behind',
+  null,
+);
 
 const message: fc.Arbitrary<RaftMessage> = fc.oneof(
-  fc
-    .tuple(routed, position, fc.boolean(), fc.boolean())
-    .map(([to, last, preVote, transfer]) => ({ ...to, type: 'vote-request' as const, last, preVote, transfer })),
-  fc
-    .tuple(routed, fc.boolean(), fc.boolean(), refusal)
-    .map(([to, preVote, granted, why]) => ({ ...to, type: 'vote-reply' as const, preVote, granted, refusal: why })),
+  fc.tuple(routed, position, fc.boolean(), fc.boolean()).map(([to, last, preVote, transfer]) => ({
+    ...to,
+    type: 'vote-request' as const,
+    last,
+    preVote,
+    transfer,
+  })),
+  fc.tuple(routed, fc.boolean(), fc.boolean(), refusal).map(([to, preVote, granted, why]) => ({
+    ...to,
+    type: 'vote-reply' as const,
+    preVote,
+    granted,
+    refusal: why,
+  })),
   fc.tuple(routed, position, number, number).chain(([to, previous, commit, readRound]) =>
     entriesAfter(previous).map((entries) => ({
       ...to,
@@ -70,9 +103,21 @@ const message: fc.Arbitrary<RaftMessage> = fc.oneof(
 function core(): RaftCore {
   return new RaftCore({
     id: asNodeId('n1'),
-    configuration: { voters: [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')], outgoing: [], learners: [] },
+    configuration: {
+      voters: [asNodeId('n1'), asNodeId('n2'), asNodeId('n3')],
+      outgoing: [],
+      learners: [],
+    },
     hardState: { term: asTerm(1), votedFor: null, repairFrom: null },
-    entries: [{ index: asLogIndex(1), term: asTerm(1), time: asWallClockTime(0), kind: 'command', data: 'kept' }],
+    entries: [
+      {
+        index: asLogIndex(1),
+        term: asTerm(1),
+        time: asWallClockTime(0),
+        kind: 'command',
+        data: 'kept',
+      },
+    ],
     commitHint: asLogIndex(1),
     now: asMillis(0),
     random: createSeededRandom(1),
@@ -98,7 +143,10 @@ describe('whatever a peer sends', () => {
   it('nothing throws, nothing committed is lost, nothing absurd is adopted', () => {
     const step = fc.oneof(
       { weight: 6, arbitrary: message },
-      { weight: 1, arbitrary: fc.constantFrom('tick' as const, 'campaign' as const, 'propose' as const) },
+      {
+        weight: 1,
+        arbitrary: fc.constantFrom('tick' as const, 'campaign' as const, 'propose' as const),
+      },
     );
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
@@ -128,7 +176,13 @@ describe('whatever a peer sends', () => {
     const one = core();
     const { lastIndex, lastTerm } = one.status(asMillis(0));
     const at = (index: number) =>
-      ({ index: asLogIndex(index), term: asTerm(5), time: asWallClockTime(0), kind: 'noop', data: '' }) as const;
+      ({
+        index: asLogIndex(index),
+        term: asTerm(5),
+        time: asWallClockTime(0),
+        kind: 'noop',
+        data: '',
+      }) as const;
     const append = (entries: readonly LogEntry[]): RaftMessage => ({
       type: 'append-request',
       from: asNodeId('n2'),
@@ -155,8 +209,14 @@ describe('whatever a peer sends', () => {
       preVote: false,
       transfer: false,
     } as const;
-    one.step(asMillis(0), { type: 'message', message: { ...request, from: asNodeId('n2'), to: asNodeId('n3') } });
-    one.step(asMillis(0), { type: 'message', message: { ...request, from: asNodeId('n1'), to: asNodeId('n1') } });
+    one.step(asMillis(0), {
+      type: 'message',
+      message: { ...request, from: asNodeId('n2'), to: asNodeId('n3') },
+    });
+    one.step(asMillis(0), {
+      type: 'message',
+      message: { ...request, from: asNodeId('n1'), to: asNodeId('n1') },
+    });
     expect([settle(one, 0), one.status(asMillis(0)).term]).toEqual([[], 1]);
   });
 

@@ -1,6 +1,6 @@
 /**
- * Leases among members whose election timeouts differ (docs/decisions/0008-leases.md). Clocks run alike here, so a lease lasts as long as
- * votes are promised.
+ * Leases among members whose election timeouts differ (docs/decisions/0008-leases.md). Clocks run
+ * alike here, so a lease lasts as long as votes are promised.
  */
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asNodeId, asTerm, type NodeId } from '../../../src/base/brand.ts';
@@ -32,14 +32,16 @@ class Members {
   }
 
   flow() {
-    for (let [message] = this.cluster.wire; message !== undefined; [message] = this.cluster.wire) this.cluster.deliver(message);
+    for (let [message] = this.cluster.wire; message !== undefined; [message] = this.cluster.wire)
+      this.cluster.deliver(message);
   }
 
   lead(id: NodeId) {
     for (let tries = 0; tries < 20 && this.cluster.status(id).role !== 'leader'; tries += 1) {
       this.run(2 * ELECTION_MS);
       const leader = this.cluster.leader();
-      if (leader !== null && leader !== id) this.cluster.step(leader, { type: 'transfer-leadership', to: id });
+      if (leader !== null && leader !== id)
+        this.cluster.step(leader, { type: 'transfer-leadership', to: id });
       this.flow();
     }
     this.cluster.propose(id, 'before');
@@ -58,7 +60,10 @@ class Members {
     return name !== null && this.cluster.granted.has(name);
   }
 
-  /** For how long `id`, cut off, goes on reading by itself while the others go on without it. CoreCluster sees to it that no read is stale. */
+  /**
+   * For how long `id`, cut off, goes on reading by itself while the others go on without it.
+   * CoreCluster sees to it that no read is stale.
+   */
   leaseLeft(id: NodeId, ms: number) {
     this.isolate(id);
     let last = 0;
@@ -112,7 +117,8 @@ describe('a lease among members with different election timeouts', () => {
   it('is not held while a voter tells nothing of itself, and begins as soon as it does', () => {
     const members = new Members(() => ELECTION_MS);
     const { accepts } = members.cluster;
-    members.cluster.accepts = (message) => (message.type !== 'hello' || message.from !== N3) && accepts(message);
+    members.cluster.accepts = (message) =>
+      (message.type !== 'hello' || message.from !== N3) && accepts(message);
     members.lead(N1);
     expect(members.readsAlone(N1)).toBe(false);
     members.cluster.accepts = accepts;
@@ -124,7 +130,13 @@ describe('a lease among members with different election timeouts', () => {
     const members = new Members(() => ELECTION_MS);
     members.lead(N1);
     expect(members.readsAlone(N1)).toBe(true);
-    const greeting = { type: 'hello', from: N2, to: N1, term: asTerm(0), electionMs: asMillis(ELECTION_MS) } as const;
+    const greeting = {
+      type: 'hello',
+      from: N2,
+      to: N1,
+      term: asTerm(0),
+      electionMs: asMillis(ELECTION_MS),
+    } as const;
     members.cluster.hand({
       ...{ ...greeting, incarnation: 77, round: 1, answers: null, asks: true },
       ...{ disk: 'empty', lastIndex: asLogIndex(0), lastTerm: asTerm(0), leads: false },

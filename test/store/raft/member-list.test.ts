@@ -1,9 +1,16 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type NodeId } from '../../../src/base/brand.ts';
-import { hasVoterListConflict, PeerVoterLists, type VoterList } from '../../../src/store/raft/member-list.ts';
+import {
+  hasVoterListConflict,
+  PeerVoterLists,
+  type VoterList,
+} from '../../../src/store/raft/member-list.ts';
 import { CoreCluster, ELECTION_MS } from '../../support/core-cluster.ts';
 
-const list = (voters: string, since = 0): VoterList => ({ since: asLogIndex(since), voters: ids(voters) });
+const list = (voters: string, since = 0): VoterList => ({
+  since: asLogIndex(since),
+  voters: ids(voters),
+});
 const ids = (names: string) => names.split(' ').map(asNodeId);
 
 /** `lists` has the list of each node; nodes that are down have told nothing. */
@@ -29,7 +36,13 @@ describe('member lists', () => {
   it('have a rival where a majority could agree on another one', () => {
     const all = 'n1 n2 n3 n4 n5';
     const split = { n1: 'n1 n2 n3', n2: 'n1 n2 n3', n3: all, n4: all, n5: all };
-    expect(Object.keys(split).filter((id) => hasRival(id, split))).toEqual(['n1', 'n2', 'n3', 'n4', 'n5']);
+    expect(Object.keys(split).filter((id) => hasRival(id, split))).toEqual([
+      'n1',
+      'n2',
+      'n3',
+      'n4',
+      'n5',
+    ]);
     // One wrong node does not stop the others, and stops itself.
     const odd = { n1: all, n2: all, n3: all, n4: all, n5: 'n3 n4 n5' };
     expect(Object.keys(odd).filter((id) => hasRival(id, odd))).toEqual(['n5']);
@@ -47,12 +60,17 @@ describe('member lists', () => {
 describe('a core that knows of a rival', () => {
   const cluster = () => new CoreCluster({ ids: ['n1', 'n2', 'n3'] }).startAll();
   const tell = (all: CoreCluster, to: NodeId, peer: string, voters: string | null) =>
-    all.step(to, { type: 'peer-members', peer: asNodeId(peer), list: voters === null ? null : list(voters) });
+    all.step(to, {
+      type: 'peer-members',
+      peer: asNodeId(peer),
+      list: voters === null ? null : list(voters),
+    });
   const run = (all: CoreCluster, ms: number) => {
     for (let passed = 0; passed < ms; passed += 10) {
       all.advance(10);
       for (const { id } of all.up()) all.tick(id);
-      for (let [message] = all.wire; message !== undefined; [message] = all.wire) all.deliver(message);
+      for (let [message] = all.wire; message !== undefined; [message] = all.wire)
+        all.deliver(message);
     }
   };
 

@@ -1,9 +1,22 @@
-/** The rules of the paper one by one, on a single core that hears what a test tells it. The names give the sections. */
+/**
+ * The rules of the paper one by one, on a single core that hears what a test tells it. The names
+ * give the sections.
+ */
 import { describe, expect, it } from 'vitest';
 import { InvariantViolation } from '../../../src/base/assert.ts';
-import { asLogIndex, asMillis, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import {
+  asLogIndex,
+  asMillis,
+  asNodeId,
+  asTerm,
+  asWallClockTime,
+} from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
-import { RaftCore, type RaftCoreLimits, type RaftCoreOptions } from '../../../src/store/raft/core.ts';
+import {
+  RaftCore,
+  type RaftCoreLimits,
+  type RaftCoreOptions,
+} from '../../../src/store/raft/core.ts';
 import { encodeConfiguration } from '../../../src/store/raft/log/membership-history.ts';
 import type {
   AppendReply,
@@ -39,7 +52,10 @@ class One {
   readonly unsynced: RaftReady[] = [];
   quickDisk = true;
 
-  constructor(size: number, options: Partial<RaftCoreOptions> & { log?: LogEntry[]; limits?: Partial<RaftCoreLimits> } = {}) {
+  constructor(
+    size: number,
+    options: Partial<RaftCoreOptions> & { log?: LogEntry[]; limits?: Partial<RaftCoreLimits> } = {},
+  ) {
     const entries = options.log ?? [];
     this.core = new RaftCore({
       id: asNodeId('n1'),
@@ -111,7 +127,13 @@ class One {
     return this.step({ type: 'message', message });
   }
 
-  append(from: string, at: number, previous: [number, number], entries: LogEntry[] = [], commit = 0): this {
+  append(
+    from: string,
+    at: number,
+    previous: [number, number],
+    entries: LogEntry[] = [],
+    commit = 0,
+  ): this {
     const routed = { from: asNodeId(from), to: asNodeId('n1'), term: asTerm(at) };
     return this.hear({
       type: 'append-request',
@@ -126,7 +148,11 @@ class One {
   acknowledge(
     from: string,
     matched: number | null,
-    { at = this.status.term as number, round = 0, hint = [matched ?? 0, 0] as [number, number] } = {},
+    {
+      at = this.status.term as number,
+      round = 0,
+      hint = [matched ?? 0, 0] as [number, number],
+    } = {},
   ): this {
     const routed = { from: asNodeId(from), to: asNodeId('n1'), term: asTerm(at) };
     return this.hear({
@@ -138,7 +164,12 @@ class One {
     });
   }
 
-  askVote(from: string, at: number, last: [number, number], { preVote = false, transfer = false } = {}): VoteReply | undefined {
+  askVote(
+    from: string,
+    at: number,
+    last: [number, number],
+    { preVote = false, transfer = false } = {},
+  ): VoteReply | undefined {
     this.hear({
       type: 'vote-request',
       from: asNodeId(from),
@@ -191,14 +222,17 @@ class One {
 }
 
 describe('terms (Raft §5.1)', () => {
-  it.each(['follower', 'candidate', 'leader'] as const)('a %s that sees a newer term follows it', (role) => {
-    const one = new One(3);
-    if (role === 'leader') one.elect();
-    if (role === 'candidate') one.step({ type: 'campaign' }).vote('n2', 1, true, true);
-    expect(one.status.role).toBe(role);
-    one.acknowledge('n3', null, { at: 7 });
-    expect(one.status).toMatchObject({ role: 'follower', term: 7, votedFor: null });
-  });
+  it.each(['follower', 'candidate', 'leader'] as const)(
+    'a %s that sees a newer term follows it',
+    (role) => {
+      const one = new One(3);
+      if (role === 'leader') one.elect();
+      if (role === 'candidate') one.step({ type: 'campaign' }).vote('n2', 1, true, true);
+      expect(one.status.role).toBe(role);
+      one.acknowledge('n3', null, { at: 7 });
+      expect(one.status).toMatchObject({ role: 'follower', term: 7, votedFor: null });
+    },
+  );
 
   it('messages of an older term change nothing', () => {
     const one = new One(3, { hardState: { term: asTerm(5), votedFor: null, repairFrom: null } });
@@ -206,7 +240,11 @@ describe('terms (Raft §5.1)', () => {
     expect(one.status).toMatchObject({ lastIndex: 0, leader: null });
     // The refusal carries the newer term: its sender would otherwise never learn of it.
     expect(one.takeSent<AppendReply>('append-reply')).toMatchObject([{ term: 5, matched: null }]);
-    expect(one.askVote('n3', 4, [0, 0])).toMatchObject({ granted: false, refusal: 'older-term', term: 5 });
+    expect(one.askVote('n3', 4, [0, 0])).toMatchObject({
+      granted: false,
+      refusal: 'older-term',
+      term: 5,
+    });
   });
 
   it('acknowledgements of an older term count for nothing', () => {
@@ -223,7 +261,9 @@ describe('leader election (Raft §5.2)', () => {
     expect(one.status.role).toBe('follower');
     one.wait(501);
     expect(one.status.role).toBe('pre-candidate');
-    expect(one.takeSent<VoteRequest>('vote-request').map(({ preVote, term: at }) => [preVote, at])).toEqual([
+    expect(
+      one.takeSent<VoteRequest>('vote-request').map(({ preVote, term: at }) => [preVote, at]),
+    ).toEqual([
       [true, 1],
       [true, 1],
     ]);
@@ -266,16 +306,23 @@ describe('leader election (Raft §5.2)', () => {
     [5, [false, false, false], 'follower'],
     [4, [true], 'candidate'],
     [4, [false, false], 'follower'],
-  ] as const)('a candidate needs a majority: of %i nodes, the votes %j make it a %s', (size, votes: readonly boolean[], role) => {
-    const one = new One(size).step({ type: 'campaign' });
-    for (let voter = 2; voter <= size; voter += 1) one.vote(`n${voter}`, 1, true, true);
-    votes.forEach((granted, place) => void one.vote(`n${place + 2}`, 1, granted));
-    expect(one.status).toMatchObject({ role, term: 1 });
-  });
+  ] as const)(
+    'a candidate needs a majority: of %i nodes, the votes %j make it a %s',
+    (size, votes: readonly boolean[], role) => {
+      const one = new One(size).step({ type: 'campaign' });
+      for (let voter = 2; voter <= size; voter += 1) one.vote(`n${voter}`, 1, true, true);
+      votes.forEach((granted, place) => void one.vote(`n${place + 2}`, 1, granted));
+      expect(one.status).toMatchObject({ role, term: 1 });
+    },
+  );
 
   it('a vote counts once, in its own term, from a voter, for the round it was asked in', () => {
     const one = new One(5).step({ type: 'campaign' });
-    one.vote('n2', 1, true, true).vote('n2', 1, true, true).vote('n9', 1, true, true).vote('n3', 2, true, true);
+    one
+      .vote('n2', 1, true, true)
+      .vote('n2', 1, true, true)
+      .vote('n9', 1, true, true)
+      .vote('n3', 2, true, true);
     expect(one.status).toMatchObject({ role: 'pre-candidate', term: 0 });
     one.vote('n3', 1, true, true);
     one.vote('n2', 1, true).vote('n2', 1, true).vote('n9', 1, true).vote('n3', 1, true, true);
@@ -293,7 +340,10 @@ describe('leader election (Raft §5.2)', () => {
   it('a voter grants one vote per term, and repeats it to the same candidate', () => {
     const one = new One(3);
     expect(one.askVote('n2', 1, [0, 0])).toMatchObject({ granted: true, term: 1 });
-    expect(one.askVote('n3', 1, [0, 0])).toMatchObject({ granted: false, refusal: 'already-voted' });
+    expect(one.askVote('n3', 1, [0, 0])).toMatchObject({
+      granted: false,
+      refusal: 'already-voted',
+    });
     expect(one.askVote('n2', 1, [0, 0])).toMatchObject({ granted: true });
     expect(one.askVote('n3', 2, [0, 0])).toMatchObject({ granted: true, term: 2 });
   });
@@ -308,7 +358,10 @@ describe('leader election (Raft §5.2)', () => {
   });
 
   it('a candidate that hears a leader of its own term follows', () => {
-    const one = new One(3).step({ type: 'campaign' }).vote('n2', 1, true, true).append('n3', 1, [0, 0]);
+    const one = new One(3)
+      .step({ type: 'campaign' })
+      .vote('n2', 1, true, true)
+      .append('n3', 1, [0, 0]);
     expect(one.status).toMatchObject({ role: 'follower', term: 1, leader: 'n3' });
   });
 
@@ -347,21 +400,37 @@ describe('who may win (Raft §5.4.1; dissertation §4.2.3, §9.6)', () => {
     [[9, 1], false],
     [[1, 3], true],
     [[3, 2], true],
-  ] as const)('a voter whose log ends at 2@2 compares a candidate whose log ends at %j', (last, granted) => {
-    const one = new One(3, { log: logOf(1, 2) });
-    expect(one.askVote('n2', 4, [last[0], last[1]])?.granted).toBe(granted);
-  });
+  ] as const)(
+    'a voter whose log ends at 2@2 compares a candidate whose log ends at %j',
+    (last, granted) => {
+      const one = new One(3, { log: logOf(1, 2) });
+      expect(one.askVote('n2', 4, [last[0], last[1]])?.granted).toBe(granted);
+    },
+  );
 
   it('a pre-vote changes neither term nor vote', () => {
     const one = new One(3);
-    expect(one.askVote('n2', 9, [0, 0], { preVote: true })).toMatchObject({ granted: true, term: 9 });
-    expect(one.askVote('n3', 9, [0, 0], { preVote: true })).toMatchObject({ granted: true, term: 9 });
+    expect(one.askVote('n2', 9, [0, 0], { preVote: true })).toMatchObject({
+      granted: true,
+      term: 9,
+    });
+    expect(one.askVote('n3', 9, [0, 0], { preVote: true })).toMatchObject({
+      granted: true,
+      term: 9,
+    });
     expect(one.status).toMatchObject({ term: 0, votedFor: null });
   });
 
   it('a refused pre-vote names the voter’s own term, so that a candidate behind catches up', () => {
-    const one = new One(3, { log: logOf(1, 2), hardState: { term: asTerm(6), votedFor: null, repairFrom: null } });
-    expect(one.askVote('n2', 3, [9, 2], { preVote: true })).toMatchObject({ granted: false, refusal: 'older-term', term: 6 });
+    const one = new One(3, {
+      log: logOf(1, 2),
+      hardState: { term: asTerm(6), votedFor: null, repairFrom: null },
+    });
+    expect(one.askVote('n2', 3, [9, 2], { preVote: true })).toMatchObject({
+      granted: false,
+      refusal: 'older-term',
+      term: 6,
+    });
     const behind = new One(3).step({ type: 'campaign' }).vote('n2', 6, false, true);
     expect(behind.status).toMatchObject({ role: 'follower', term: 6 });
   });
@@ -369,7 +438,10 @@ describe('who may win (Raft §5.4.1; dissertation §4.2.3, §9.6)', () => {
   it('whoever hears a leader refuses, and keeps its term, unless the leader itself asked', () => {
     const one = new One(3).append('n2', 1, [0, 0]);
     one.wait(499);
-    expect(one.askVote('n3', 8, [5, 5])).toMatchObject({ granted: false, refusal: 'leader-is-alive' });
+    expect(one.askVote('n3', 8, [5, 5])).toMatchObject({
+      granted: false,
+      refusal: 'leader-is-alive',
+    });
     expect(one.status.term).toBe(1);
     expect(one.askVote('n3', 8, [5, 5], { transfer: true })).toMatchObject({ granted: true });
     const later = new One(3).append('n2', 1, [0, 0]);
@@ -388,7 +460,10 @@ describe('who may win (Raft §5.4.1; dissertation §4.2.3, §9.6)', () => {
   });
 
   it('a leader refuses while it leads', () => {
-    expect(new One(3).lead().askVote('n3', 8, [9, 1])).toMatchObject({ granted: false, refusal: 'leader-is-alive' });
+    expect(new One(3).lead().askVote('n3', 8, [9, 1])).toMatchObject({
+      granted: false,
+      refusal: 'leader-is-alive',
+    });
   });
 });
 
@@ -420,10 +495,13 @@ describe('log replication (Raft §5.3)', () => {
   it('one Ready carries all that was proposed since the last', () => {
     const one = new One(3).lead();
     one.acknowledge('n3', 1);
-    for (const data of ['a', 'b', 'c']) one.core.propose(asMillis(one.now), asWallClockTime(0), data);
+    for (const data of ['a', 'b', 'c'])
+      one.core.propose(asMillis(one.now), asWallClockTime(0), data);
     const ready = one.core.ready();
     expect(ready.persist?.entries.length).toBe(3);
-    expect(ready.messages.map((message) => message.type === 'append-request' && message.entries.length)).toEqual([3, 3]);
+    expect(
+      ready.messages.map((message) => message.type === 'append-request' && message.entries.length),
+    ).toEqual([3, 3]);
   });
 
   it('followers hear of a commitment at once', () => {
@@ -455,7 +533,9 @@ describe('log replication (Raft §5.3)', () => {
         terms.map((at, place) => entry(previous[0] + place + 1, at)),
       );
       expect(one.status.lastIndex).toBe(last);
-      expect(one.takeSent<AppendReply>('append-reply')).toMatchObject([{ matched: previous[0] + terms.length }]);
+      expect(one.takeSent<AppendReply>('append-reply')).toMatchObject([
+        { matched: previous[0] + terms.length },
+      ]);
     },
   );
 
@@ -463,10 +543,15 @@ describe('log replication (Raft §5.3)', () => {
     ['too short', [5, 2], [2, 2]],
     ['another term there', [2, 3], [2, 2]],
     ['a newer term there', [2, 1], [1, 1]],
-  ] as const)('a follower whose log is 1 2 refuses entries whose previous entry it lacks: %s', (_name, previous, hint) => {
-    const one = new One(3, { log: logOf(1, 2) }).append('n2', 3, [previous[0], previous[1]]);
-    expect(one.takeSent<AppendReply>('append-reply')).toMatchObject([{ matched: null, hint: { index: hint[0], term: hint[1] } }]);
-  });
+  ] as const)(
+    'a follower whose log is 1 2 refuses entries whose previous entry it lacks: %s',
+    (_name, previous, hint) => {
+      const one = new One(3, { log: logOf(1, 2) }).append('n2', 3, [previous[0], previous[1]]);
+      expect(one.takeSent<AppendReply>('append-reply')).toMatchObject([
+        { matched: null, hint: { index: hint[0], term: hint[1] } },
+      ]);
+    },
+  );
 
   it('an acknowledgement leaves only when the entries are on disk', () => {
     const one = new One(3);
@@ -485,7 +570,9 @@ describe('log replication (Raft §5.3)', () => {
     while (one.unsynced.length > 0) one.persist();
     one.takeSent('append-reply');
     one.append('n2', 1, [0, 0], [entry(1, 1)]).append('n2', 1, [1, 1]);
-    expect(one.takeSent<AppendReply>('append-reply')).toMatchObject([{ matched: 0, hint: { index: 1 } }]);
+    expect(one.takeSent<AppendReply>('append-reply')).toMatchObject([
+      { matched: 0, hint: { index: 1 } },
+    ]);
   });
 
   it('a follower commits no further than the message covers', () => {
@@ -507,8 +594,14 @@ describe('log replication (Raft §5.3)', () => {
     one.propose('a');
     one.takeSent('append-request');
     one.acknowledge('n3', 1, { hint: [2, 1] });
-    expect(one.takeSent<AppendRequest>('append-request').filter(({ entries }) => entries.length > 0)).toEqual([]);
-    expect(one.status.peers.find(({ id }) => id === 'n3')).toMatchObject({ state: 'replicate', matchIndex: 1, nextIndex: 3 });
+    expect(
+      one.takeSent<AppendRequest>('append-request').filter(({ entries }) => entries.length > 0),
+    ).toEqual([]);
+    expect(one.status.peers.find(({ id }) => id === 'n3')).toMatchObject({
+      state: 'replicate',
+      matchIndex: 1,
+      nextIndex: 3,
+    });
   });
 
   it('what was in flight on a connection that closed counts as lost', () => {
@@ -516,21 +609,32 @@ describe('log replication (Raft §5.3)', () => {
     one.propose('a');
     one.step({ type: 'peer-closed', peer: asNodeId('n2') });
     one.acknowledge('n2', 1);
-    const again = one.takeSent<AppendRequest>('append-request').filter(({ to, entries }) => to === 'n2' && entries.length > 0);
+    const again = one
+      .takeSent<AppendRequest>('append-request')
+      .filter(({ to, entries }) => to === 'n2' && entries.length > 0);
     expect(again.map(({ previous }) => previous.index)).toEqual([1, 1]);
   });
 
   it('a full window stops appends, an acknowledgement opens it', () => {
     const one = new One(3, { limits: { inflightAppends: 2 } }).lead();
     for (const data of ['a', 'b', 'c', 'd']) one.propose(data);
-    expect(one.takeSent<AppendRequest>('append-request').filter(({ to }) => to === 'n2').length).toBe(2);
+    expect(
+      one.takeSent<AppendRequest>('append-request').filter(({ to }) => to === 'n2').length,
+    ).toBe(2);
     one.acknowledge('n2', 2);
-    const after = one.takeSent<AppendRequest>('append-request').filter(({ to, entries }) => to === 'n2' && entries.length > 0);
+    const after = one
+      .takeSent<AppendRequest>('append-request')
+      .filter(({ to, entries }) => to === 'n2' && entries.length > 0);
     expect(after.map(({ entries }) => entries.map(({ data }) => data))).toEqual([['c', 'd']]);
   });
 
   it('a follower that is far behind is sent little at a time, the more it has acknowledged the more, until it is not', () => {
-    const limits = { uncommittedEntries: 4, firstCatchUpBytes: 3, catchUpBytes: 7, inflightCatchUpBytes: 9 };
+    const limits = {
+      uncommittedEntries: 4,
+      firstCatchUpBytes: 3,
+      catchUpBytes: 7,
+      inflightCatchUpBytes: 9,
+    };
     const one = new One(3, { log: logOf(...Array.from({ length: 20 }, () => 1)), limits }).elect();
     one.acknowledge('n2', 21);
     one.takeSent('append-request');
@@ -586,21 +690,32 @@ describe('commitment and safety (Raft §5.4.2)', () => {
     one.append('n3', 5, [1, 1]);
     expect(one.status.leader).toBe('n3');
     one.append('n3', 5, [0, 0], [entry(1, 5)], 1);
-    expect([one.core.termAt(asLogIndex(1)), one.core.verdict]).toEqual([1, 'contradicts-committed']);
+    expect([one.core.termAt(asLogIndex(1)), one.core.verdict]).toEqual([
+      1,
+      'contradicts-committed',
+    ]);
   });
 
   it('a second leader in one term is not believed', () => {
-    const one = new One(3).append('n2', 1, [0, 0], [entry(1, 1)]).append('n3', 1, [0, 0], [entry(1, 1, 'other')], 1);
+    const one = new One(3)
+      .append('n2', 1, [0, 0], [entry(1, 1)])
+      .append('n3', 1, [0, 0], [entry(1, 1, 'other')], 1);
     expect([one.status.leader, one.status.commitIndex]).toEqual(['n2', 0]);
     const leader = new One(3).lead().append('n3', 1, [0, 0], [entry(1, 1)]);
     expect(leader.status.role).toBe('leader');
   });
 
   it('recovered state that contradicts itself is refused (a term below the log, a commit beyond it)', () => {
-    expect(() => new One(3, { log: logOf(2), hardState: { term: asTerm(1), votedFor: null, repairFrom: null } })).toThrow(
+    expect(
+      () =>
+        new One(3, {
+          log: logOf(2),
+          hardState: { term: asTerm(1), votedFor: null, repairFrom: null },
+        }),
+    ).toThrow(InvariantViolation);
+    expect(() => new One(3, { log: logOf(2), commitHint: asLogIndex(2) })).toThrow(
       InvariantViolation,
     );
-    expect(() => new One(3, { log: logOf(2), commitHint: asLogIndex(2) })).toThrow(InvariantViolation);
   });
 
   it('what was committed before a restart is delivered again, in bounded pieces', () => {
@@ -643,7 +758,11 @@ describe('proposals that left their leader’s log (Raft figure 8)', () => {
 describe('the configuration is the newest in the log (Raft §6)', () => {
   it('and the one before when that leaves the log', () => {
     const one = new One(3);
-    const alone = encodeConfiguration({ voters: [asNodeId('n2')], outgoing: [], learners: [asNodeId('n1')] });
+    const alone = encodeConfiguration({
+      voters: [asNodeId('n2')],
+      outgoing: [],
+      learners: [asNodeId('n1')],
+    });
     one.append('n2', 1, [0, 0], [{ ...entry(1, 1, alone), kind: 'config' }]);
     // Until its removal is committed it may be needed as a leader (dissertation §4.2.2).
     expect(one.status.role).toBe('learner');
@@ -722,7 +841,10 @@ describe('a leader steps down', () => {
     expect(one.status.role).toBe('leader');
     one.wait(50);
     expect(one.status).toMatchObject({ role: 'follower', leader: null });
-    expect(one.askVote('n2', 5, [9, 4])).toMatchObject({ granted: false, refusal: 'storage-stalled' });
+    expect(one.askVote('n2', 5, [9, 4])).toMatchObject({
+      granted: false,
+      refusal: 'storage-stalled',
+    });
     one.wait(5_000).step({ type: 'campaign' });
     expect(one.status.role).toBe('follower');
     while (one.unsynced.length > 0) one.persist();
@@ -736,7 +858,10 @@ describe('leadership transfer (dissertation §3.10)', () => {
     const one = new One(3).lead();
     one.propose('a');
     one.step({ type: 'transfer-leadership', to: asNodeId('n3') });
-    expect([one.propose('b'), one.takeSent('timeout-now')]).toEqual([{ ok: false, reason: 'transferring', leader: 'n1' }, []]);
+    expect([one.propose('b'), one.takeSent('timeout-now')]).toEqual([
+      { ok: false, reason: 'transferring', leader: 'n1' },
+      [],
+    ]);
     one.acknowledge('n3', 1);
     expect(one.takeSent('timeout-now')).toEqual([]);
     one.acknowledge('n3', 2);
@@ -770,7 +895,10 @@ describe('leadership transfer (dissertation §3.10)', () => {
     expect(one.status.role).toBe('follower');
     one.hear(tell('n2', 1));
     expect(one.status).toMatchObject({ role: 'candidate', term: 2 });
-    expect(one.takeSent<VoteRequest>('vote-request')).toMatchObject([{ transfer: true }, { transfer: true }]);
+    expect(one.takeSent<VoteRequest>('vote-request')).toMatchObject([
+      { transfer: true },
+      { transfer: true },
+    ]);
   });
 });
 
@@ -788,7 +916,11 @@ describe('time', () => {
 
   it('leaves what is committed in the log for as long as nobody takes it', () => {
     const { core } = new One(3, { log: logOf(1, 1, 1), commitHint: asLogIndex(3) });
-    expect([core.hasReady(false), core.ready(false).committed, core.hasReady()]).toEqual([false, [], true]);
+    expect([core.hasReady(false), core.ready(false).committed, core.hasReady()]).toEqual([
+      false,
+      [],
+      true,
+    ]);
     expect(core.ready().committed.map(({ index }) => index)).toEqual([1, 2, 3]);
     expect(core.hasReady()).toBe(false);
   });

@@ -1,18 +1,35 @@
 import { describe, expect, it } from 'vitest';
 import { InvariantViolation } from '../../../src/base/assert.ts';
-import { asLogIndex, asMillis, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import {
+  asLogIndex,
+  asMillis,
+  asNodeId,
+  asTerm,
+  asWallClockTime,
+} from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import { Durability } from '../../../src/store/raft/durability.ts';
 import { ElectionTimer } from '../../../src/store/raft/election-timer.ts';
 import { Progress } from '../../../src/store/raft/roles/progress.ts';
-import { type ReadIndexRequester, ReadIndexRounds } from '../../../src/store/raft/roles/read-index-rounds.ts';
+import {
+  type ReadIndexRequester,
+  ReadIndexRounds,
+} from '../../../src/store/raft/roles/read-index-rounds.ts';
 import type { HardState, LogEntry } from '../../../src/store/raft/stored-state.ts';
 
 const START: HardState = { term: asTerm(0), votedFor: null, repairFrom: null };
 const at = asLogIndex;
 const batchTo = (last: number) => ({
   hardState: null,
-  entries: [{ index: at(last), term: asTerm(1), time: asWallClockTime(0), kind: 'noop', data: '' } satisfies LogEntry],
+  entries: [
+    {
+      index: at(last),
+      term: asTerm(1),
+      time: asWallClockTime(0),
+      kind: 'noop',
+      data: '',
+    } satisfies LogEntry,
+  ],
   commit: at(0),
 });
 
@@ -55,16 +72,20 @@ describe('durability', () => {
     durability.handOut(2, now, null, at(3));
     durability.refuse(1, now);
     durability.confirm(2, now);
-    expect([durability.durableIndex, durability.handedIndex, durability.holdsBack, durability.lacksRoom]).toEqual([
-      0,
-      0,
-      true,
-      true,
-    ]);
+    expect([
+      durability.durableIndex,
+      durability.handedIndex,
+      durability.holdsBack,
+      durability.lacksRoom,
+    ]).toEqual([0, 0, true, true]);
     durability.tryAgain();
     durability.handOut(3, now, batchTo(3), at(3));
     durability.confirm(3, now);
-    expect([durability.durableIndex, durability.lacksRoom, durability.holdsBack]).toEqual([3, false, false]);
+    expect([durability.durableIndex, durability.lacksRoom, durability.holdsBack]).toEqual([
+      3,
+      false,
+      false,
+    ]);
   });
 
   it('makes an empty batch wait only if an earlier write is pending', () => {
@@ -111,7 +132,12 @@ describe('durability', () => {
     const data = 'x'.repeat(1_024 * 1_024);
     for (let seq = 1; seq <= 100; seq += 1) {
       const batch = batchTo(seq);
-      durability.handOut(seq, now, { ...batch, entries: batch.entries.map((entry) => ({ ...entry, data })) }, at(seq));
+      durability.handOut(
+        seq,
+        now,
+        { ...batch, entries: batch.entries.map((entry) => ({ ...entry, data })) },
+        at(seq),
+      );
     }
     for (let seq = 1; seq <= 20; seq += 1) durability.confirm(seq, asMillis(seq * 400));
     expect(durability.stalledFrom).toBe(10_000);
@@ -122,7 +148,10 @@ describe('durability', () => {
     const durability = new Durability(START, at(0), 1_000);
     const large = (index: number, length: number) => {
       const batch = batchTo(index);
-      return { ...batch, entries: batch.entries.map((entry) => ({ ...entry, data: 'x'.repeat(length) })) };
+      return {
+        ...batch,
+        entries: batch.entries.map((entry) => ({ ...entry, data: 'x'.repeat(length) })),
+      };
     };
     durability.handOut(1, asMillis(0), large(1, 1_000_000), at(1));
     durability.handOut(2, asMillis(0), large(2, 1_000_000), at(2));
@@ -193,12 +222,12 @@ describe('progress', () => {
     const each = replicating();
     each.sent(1, 10, at(0), 0);
     each.sent(2, 10, at(0), 0);
-    expect([each.nextIndex, each.maySendEntries(2, 1_000), each.maySendEntries(3, 20), each.maySendEntries(3, 21)]).toEqual([
-      8,
-      false,
-      false,
-      true,
-    ]);
+    expect([
+      each.nextIndex,
+      each.maySendEntries(2, 1_000),
+      each.maySendEntries(3, 20),
+      each.maySendEntries(3, 21),
+    ]).toEqual([8, false, false, true]);
     each.onAccepted(at(5), at(5));
     expect([each.maySendEntries(2, 1_000), each.maySendEntries(3, 11)]).toEqual([true, true]);
   });
@@ -206,7 +235,9 @@ describe('progress', () => {
   it('does not lower the match index for a late acknowledgement', () => {
     const each = replicating();
     each.sent(3, 0, at(0), 0);
-    expect([each.onAccepted(at(7), at(7)), each.onAccepted(at(5), at(5)), each.matchIndex]).toEqual([true, false, 7]);
+    expect([each.onAccepted(at(7), at(7)), each.onAccepted(at(5), at(5)), each.matchIndex]).toEqual(
+      [true, false, 7],
+    );
   });
 
   it('returns to probing after a lost append, but not after a late rejection', () => {
@@ -230,9 +261,18 @@ describe('progress', () => {
     expect([each.onRejected(at(5), 1), each.onRejected(at(2), 0)]).toEqual([true, true]);
     each.sent(0, 0, at(0), 2);
     // The round that decides is on its way, and still decides when later ones have begun.
-    expect([each.onRejected(at(5), 1), each.matchIndex, each.state]).toEqual([false, 7, 'replicate']);
+    expect([each.onRejected(at(5), 1), each.matchIndex, each.state]).toEqual([
+      false,
+      7,
+      'replicate',
+    ]);
     each.sent(0, 0, at(0), 3);
-    expect([each.onRejected(at(5), 2), each.matchIndex, each.nextIndex, each.state]).toEqual([false, 0, 6, 'probe']);
+    expect([each.onRejected(at(5), 2), each.matchIndex, each.nextIndex, each.state]).toEqual([
+      false,
+      0,
+      6,
+      'probe',
+    ]);
     // Answers from before the loss that come late: another round tells.
     each.onAccepted(at(7), at(7));
     expect([each.onRejected(at(0), 2), each.matchIndex]).toEqual([true, 7]);
@@ -264,10 +304,15 @@ describe('read rounds', () => {
   it('are shared by waiting reads, and confirming one confirms all earlier ones', () => {
     const reads = new ReadIndexRounds();
     const granted: [readonly ReadIndexRequester[], number][] = [];
-    const grant = (readers: readonly ReadIndexRequester[], index: number) => granted.push([readers, index]);
+    const grant = (readers: readonly ReadIndexRequester[], index: number) =>
+      granted.push([readers, index]);
     reads.add(1, asMillis(0));
     reads.add(2, asMillis(1));
-    expect([reads.startRound(at(7), asMillis(2)), reads.startRound(at(7), asMillis(2)), reads.round]).toEqual([true, false, 1]);
+    expect([
+      reads.startRound(at(7), asMillis(2)),
+      reads.startRound(at(7), asMillis(2)),
+      reads.round,
+    ]).toEqual([true, false, 1]);
     reads.add(3, asMillis(3));
     reads.startRound(at(8), asMillis(3));
     reads.confirm(0, grant);
@@ -285,7 +330,12 @@ describe('read rounds', () => {
     reads.startRound(at(1), asMillis(10));
     reads.add(2, asMillis(20));
     expect(reads.deadline(100)).toBe(120);
-    expect([119, 120, 2_009, 2_010].map((now) => reads.expire(asMillis(now), 100))).toEqual([[], [2], [], [1]]);
+    expect([119, 120, 2_009, 2_010].map((now) => reads.expire(asMillis(now), 100))).toEqual([
+      [],
+      [2],
+      [],
+      [1],
+    ]);
     expect(reads.deadline(100)).toBe(Number.POSITIVE_INFINITY);
   });
 });

@@ -1,7 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, type LogIndex, type NodeId } from '../../../src/base/brand.ts';
-import { containsVoterMajority, listMemberIds, quorumMatchIndex, tallyVotes } from '../../../src/store/raft/quorum.ts';
+import {
+  containsVoterMajority,
+  listMemberIds,
+  quorumMatchIndex,
+  tallyVotes,
+} from '../../../src/store/raft/quorum.ts';
 import type { MembershipConfiguration } from '../../../src/store/raft/stored-state.ts';
 
 const names = (text: string): NodeId[] => text.split(' ').filter(Boolean).map(asNodeId);
@@ -14,9 +19,15 @@ const configuration = (voters: string, outgoing = '', learners = ''): Membership
 /** By definition: every subset of the members, and whether it has a majority of each half. */
 function quorums({ voters, outgoing }: MembershipConfiguration): Set<NodeId>[] {
   const all = [...new Set([...voters, ...outgoing])];
-  const subsets = Array.from({ length: 2 ** all.length }, (_, bits) => new Set(all.filter((_id, place) => bits & (1 << place))));
-  const hasMajority = (half: readonly NodeId[], of: Set<NodeId>) => half.filter((id) => of.has(id)).length * 2 > half.length;
-  return subsets.filter((of) => hasMajority(voters, of) && (outgoing.length === 0 || hasMajority(outgoing, of)));
+  const subsets = Array.from(
+    { length: 2 ** all.length },
+    (_, bits) => new Set(all.filter((_id, place) => bits & (1 << place))),
+  );
+  const hasMajority = (half: readonly NodeId[], of: Set<NodeId>) =>
+    half.filter((id) => of.has(id)).length * 2 > half.length;
+  return subsets.filter(
+    (of) => hasMajority(voters, of) && (outgoing.length === 0 || hasMajority(outgoing, of)),
+  );
 }
 
 const pool = names('a b c d e f');
@@ -31,12 +42,18 @@ const subset = fc.subarray(pool).map((ids) => new Set(ids));
 describe('quorum', () => {
   it('commits the highest index that some quorum has reached', () => {
     fc.assert(
-      fc.property(configurations, fc.array(fc.nat(5), { minLength: 6, maxLength: 6 }), (config, reached) => {
-        const match = new Map(pool.map((id, place) => [id, asLogIndex(reached[place] ?? 0)]));
-        const of = (id: NodeId): LogIndex => match.get(id) ?? asLogIndex(99);
-        const best = Math.max(...quorums(config).map((members) => Math.min(...[...members].map(of))));
-        expect(quorumMatchIndex(config, of)).toBe(best);
-      }),
+      fc.property(
+        configurations,
+        fc.array(fc.nat(5), { minLength: 6, maxLength: 6 }),
+        (config, reached) => {
+          const match = new Map(pool.map((id, place) => [id, asLogIndex(reached[place] ?? 0)]));
+          const of = (id: NodeId): LogIndex => match.get(id) ?? asLogIndex(99);
+          const best = Math.max(
+            ...quorums(config).map((members) => Math.min(...[...members].map(of))),
+          );
+          expect(quorumMatchIndex(config, of)).toBe(best);
+        },
+      ),
     );
   });
 
@@ -63,9 +80,12 @@ describe('quorum', () => {
     ['joint: overlapping halves', configuration('a b c', 'c d e'), { a: 7, c: 6, d: 2 }, 2],
     ['joint: one half silent', configuration('a b c', 'd'), { a: 7, b: 7, c: 7 }, 0],
     ['nobody decides nothing', configuration(''), {}, 0],
-  ] as const)('commit index: %s', (_name, config, match: Readonly<Record<string, number>>, expected) => {
-    expect(quorumMatchIndex(config, (id) => asLogIndex(match[id] ?? 0))).toBe(expected);
-  });
+  ] as const)(
+    'commit index: %s',
+    (_name, config, match: Readonly<Record<string, number>>, expected) => {
+      expect(quorumMatchIndex(config, (id) => asLogIndex(match[id] ?? 0))).toBe(expected);
+    },
+  );
 
   it.each([
     ['nobody asked yet', configuration('a b c'), '', '', 'pending'],
@@ -88,7 +108,9 @@ describe('quorum', () => {
 describe('lost disks', () => {
   it('may have committed an entry alone if they are a majority of either half', () => {
     const joint = configuration('a b c d', 'a b c');
-    const verdicts = ['a', 'a d', 'a b', 'b c d'].map((lost) => containsVoterMajority(joint, new Set(names(lost))));
+    const verdicts = ['a', 'a d', 'a b', 'b c d'].map((lost) =>
+      containsVoterMajority(joint, new Set(names(lost))),
+    );
     expect(verdicts).toEqual([false, false, true, true]);
   });
 });

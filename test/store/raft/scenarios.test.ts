@@ -5,9 +5,13 @@ import { runScenario } from '../../support/scenario.ts';
 
 const FOLDER = join(import.meta.dirname, 'scenarios');
 
-/** UPDATE_GOLDENS=1 writes what came out into the files; the difference is then the thing to review. */
+/**
+ * UPDATE_GOLDENS=1 writes what came out into the files; the difference is then the thing to review.
+ */
 describe('scenarios', () => {
-  const files = readdirSync(FOLDER).filter((name) => name.endsWith('.txt') && name !== 'README.txt');
+  const files = readdirSync(FOLDER).filter(
+    (name) => name.endsWith('.txt') && name !== 'README.txt',
+  );
   it.each(files)('%s', (name) => {
     const path = join(FOLDER, name);
     const text = readFileSync(path, 'utf8');

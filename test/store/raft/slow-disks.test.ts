@@ -4,7 +4,10 @@ import { CoreCluster } from '../../support/core-cluster.ts';
 
 const STEP_MS = 5;
 
-/** Kills the leader n1. Each disk then takes `voteMs` for a term or vote. Returns the time until a new leader has committed. */
+/**
+ * Kills the leader n1. Each disk then takes `voteMs` for a term or vote. Returns the time until a
+ * new leader has committed.
+ */
 function failOver(seed: number, voteMs: readonly number[], limitMs: number): number {
   const ids = ['n1', ...voteMs.map((_, at) => `n${at + 2}`)];
   const cluster = new CoreCluster({ ids, seed, quickDisks: false }).startAll();
@@ -14,7 +17,8 @@ function failOver(seed: number, voteMs: readonly number[], limitMs: number): num
     for (const { id, unsynced } of cluster.up()) {
       for (let [oldest] = unsynced; oldest !== undefined; [oldest] = unsynced) {
         const { persist } = oldest;
-        const takesMs = (persist?.hardState ? writeMs(id) : 0) + (persist?.entries.length ? writeMs(id) / 4 : 0);
+        const takesMs =
+          (persist?.hardState ? writeMs(id) : 0) + (persist?.entries.length ? writeMs(id) / 4 : 0);
         if (!doneAt.has(oldest)) doneAt.set(oldest, cluster.now + takesMs);
         if ((doneAt.get(oldest) ?? 0) > cluster.now) break;
         cluster.persist(id);

@@ -3,8 +3,16 @@ import { ELECTION_MS } from '../../support/core-cluster.ts';
 import { CALM_LIMIT_MS, CoreStorm, type StormReport } from '../../support/core-storm.ts';
 import { searchCases, searchSize } from '../../support/search-size.ts';
 
-/** Each seed is a whole history of losses, crashes and pauses; CoreCluster checks Raft's invariants after every step. */
-function storms(size: number, seeds: number, steps: number, leases: { readonly leaseMs?: number } = {}): StormReport {
+/**
+ * Each seed is a whole history of losses, crashes and pauses; CoreCluster checks Raft's invariants
+ * after every step.
+ */
+function storms(
+  size: number,
+  seeds: number,
+  steps: number,
+  leases: { readonly leaseMs?: number } = {},
+): StormReport {
   const total = { committed: 0, terms: 0, reads: 0, crashes: 0, wipes: 0, changes: 0 };
   for (let seed = 1; seed <= seeds; seed += 1) {
     try {
@@ -16,7 +24,10 @@ function storms(size: number, seeds: number, steps: number, leases: { readonly l
       total.reads += report.reads;
       total.crashes += report.crashes;
     } catch (error) {
-      throw new Error(`${size} nodes, seed ${seed}: ${error instanceof Error ? error.message : error}`, { cause: error });
+      throw new Error(
+        `${size} nodes, seed ${seed}: ${error instanceof Error ? error.message : error}`,
+        { cause: error },
+      );
     }
   }
   return total;

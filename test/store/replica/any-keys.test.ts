@@ -14,8 +14,17 @@ const hasNewEntry = ({ replica }: SimNode) =>
 
 function deleteUnbounded({ replica }: SimNode): Promise<unknown> {
   const success = [{ type: 'delete', start: '', end: null }] as const;
-  const proposal = toProposal({ type: 'etcd-transaction', isUnbounded: true, compares: [], success, failure: [], request: null });
-  return new Promise((resolve) => replica?.propose(proposal.data, asMillis(1e9), resolve, proposal));
+  const proposal = toProposal({
+    type: 'etcd-transaction',
+    isUnbounded: true,
+    compares: [],
+    success,
+    failure: [],
+    request: null,
+  });
+  return new Promise((resolve) =>
+    replica?.propose(proposal.data, asMillis(1e9), resolve, proposal),
+  );
 }
 
 it('refuses binary keys and unbounded deletes beside an older member, but not binary bounds', () =>
@@ -43,7 +52,11 @@ it('gives a member that went back to an older release a snapshot instead of an u
     follower.crash();
     await deleteUnbounded(leader);
     await downgrade(follower, OLDER);
-    expect([isMarked(leader), isMarked(follower), hasNewEntry(follower)]).toEqual([true, false, false]);
+    expect([isMarked(leader), isMarked(follower), hasNewEntry(follower)]).toEqual([
+      true,
+      false,
+      false,
+    ]);
     expect(follower.replica?.machine.hash()).toBe(leader.replica?.machine.hash());
   }));
 
@@ -55,7 +68,11 @@ it('marks the folder of a node that gets binary keys in a snapshot', () =>
       for (let count = 0; count < 60; count += 1) await kv.put('a', 'v');
       follower.start();
       await pause(3_000);
-      expect([isMarked(follower), hasNewEntry(follower), follower.replica?.machine.size]).toEqual([true, false, 2]);
+      expect([isMarked(follower), hasNewEntry(follower), follower.replica?.machine.size]).toEqual([
+        true,
+        false,
+        2,
+      ]);
     },
     { snapshotPolicy: { entries: 10, share: 0, tailEntries: 0 } },
   ));

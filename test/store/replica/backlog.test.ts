@@ -5,7 +5,9 @@ import { Backlog } from '../../../src/store/replica/backlog.ts';
 
 describe('a backlog', () => {
   it('returns its entries in the order in which they were added', () => {
-    const steps = fc.array(fc.oneof(fc.record({ push: fc.nat(4) }), fc.record({ shift: fc.nat(4) })));
+    const steps = fc.array(
+      fc.oneof(fc.record({ push: fc.nat(4) }), fc.record({ shift: fc.nat(4) })),
+    );
     fc.assert(
       fc.property(steps, (all) => {
         const backlog = new Backlog();
@@ -25,7 +27,8 @@ describe('a backlog', () => {
               })),
             );
           } else {
-            for (let i = 0; i < step.shift; i += 1) expect(backlog.shift()?.index ?? null).toBe(model.shift() ?? null);
+            for (let i = 0; i < step.shift; i += 1)
+              expect(backlog.shift()?.index ?? null).toBe(model.shift() ?? null);
           }
           expect(backlog.length).toBe(model.length);
         }

@@ -1,6 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
-import { Checkpoints, STATE_HASH_INTERVAL_ENTRIES } from '../../../src/store/replica/checkpoints.ts';
+import {
+  Checkpoints,
+  STATE_HASH_INTERVAL_ENTRIES,
+} from '../../../src/store/replica/checkpoints.ts';
 
 describe('checkpoints', () => {
   it('are at the same places on every member, and where it stands now', () => {

@@ -26,29 +26,40 @@ async function startCluster(): Promise<{ readonly cluster: SimCluster; readonly 
 
 function writeSteadily(leader: SimNode, command: KvCommand): void {
   const deadline = simDeadlineFromNow(leader.clock, 1_000);
-  leader.replica?.propose(encodeKvCommand(command), deadline, ({ ok }) => ok && writeSteadily(leader, command));
+  leader.replica?.propose(
+    encodeKvCommand(command),
+    deadline,
+    ({ ok }) => ok && writeSteadily(leader, command),
+  );
 }
 
-const hasSnapshot = ({ replica }: SimNode): boolean => (replica?.coreStatus().snapshotIndex ?? 0) > 0;
+const hasSnapshot = ({ replica }: SimNode): boolean =>
+  (replica?.coreStatus().snapshotIndex ?? 0) > 0;
 
 describe('under one steady writer', () => {
-  it.each(['leader', 'follower'])('a %s takes snapshots although its disk is always behind the commits', async (role) => {
-    const { cluster, leader } = await startCluster();
-    const slow = cluster.voters.find(({ replica }) => replica?.coreStatus().role === role) ?? expect.fail();
-    slow.disk.slow([15, 15]);
-    writeSteadily(leader, { ...PUT, request: null });
-    expect(await cluster.until(() => hasSnapshot(slow), 2_000)).toBe(true);
-  });
+  it.each(['leader', 'follower'])(
+    'a %s takes snapshots although its disk is always behind the commits',
+    async (role) => {
+      const { cluster, leader } = await startCluster();
+      const slow =
+        cluster.voters.find(({ replica }) => replica?.coreStatus().role === role) ?? expect.fail();
+      slow.disk.slow([15, 15]);
+      writeSteadily(leader, { ...PUT, request: null });
+      expect(await cluster.until(() => hasSnapshot(slow), 2_000)).toBe(true);
+    },
+  );
 
   it("no snapshot looks restored although etcd's API, which needs no session, has made the revision equal the index", async () => {
     const { cluster, leader } = await startCluster();
     writeSteadily(leader, ETCD_PUT);
-    const lead = (): number => (leader.replica?.appliedIndex ?? 0) - (leader.replica?.machine.revision ?? 0);
+    const lead = (): number =>
+      (leader.replica?.appliedIndex ?? 0) - (leader.replica?.machine.revision ?? 0);
     await cluster.pass(20);
     expect([leader.replica?.term, lead()]).toEqual([1, 0]);
     expect(await cluster.until(() => cluster.voters.every(hasSnapshot), 2_000)).toBe(true);
     expect(lead()).toBe(1);
-    for (const { replica } of cluster.voters) expect(replica?.coreStatus().snapshotIndex).toBeGreaterThan(20);
+    for (const { replica } of cluster.voters)
+      expect(replica?.coreStatus().snapshotIndex).toBeGreaterThan(20);
   });
 
   it('a snapshot is reported as overdue if the leader never ends that equality, and an election helps', async () => {
@@ -56,7 +67,9 @@ describe('under one steady writer', () => {
     const { cluster, leader } = await startCluster();
     const follower = cluster.voters.find((node) => node !== leader) ?? expect.fail();
     writeSteadily(leader, ETCD_PUT);
-    expect(await cluster.until(() => follower.replica?.gauges.isSnapshotOverdue === true, 2_000)).toBe(true);
+    expect(
+      await cluster.until(() => follower.replica?.gauges.isSnapshotOverdue === true, 2_000),
+    ).toBe(true);
     expect(follower.replica?.appliedIndex).toBeGreaterThanOrEqual(80);
     leader.replica?.transferLeadership(follower.id);
     expect(await cluster.until(() => cluster.voters.every(hasSnapshot), 2_000)).toBe(true);

@@ -1,7 +1,11 @@
 import { expect, it } from 'vitest';
 import { FairOrder } from '../../../src/store/replica/fair-order.ts';
 
-const write = (client: number, data: string, batch: symbol | null = null) => ({ client, data, batch });
+const write = (client: number, data: string, batch: symbol | null = null) => ({
+  client,
+  data,
+  batch,
+});
 
 it('alternates between clients by bytes, and keeps the order of each client and of a batch', () => {
   const batch = Symbol();

@@ -6,9 +6,18 @@ import { FullDiskHandler } from '../../../src/store/replica/full-disk-handler.ts
 /** n1 leads, at first with room. Its last entry waits for a commit. */
 function leader(size: number, full: readonly string[], down: readonly string[] = []) {
   const voters = Array.from({ length: size }, (_, at) => asNodeId(`n${at + 1}`));
-  const peers = voters.slice(1).map((id) => ({ id, matchIndex: 5, heardAgoMs: asMillis(down.includes(id) ? 9_000 : 10) }));
+  const peers = voters
+    .slice(1)
+    .map((id) => ({ id, matchIndex: 5, heardAgoMs: asMillis(down.includes(id) ? 9_000 : 10) }));
   const configuration = { voters, outgoing: [], learners: [] };
-  const status = { id: voters[0], role: 'leader', configuration, peers, commitIndex: 5, lastIndex: 6 };
+  const status = {
+    id: voters[0],
+    role: 'leader',
+    configuration,
+    peers,
+    commitIndex: 5,
+    lastIndex: 6,
+  };
   const inputs: string[] = [];
   const logStore = { isFull: false, takesDeletes: true };
   let poll = (): void => {};
@@ -22,7 +31,8 @@ function leader(size: number, full: readonly string[], down: readonly string[] =
     electionMs: 500,
     logStore,
     status: () => status as unknown as RaftStatus,
-    accept: (input) => inputs.push(input.type === 'transfer-leadership' ? `to ${input.to}` : input.type),
+    accept: (input) =>
+      inputs.push(input.type === 'transfer-leadership' ? `to ${input.to}` : input.type),
   });
   for (const id of full) handler.setPeer(asNodeId(id), 'deletes-only');
   handler.watchLeadership();

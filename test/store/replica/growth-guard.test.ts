@@ -40,7 +40,9 @@ describe('a node whose data grow', () => {
     expect(refusals).toEqual([false, false, false, false, true, true, false, false]);
     expect(heard).toEqual([false, true, false, null]);
     expect(guard.shortage(90 * MIB)?.kind).toBe('quota');
-    expect(guard.shortage(90 * MIB)?.detail).toBe('The data of n1 uses 90 MiB of a quota of 100 MiB');
+    expect(guard.shortage(90 * MIB)?.detail).toBe(
+      'The data of n1 uses 90 MiB of a quota of 100 MiB',
+    );
   });
 
   it('accepts writes a little longer while its history gives way', () => {
@@ -64,7 +66,9 @@ describe('a node whose data grow', () => {
       ]);
       use(0.9);
       expect(guard.shortage(99 * MIB)?.kind).toBe('memory');
-      expect(guard.shortage(99 * MIB)?.detail).toBe('n1 uses 90 MiB of 100 MiB, the memory of this machine');
+      expect(guard.shortage(99 * MIB)?.detail).toBe(
+        'n1 uses 90 MiB of 100 MiB, the memory of this machine',
+      );
     }
   });
 

@@ -9,18 +9,51 @@ import { SimReplicas } from '../../support/sim-replicas.ts';
 
 const KEYS = 100;
 const SLICE = 8;
-const ALL = { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false };
-const TRANSACTION = { type: 'transaction', compares: [], success: [], failure: [], request: null } as const;
+const ALL = {
+  start: '',
+  end: null,
+  prefix: null,
+  limit: 0,
+  reverse: false,
+  keysOnly: false,
+  countOnly: false,
+};
+const TRANSACTION = {
+  type: 'transaction',
+  compares: [],
+  success: [],
+  failure: [],
+  request: null,
+} as const;
 const FILL: KvCommand[] = [
   { type: 'grant-lease', ttlMs: 5_000, request: null },
-  { ...TRANSACTION, success: Array.from({ length: KEYS }, (_, at) => ({ type: 'put', key: `${at}`, value: 'v', lease: 1 })) },
+  {
+    ...TRANSACTION,
+    success: Array.from({ length: KEYS }, (_, at) => ({
+      type: 'put',
+      key: `${at}`,
+      value: 'v',
+      lease: 1,
+    })),
+  },
 ];
 
-/** A filled state in which `command` and a put are committed, and a machine that has applied them at once. */
+/**
+ * A filled state in which `command` and a put are committed, and a machine that has applied them at
+ * once.
+ */
 function withCommitted(command: KvCommand) {
-  const options = { applySlice: SLICE, clock: { now: () => asMillis(0) }, recovered: { commitHint: 0, snapshot: null } };
+  const options = {
+    applySlice: SLICE,
+    clock: { now: () => asMillis(0) },
+    recovered: { commitHint: 0, snapshot: null },
+  };
   const state = new ReplicaAppliedState(options as never);
-  const entries = [...FILL, command, { type: 'put', key: 'later', value: '', request: null } as const].map((each, at) => ({
+  const entries = [
+    ...FILL,
+    command,
+    { type: 'put', key: 'later', value: '', request: null } as const,
+  ].map((each, at) => ({
     index: asLogIndex(at + 1),
     term: asTerm(1),
     time: asWallClockTime(0),
@@ -64,14 +97,22 @@ describe.each<[string, KvCommand]>([
     ['rangeAt', (machine) => machine.rangeAt(ALL, machine.revision).count, KEYS],
     ['view', (machine) => machine.view(ALL, machine.revision).page('').kvs.length, KEYS],
     ['prefixUsage', (machine) => machine.prefixUsage('', '/').keys, 0],
-    ['readTransaction', (machine) => machine.readTransaction(TRANSACTION), expect.objectContaining({ revision: 2 })],
+    [
+      'readTransaction',
+      (machine) => machine.readTransaction(TRANSACTION),
+      expect.objectContaining({ revision: 2 }),
+    ],
     ['parts', (machine) => machine.parts().versions.newest.size, 0],
   ])('is never half done for %s, and ends as if it were applied at once', (_, read, result) => {
     const { state, turn, drain, replies, reference, expected } = withCommitted(command);
     const hash = state.hash();
     for (let turns = 0; turns < 3; turns += 1) turn();
     expect(read(state.machine)).toEqual(result);
-    expect([state.index, state.hash(), state.counts]).toEqual([FILL.length, hash, { revision: 1, keys: KEYS, leases: 1 }]);
+    expect([state.index, state.hash(), state.counts]).toEqual([
+      FILL.length,
+      hash,
+      { revision: 1, keys: KEYS, leases: 1 },
+    ]);
     drain();
     expect([replies, state.hash()]).toEqual([expected, reference.hash()]);
     expect(state.machine.history.changesOf(2)).toEqual(reference.history.changesOf(2));
@@ -94,7 +135,10 @@ it('begins a snapshot only after the unfinished revision, at its index', async (
     world.propose(id, encodeKvCommand({ type: 'put', key: `${at}`, value: '', request: null }));
   await world.until('all keys', () => replica.machine.size === 2_000);
   const index = replica.appliedIndex + 1;
-  world.propose(id, encodeKvCommand({ ...TRANSACTION, success: [{ type: 'delete', start: '', end: null }] }));
+  world.propose(
+    id,
+    encodeKvCommand({ ...TRANSACTION, success: [{ type: 'delete', start: '', end: null }] }),
+  );
   await world.until('the delete to begin', () => replica.machine.hasUnfinishedRevision);
   replica.requestSnapshot();
   await world.until('a snapshot', () => replica.coreStatus().snapshotIndex > 0);

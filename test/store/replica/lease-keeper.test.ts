@@ -1,20 +1,30 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { asMillis, asTerm } from '../../../src/base/brand.ts';
-import { type LeaseKeepAliveOutcome, LeaseKeeper } from '../../../src/store/replica/lease-keeper.ts';
+import {
+  type LeaseKeepAliveOutcome,
+  LeaseKeeper,
+} from '../../../src/store/replica/lease-keeper.ts';
 import type { LinearizableReadOutcome } from '../../../src/store/replica/pending-replies.ts';
 
 /** After a revocation that was not applied. */
 const RETRY_MS = 100;
 
-/** A leader with a store of leases. Time passes by hand, and a turn comes when the keeper has asked for it. */
+/**
+ * A leader with a store of leases. Time passes by hand, and a turn comes when the keeper has asked
+ * for it.
+ */
 class Leader {
   now = 1_000;
   term = 0;
   turns = 0;
   readonly leases = new Map<number, { readonly ttlMs: number }>();
   /** Proposed and not answered yet. */
-  revocations: { readonly lease: number; readonly at: number; readonly done: (hasEnded: boolean) => void }[] = [];
+  revocations: {
+    readonly lease: number;
+    readonly at: number;
+    readonly done: (hasEnded: boolean) => void;
+  }[] = [];
   onRevoke: (lease: number) => void = () => {};
   /** Whether a majority answers at once; otherwise confirmations wait. */
   isHeard = true;
@@ -85,7 +95,11 @@ describe('the leases of a leader', () => {
   it('end when their time is over, and no moment before', () => {
     const leader = leaderWith({ 7: 1_000, 8: 5_000 });
     leader.run(999);
-    expect([leader.revoked, leader.keeper.remainingMs(7), leader.keeper.remainingMs(8)]).toEqual([[], 1, 4_001]);
+    expect([leader.revoked, leader.keeper.remainingMs(7), leader.keeper.remainingMs(8)]).toEqual([
+      [],
+      1,
+      4_001,
+    ]);
     leader.run(1);
     expect([leader.revoked, leader.keeper.remainingMs(7)]).toEqual([[7], null]);
   });
@@ -106,7 +120,8 @@ describe('the leases of a leader', () => {
     leader.isHeard = false;
     leader.run(900);
     const answers: LeaseKeepAliveOutcome[] = [];
-    const ask = (): void => leader.keeper.keepAlive([7], asMillis(9_000), (outcome) => answers.push(outcome));
+    const ask = (): void =>
+      leader.keeper.keepAlive([7], asMillis(9_000), (outcome) => answers.push(outcome));
     ask();
     // The time counts from the call.
     leader.run(900);
@@ -151,7 +166,11 @@ describe('the leases of a leader', () => {
     leader.run(5_000);
     leader.leases.delete(8);
     leader.keeper.applied(asTerm(9), null);
-    expect([leader.keeper.remainingMs(7), leader.keeper.remainingMs(8), leader.revoked]).toEqual([1_000, null, []]);
+    expect([leader.keeper.remainingMs(7), leader.keeper.remainingMs(8), leader.revoked]).toEqual([
+      1_000,
+      null,
+      [],
+    ]);
     leader.run(1_000);
     expect(leader.revoked).toEqual([7]);
   });
@@ -167,7 +186,9 @@ describe('the leases of a leader', () => {
   });
 
   it('end in parts also after revocations of an earlier term are answered', () => {
-    const leader = leaderWith(Object.fromEntries(Array.from({ length: 1_000 }, (_, i) => [i + 1, 1_000])));
+    const leader = leaderWith(
+      Object.fromEntries(Array.from({ length: 1_000 }, (_, i) => [i + 1, 1_000])),
+    );
     leader.run(1_000);
     const early = leader.revocations.splice(0);
     leader.lead();
@@ -180,7 +201,11 @@ describe('the leases of a leader', () => {
     const leader = leaderWith({ 7: 1_000, 8: 60_000 });
     leader.now += 30_000;
     leader.keeper.turn(asMillis(leader.now));
-    expect([leader.revoked, leader.keeper.remainingMs(7), leader.keeper.remainingMs(8)]).toEqual([[], 1_000, 60_000]);
+    expect([leader.revoked, leader.keeper.remainingMs(7), leader.keeper.remainingMs(8)]).toEqual([
+      [],
+      1_000,
+      60_000,
+    ]);
     leader.run(1_000);
     expect(leader.revoked).toEqual([7]);
   });
@@ -218,10 +243,17 @@ describe('the leases of a leader', () => {
 describe('whatever happens, a lease', () => {
   /** A client each, which has one lease at a time. */
   const client = fc.integer({ min: 0, max: 4 });
-  const run = fc.record({ do: fc.constant('run' as const), ms: fc.integer({ min: 1, max: 3_000 }) });
+  const run = fc.record({
+    do: fc.constant('run' as const),
+    ms: fc.integer({ min: 1, max: 3_000 }),
+  });
   const step = fc.oneof(
     { arbitrary: run, weight: 3 },
-    fc.record({ do: fc.constant('grant' as const), client, ttlMs: fc.integer({ min: 1_000, max: 4_000 }) }),
+    fc.record({
+      do: fc.constant('grant' as const),
+      client,
+      ttlMs: fc.integer({ min: 1_000, max: 4_000 }),
+    }),
     fc.record({ do: fc.constant('keep' as const), client }),
     fc.record({ do: fc.constant('revoke' as const), client }),
     fc.record({ do: fc.constant('answer' as const), hasEnded: fc.boolean() }),

@@ -13,7 +13,10 @@ function propose(world: SimReplicas, command: TransactionalCommand, at: NodeId) 
   return world.propose(at, encodeKvCommand(command), 5_000, { feature: 'transactions' });
 }
 
-async function apply(world: SimReplicas, command: TransactionalCommand): Promise<KvCommandReply | null> {
+async function apply(
+  world: SimReplicas,
+  command: TransactionalCommand,
+): Promise<KvCommandReply | null> {
   const answer = propose(world, command, await world.elect());
   await world.until('an answer', () => answer.outcome !== null);
   return answer.outcome?.ok === true ? answer.outcome.reply : null;
@@ -24,14 +27,17 @@ async function leaseWithKey(world: SimReplicas): Promise<number> {
   const reply = await apply(world, { type: 'grant-lease', ttlMs: TTL_MS, request: null });
   const lease = reply?.type === 'lease' ? reply.lease : 0;
   const success = [{ type: 'put' as const, key: `k${lease}`, value: '', lease }];
-  expect(await apply(world, { type: 'transaction', compares: [], success, failure: [], request: null })).toMatchObject({
+  expect(
+    await apply(world, { type: 'transaction', compares: [], success, failure: [], request: null }),
+  ).toMatchObject({
     succeeded: true,
   });
   return lease;
 }
 
 function holders(world: SimReplicas, lease: number): number {
-  return world.members.filter(({ replica }) => replica?.machine.get(`k${lease}`)?.lease === lease).length;
+  return world.members.filter(({ replica }) => replica?.machine.get(`k${lease}`)?.lease === lease)
+    .length;
 }
 
 describe('a lease of a cluster', () => {
@@ -101,11 +107,16 @@ describe('a lease of a cluster', () => {
     // From then on all are known to understand them, whether they have told this process or not.
     for (const { id } of early.members) early.member(id).crash();
     for (const { id } of early.members) if (id !== away) await early.start(id);
-    expect(await apply(early, { type: 'grant-lease', ttlMs: TTL_MS, request: null })).toMatchObject({ type: 'lease' });
+    expect(await apply(early, { type: 'grant-lease', ttlMs: TTL_MS, request: null })).toMatchObject(
+      { type: 'lease' },
+    );
   });
 });
 
-/** Keeps a lease alive as a client does: asks each member in turn, and relies on the lease for its time since the call. */
+/**
+ * Keeps a lease alive as a client does: asks each member in turn, and relies on the lease for its
+ * time since the call.
+ */
 class LeaseHolder {
   readonly #world: SimReplicas;
   readonly lease: number;
@@ -123,16 +134,23 @@ class LeaseHolder {
     const member = this.#world.members[this.#next++ % this.#world.members.length];
     if (member?.replica == null) return;
     this.#world.cluster.referee.leases.keepAliveArrived(member, this.lease);
-    member.replica.leases.keepAlive([this.lease], this.#world.deadline(member.id, 1_000), (outcome: LeaseKeepAliveOutcome) => {
-      const ttlMs = outcome.ok ? (outcome.leases[0]?.ttlMs ?? 0) : 0;
-      if (ttlMs > 0) this.reliesUntil = Math.max(this.reliesUntil, calledAt + ttlMs);
-    });
+    member.replica.leases.keepAlive(
+      [this.lease],
+      this.#world.deadline(member.id, 1_000),
+      (outcome: LeaseKeepAliveOutcome) => {
+        const ttlMs = outcome.ok ? (outcome.leases[0]?.ttlMs ?? 0) : 0;
+        if (ttlMs > 0) this.reliesUntil = Math.max(this.reliesUntil, calledAt + ttlMs);
+      },
+    );
   }
 
   /** On a member that has applied the grant and not the end, or nothing of both. */
   get hasEnded(): boolean {
     return this.#world.members.some(
-      ({ replica }) => replica != null && replica.appliedIndex > this.lease && !replica.machine.leases.has(this.lease),
+      ({ replica }) =>
+        replica != null &&
+        replica.appliedIndex > this.lease &&
+        !replica.machine.leases.has(this.lease),
     );
   }
 }
@@ -142,7 +160,8 @@ function injectFault(world: SimReplicas, id: NodeId, random: RandomSource): void
   const fault = random.next();
   if (fault < 0.02) world.isolate(id);
   else if (fault < 0.06) world.heal();
-  else if (fault < 0.08 && world.member(id).replica !== null) world.member(id)[random.next() < 0.5 ? 'crash' : 'losePower']();
+  else if (fault < 0.08 && world.member(id).replica !== null)
+    world.member(id)[random.next() < 0.5 ? 'crash' : 'losePower']();
   else if (fault < 0.12) for (const member of world.members) member.start();
 }
 
@@ -160,7 +179,9 @@ describe('whatever happens to the members', () => {
     async (seed) => {
       const world = new SimReplicas(3, seed);
       const random = createSeededRandom(seed).fork('faults');
-      const holders = [await leaseWithKey(world), await leaseWithKey(world)].map((lease) => new LeaseHolder(world, lease));
+      const holders = [await leaseWithKey(world), await leaseWithKey(world)].map(
+        (lease) => new LeaseHolder(world, lease),
+      );
       let relied = 0;
       for (let step = 0; step < 300; step += 1) {
         const id = world.members[random.integer(0, 3)]?.id ?? (await world.elect());
@@ -174,7 +195,9 @@ describe('whatever happens to the members', () => {
       expect(relied).toBeGreaterThan(100);
       world.heal();
       for (const member of world.members) member.start();
-      await world.until('the end of all leases', () => world.members.every(({ replica }) => replica?.machine.leases.size === 0));
+      await world.until('the end of all leases', () =>
+        world.members.every(({ replica }) => replica?.machine.leases.size === 0),
+      );
     },
   );
 });

@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { asLogIndex, asMillis, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
+import {
+  asLogIndex,
+  asMillis,
+  asNodeId,
+  asTerm,
+  asWallClockTime,
+} from '../../../src/base/brand.ts';
 import { ReplicaMembership } from '../../../src/store/replica/membership.ts';
 import { membersOf } from '../../support/configurations.ts';
 
@@ -7,14 +13,21 @@ const at = (index: number, term = 2) => ({ index: asLogIndex(index), term: asTer
 const JOINT = membersOf('a', 'ab');
 const FINAL = membersOf('a');
 
-/** A change with the deadline 100, after the turn in which the core has answered it with `result`. */
+/**
+ * A change with the deadline 100, after the turn in which the core has answered it with `result`.
+ */
 function asked(
   result: object = { ok: true, at: at(5) },
   refusal: 'SHUTTING_DOWN' | null = null,
   life = { onlyHolder: '' },
   isForced = false,
 ) {
-  const core = { changeMembers: () => result, configuration: JOINT, areMembersCommitted: false, addresses: new Map() };
+  const core = {
+    changeMembers: () => result,
+    configuration: JOINT,
+    areMembersCommitted: false,
+    addresses: new Map(),
+  };
   const told: unknown[] = [];
   const changer: ReplicaMembership = new ReplicaMembership(core as never, {
     refusal: () => refusal,
@@ -30,7 +43,12 @@ function asked(
     done: (outcome) => answers.push(outcome.ok ? outcome.configuration : outcome.error),
   });
   const apply = (index: number, term: number, configuration: object): void =>
-    changer.applied({ ...at(index, term), kind: 'config', time: asWallClockTime(0), data: JSON.stringify(configuration) });
+    changer.applied({
+      ...at(index, term),
+      kind: 'config',
+      time: asWallClockTime(0),
+      data: JSON.stringify(configuration),
+    });
   return { changer, answers, apply, told, core };
 }
 
@@ -67,19 +85,24 @@ describe('the caller of a member change', () => {
   it.each([
     [{ ok: true, at: at(5) }, ['UNKNOWN_OUTCOME', 'UNKNOWN_OUTCOME']],
     [{ ok: false, reason: 'not-yet' }, ['NO_QUORUM', 'SHUTTING_DOWN']],
-  ])('gets a definite error at the deadline or a stop only if nothing was proposed: %j', (result, errors) => {
-    const late = asked(result);
-    const stopped = asked(result);
-    late.changer.turn(asMillis(99));
-    expect(late.answers).toEqual([]);
-    late.changer.turn(asMillis(100));
-    stopped.changer.failPendingCalls('SHUTTING_DOWN');
-    expect([...late.answers, ...stopped.answers]).toEqual(errors);
-  });
+  ])(
+    'gets a definite error at the deadline or a stop only if nothing was proposed: %j',
+    (result, errors) => {
+      const late = asked(result);
+      const stopped = asked(result);
+      late.changer.turn(asMillis(99));
+      expect(late.answers).toEqual([]);
+      late.changer.turn(asMillis(100));
+      stopped.changer.failPendingCalls('SHUTTING_DOWN');
+      expect([...late.answers, ...stopped.answers]).toEqual(errors);
+    },
+  );
 
   it('is answered at once if the change is refused', () => {
     expect(asked({ ok: false, reason: 'not-leader' }).answers).toEqual(['NOT_LEADER']);
-    expect(asked({ ok: false, reason: 'last-voter', detail: '' }).answers).toEqual(['MEMBERSHIP_REFUSED']);
+    expect(asked({ ok: false, reason: 'last-voter', detail: '' }).answers).toEqual([
+      'MEMBERSHIP_REFUSED',
+    ]);
     expect(asked(undefined, 'SHUTTING_DOWN').answers).toEqual(['SHUTTING_DOWN']);
   });
 });

@@ -32,7 +32,8 @@ describe('while a large entry crosses a narrow link', () => {
     onLinks(BYTES_PER_MS, async ({ kv, cluster, followers, leader, pause }) => {
       kv.put('large', valueFor(4_000)).catch(() => {});
       await pause(1_500);
-      const leaders = (): readonly unknown[] => cluster.voters.map(({ replica }) => replica?.coreStatus().leader);
+      const leaders = (): readonly unknown[] =>
+        cluster.voters.map(({ replica }) => replica?.coreStatus().leader);
       expect(leaders()).toEqual([leader.id, leader.id, leader.id]);
       for (const { id } of followers) cluster.network.sever(leader.id, id);
       await pause(2 * LIMITS.electionMs);
@@ -59,7 +60,9 @@ describe('while a large entry crosses a narrow link', () => {
       const [heir = expect.fail(), other = expect.fail()] = followers;
       const index = lastIndexOf(leader) + 1;
       cluster.network.sever(leader.id, other.id);
-      const error = await kv.put('large', valueFor(240), { deadlineMs: 50 }).catch((thrown) => thrown);
+      const error = await kv
+        .put('large', valueFor(240), { deadlineMs: 50 })
+        .catch((thrown) => thrown);
       while (lastIndexOf(heir) < index) await pause(1);
       cluster.network.sever(heir.id, leader.id);
       cluster.network.sever(leader.id, heir.id);
@@ -74,7 +77,9 @@ describe('while a large entry crosses a narrow link', () => {
     ['was applied', 2_000],
   ])('a retry appends nothing if the first attempt %s', (_, pauseMs) =>
     onLinks(BYTES_PER_MS, async ({ kv, leader, pause }) => {
-      const error = await kv.put('large', valueFor(1_000), { deadlineMs: 100 }).catch((thrown) => thrown);
+      const error = await kv
+        .put('large', valueFor(1_000), { deadlineMs: 100 })
+        .catch((thrown) => thrown);
       const index = lastIndexOf(leader);
       await pause(pauseMs);
       expect(await error.retry()).toMatchObject({ revision: 1, index });
@@ -103,7 +108,9 @@ it('keeps narrow links busy under three times their load, and refuses most of th
     expect(countOf('UNKNOWN_OUTCOME')).toBeLessThan(countOf('OVERLOADED') / 4);
     expect(leader.replica?.machine.revision).toBeLessThanOrEqual(150 - countOf('OVERLOADED'));
     const refused = errors.filter((kind) => kind === 'OVERLOADED').length;
-    expect(leader.parts?.status().overloads).toEqual({ links: { refused, refusedLately: refused } });
+    expect(leader.parts?.status().overloads).toEqual({
+      links: { refused, refusedLately: refused },
+    });
   }));
 
 it.each(searchCases([1, 2, 100], [1]))(
@@ -113,7 +120,11 @@ it.each(searchCases([1, 2, 100], [1]))(
       const { cluster, pause } = world;
       const { elections } = cluster;
       cluster.network.frameBytesPerMs = factor * BYTES_PER_MS;
-      const outcomes = await putSteadily(throughFollower(world)(), pause, { count: 300, everyMs: 50, value: valueFor(150) });
+      const outcomes = await putSteadily(throughFollower(world)(), pause, {
+        count: 300,
+        everyMs: 50,
+        value: valueFor(150),
+      });
       // The links carry 100 of these writes while the load lasts.
       expect(outcomes.filter((outcome) => outcome === 'ok').length).toBeGreaterThan(90);
       expect(cluster.elections).toBe(elections);
@@ -143,9 +154,9 @@ describe('beside a client that fills the links and has a long deadline', () => {
       keepWriting(connect({ endpoints }), 'bulk', 100);
       await pause(3_000);
       for (const transferMs of [0, 20, 100, 200, 500])
-        await expect(connect({ endpoints }).put('other', valueFor(transferMs), { deadlineMs: 10_000 })).resolves.toHaveProperty(
-          'revision',
-        );
+        await expect(
+          connect({ endpoints }).put('other', valueFor(transferMs), { deadlineMs: 10_000 }),
+        ).resolves.toHaveProperty('revision');
     }));
 
   it('a client with fewer writes in flight gets the same share', () =>
@@ -162,30 +173,38 @@ describe('beside a client that fills the links and has a long deadline', () => {
     }));
 });
 
-it.each([200, 400, 1_500])('serves a small write beside many clients whose writes take %i ms each', (transferMs) =>
-  onLinks(4 * BYTES_PER_MS, async ({ connect, pause }) => {
-    for (let count = 0; count < 60; count += 1) {
-      connect({ opensNoSession: true })
-        .put('large', valueFor(4 * transferMs), { deadlineMs: 40_000 })
-        .catch(() => {});
-      await pause(transferMs / 10);
-    }
-    await expect(connect().put('small', '')).resolves.toHaveProperty('revision');
-  }),
+it.each([200, 400, 1_500])(
+  'serves a small write beside many clients whose writes take %i ms each',
+  (transferMs) =>
+    onLinks(4 * BYTES_PER_MS, async ({ connect, pause }) => {
+      for (let count = 0; count < 60; count += 1) {
+        connect({ opensNoSession: true })
+          .put('large', valueFor(4 * transferMs), { deadlineMs: 40_000 })
+          .catch(() => {});
+        await pause(transferMs / 10);
+      }
+      await expect(connect().put('small', '')).resolves.toHaveProperty('revision');
+    }),
 );
 
 it('does not send a large write many times a second while the leader refuses it', () =>
   onLinks(4 * BYTES_PER_MS, async ({ connect, errors, pause }) => {
-    const puts = Array.from({ length: 20 }, () => connect().put('large', valueFor(8_000), { deadlineMs: 20_000 }));
+    const puts = Array.from({ length: 20 }, () =>
+      connect().put('large', valueFor(8_000), { deadlineMs: 20_000 }),
+    );
     void Promise.allSettled(puts);
     await pause(8_000);
     const before = errors.length;
     await pause(6_000);
     expect(errors.length - before).toBeGreaterThan(0);
-    expect(errors.length - before, 'fewer than one attempt a second for half of the writes').toBeLessThan(60);
+    expect(
+      errors.length - before,
+      'fewer than one attempt a second for half of the writes',
+    ).toBeLessThan(60);
   }));
 
-// Two followers share an uplink of 1 Mbit/s. A new client needs two writes within its deadline, since it opens a session first.
+// Two followers share an uplink of 1 Mbit/s. A new client needs two writes within its deadline,
+// since it opens a session first.
 it.each([
   { transactions: false, valueBytes: 1_000 },
   { transactions: false, valueBytes: 10_000 },
@@ -194,10 +213,22 @@ it.each([
 ])('serves new clients from the start of an import: %o', ({ transactions, valueBytes }) =>
   onLinks(BYTES_PER_MS / 2, async ({ kv, cluster, connect, pause }) => {
     const { signal } = new AbortController();
-    const importer = new Importer(kv, { inFlight: 256, deadlineMs: 60_000, signal, start: IMPORT_START_POSITION, transactions });
+    const importer = new Importer(kv, {
+      inFlight: 256,
+      deadlineMs: 60_000,
+      signal,
+      start: IMPORT_START_POSITION,
+      transactions,
+    });
     const feed = async (): Promise<void> => {
       for (let line = 1; line <= 5_000; line += 1)
-        await importer.put({ type: 'record', key: `k${line}`, value: 'x'.repeat(valueBytes), line, end: 0 });
+        await importer.put({
+          type: 'record',
+          key: `k${line}`,
+          value: 'x'.repeat(valueBytes),
+          line,
+          end: 0,
+        });
     };
     void feed();
     const countOther = keepWriting(connect(), 'other', 1);
@@ -216,7 +247,9 @@ it.each([
     }
     expect(new Set(await Promise.all(puts))).toEqual(new Set(['ok']));
     const writtenBytes = importer.imported * valueBytes + countOther() * valueFor(100).length;
-    expect(writtenBytes / (cluster.queue.now - startedAt), 'the links stay busy').toBeGreaterThan((0.75 * BYTES_PER_MS) / 2);
+    expect(writtenBytes / (cluster.queue.now - startedAt), 'the links stay busy').toBeGreaterThan(
+      (0.75 * BYTES_PER_MS) / 2,
+    );
   }),
 );
 
@@ -224,19 +257,25 @@ it('reports an overload as such if it keeps a client from opening its session', 
   onLinks(BYTES_PER_MS, async ({ kv, connect, pause }) => {
     kv.put('large', valueFor(8_000), { deadlineMs: 20_000 }).catch(() => {});
     await pause(100);
-    await expect(connect().put('small', '', { deadlineMs: 4_500 })).rejects.toMatchObject({ kind: 'OVERLOADED' });
+    await expect(connect().put('small', '', { deadlineMs: 4_500 })).rejects.toMatchObject({
+      kind: 'OVERLOADED',
+    });
   }));
 
 it('refuses nothing of a burst on fast links, although the disks are slow', () =>
   onLinks(null, async ({ kv, cluster, errors }) => {
     for (const { disk } of cluster.voters) disk.slow([60, 60]);
-    await Promise.all(Array.from({ length: 100 }, (_, count) => kv.put(`k${count}`, 'x'.repeat(8_000))));
+    await Promise.all(
+      Array.from({ length: 100 }, (_, count) => kv.put(`k${count}`, 'x'.repeat(8_000))),
+    );
     expect(errors).toEqual([]);
   }));
 
 it('pipelines the writes to one key although the outcome of another write stays unknown', () =>
   onLinks(null, async ({ kv, cluster }) => {
-    await expect(kv.put('forgotten', '', { deadlineMs: 5 })).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
+    await expect(kv.put('forgotten', '', { deadlineMs: 5 })).rejects.toMatchObject({
+      kind: 'UNKNOWN_OUTCOME',
+    });
     const startedAt = cluster.queue.now;
     await Promise.all(Array.from({ length: 250 }, (_, count) => kv.put('k', `${count}`)));
     expect(cluster.queue.now - startedAt, 'fewer than ten round trips').toBeLessThan(200);

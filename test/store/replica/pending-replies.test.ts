@@ -10,13 +10,24 @@ import {
 const at = (index: number, inTerm: number) => ({ index: asLogIndex(index), term: asTerm(inTerm) });
 const reply = { type: 'put', revision: asRevision(1) } as const;
 
-function proposal(waiting: PendingReplies, index: number, inTerm: number, deadline = 1_000): ProposalOutcome[] {
+function proposal(
+  waiting: PendingReplies,
+  index: number,
+  inTerm: number,
+  deadline = 1_000,
+): ProposalOutcome[] {
   const outcomes: ProposalOutcome[] = [];
-  waiting.addProposal(at(index, inTerm), asMillis(deadline), [{ done: (outcome) => outcomes.push(outcome), request: null }]);
+  waiting.addProposal(at(index, inTerm), asMillis(deadline), [
+    { done: (outcome) => outcomes.push(outcome), request: null },
+  ]);
   return outcomes;
 }
 
-function read(waiting: PendingReplies, ticket: number, deadline = 1_000): LinearizableReadOutcome[] {
+function read(
+  waiting: PendingReplies,
+  ticket: number,
+  deadline = 1_000,
+): LinearizableReadOutcome[] {
   const outcomes: LinearizableReadOutcome[] = [];
   waiting.addRead(ticket, asMillis(deadline), (outcome) => outcomes.push(outcome));
   return outcomes;
@@ -110,7 +121,9 @@ describe('replies owed to reads', () => {
     waiting.granted(3, asLogIndex(9));
     waiting.readFailed(1);
     waiting.expire(asMillis(100));
-    expect([...refused, ...late, ...grantedLate]).toEqual(Array(3).fill({ ok: false, error: 'NO_QUORUM' }));
+    expect([...refused, ...late, ...grantedLate]).toEqual(
+      Array(3).fill({ ok: false, error: 'NO_QUORUM' }),
+    );
     expect(waiting.isEmpty).toBe(true);
   });
 });

@@ -17,7 +17,15 @@ function replicate({ data }: Proposal): string {
   const to = asNodeId('n2');
   const term = asTerm(1);
   const index = asLogIndex(2 ** 52);
-  const entries = [{ index: asLogIndex(index + 1), term, time: asWallClockTime(1), kind: 'command', data } as const];
+  const entries = [
+    {
+      index: asLogIndex(index + 1),
+      term,
+      time: asWallClockTime(1),
+      kind: 'command',
+      data,
+    } as const,
+  ];
   const message: AppendRequest = {
     type: 'append-request',
     from,
@@ -35,17 +43,25 @@ function replicate({ data }: Proposal): string {
 }
 
 describe('a proposal', () => {
-  it.each(['x', '\n', '"', '\0'])('of the largest size, filled with %j, fits into a peer frame', (character) => {
-    const proposal = put(character.repeat(LARGEST));
-    expect(proposal.feature).toBe(character === '\0' ? 'wide' : null);
-    expect(replicate(proposal).includes('base64')).toBe(proposal.feature === 'wide');
-    expect(() => put(character.repeat(LARGEST + 1))).toThrow(expect.objectContaining({ kind: 'TOO_LARGE' }));
-  });
+  it.each(['x', '\n', '"', '\0'])(
+    'of the largest size, filled with %j, fits into a peer frame',
+    (character) => {
+      const proposal = put(character.repeat(LARGEST));
+      expect(proposal.feature).toBe(character === '\0' ? 'wide' : null);
+      expect(replicate(proposal).includes('base64')).toBe(proposal.feature === 'wide');
+      expect(() => put(character.repeat(LARGEST + 1))).toThrow(
+        expect.objectContaining({ kind: 'TOO_LARGE' }),
+      );
+    },
+  );
 
   it('travels as base64 only if release 0.2.0 could not send it', () => {
     const zeros = '\0'.repeat(690_000);
     const full = zeros + 'x'.repeat(LIMITS.peerFrameBytes - replicate(put(zeros)).length);
-    expect([full, `${full}x`].map((value) => replicate(put(value)).includes('base64'))).toEqual([false, true]);
+    expect([full, `${full}x`].map((value) => replicate(put(value)).includes('base64'))).toEqual([
+      false,
+      true,
+    ]);
   });
 
   it('with a sequence above 48 bits is refused until all members report that they can store it', async () => {
@@ -58,7 +74,10 @@ describe('a proposal', () => {
       return answer.outcome;
     };
     expect(await outcomeOf(put('', 2 ** 48 - 1))).toMatchObject({ ok: true });
-    expect(await outcomeOf(put('', 2 ** 48))).toMatchObject({ error: 'UPGRADE_NEEDED', detail: expect.stringContaining('2^48') });
+    expect(await outcomeOf(put('', 2 ** 48))).toMatchObject({
+      error: 'UPGRADE_NEEDED',
+      detail: expect.stringContaining('2^48'),
+    });
     world.heal();
     expect(await outcomeOf(put('', 2 ** 48))).toMatchObject({ ok: true });
   });
@@ -67,8 +86,14 @@ describe('a proposal', () => {
 it('distinguishes writes that grow the store from those that a full store accepts', () => {
   const write = { type: 'put', key: 'k', value: 'v', lease: null } as const;
   const remove = { type: 'delete', key: 'k', start: 'k', end: null } as const;
-  const grows = (command: object): boolean => toProposal({ ...command, request: null } as KvCommand).growsStore;
-  const transaction = (...failure: object[]) => ({ type: 'transaction', compares: [], success: [], failure });
+  const grows = (command: object): boolean =>
+    toProposal({ ...command, request: null } as KvCommand).growsStore;
+  const transaction = (...failure: object[]) => ({
+    type: 'transaction',
+    compares: [],
+    success: [],
+    failure,
+  });
   const growing = [
     { type: 'cas', key: 'k', expect: null, value: 'v' },
     { type: 'put', key: 'k', value: 'v' },
@@ -76,5 +101,9 @@ it('distinguishes writes that grow the store from those that a full store accept
     transaction(remove, write),
   ];
   expect(growing.map(grows)).toEqual([true, true, true, true]);
-  expect([remove, { type: 'revoke-lease', lease: 1 }, transaction(remove)].map(grows)).toEqual([false, false, false]);
+  expect([remove, { type: 'revoke-lease', lease: 1 }, transaction(remove)].map(grows)).toEqual([
+    false,
+    false,
+    false,
+  ]);
 });

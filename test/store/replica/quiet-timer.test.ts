@@ -18,7 +18,11 @@ const snapshotIndexOf = ({ replica }: SimNode) => replica?.coreStatus().snapshot
 const hasSnapshot = (node: SimNode) => snapshotIndexOf(node) > 0;
 
 async function start(snapshotPolicy: SimClusterOptions['snapshotPolicy'] = {}, nodes = 3) {
-  const cluster = simCluster({ nodes, snapshotPolicy: { ...POLICY, ...snapshotPolicy }, valuesRepeat: true });
+  const cluster = simCluster({
+    nodes,
+    snapshotPolicy: { ...POLICY, ...snapshotPolicy },
+    valuesRepeat: true,
+  });
   cluster.start();
   await cluster.pass(1_500);
   const leader = cluster.leader() ?? expect.fail('there is no leader');
@@ -29,15 +33,22 @@ async function start(snapshotPolicy: SimClusterOptions['snapshotPolicy'] = {}, n
     let left = count;
     for (let at = 0; at < count; at += 1) {
       written += 1;
-      const command = encodeKvCommand({ type: 'put', key: `k${written % 100}`, value: 'v', request: null });
+      const command = encodeKvCommand({
+        type: 'put',
+        key: `k${written % 100}`,
+        value: 'v',
+        request: null,
+      });
       leader.replica?.propose(command, simDeadlineFromNow(leader.clock, 5_000), ({ ok }) => {
         if (ok) left -= 1;
       });
     }
     expect(await cluster.until(() => left === 0, 5_000)).toBe(true);
   };
-  const untilAllHaveOne = async (ms = 10_000) => expect(await cluster.until(() => members.every(hasSnapshot), ms)).toBe(true);
-  const expectNone = async (ms: number) => expect(await cluster.until(() => cluster.snapshots.taken > 0, ms)).toBe(false);
+  const untilAllHaveOne = async (ms = 10_000) =>
+    expect(await cluster.until(() => members.every(hasSnapshot), ms)).toBe(true);
+  const expectNone = async (ms: number) =>
+    expect(await cluster.until(() => cluster.snapshots.taken > 0, ms)).toBe(false);
   return { cluster, leader, follower, other, members, write, untilAllHaveOne, expectNone };
 }
 
@@ -101,7 +112,9 @@ describe('no snapshot is taken', () => {
   });
 
   it('after writes that are few for the size of the store', async () => {
-    using _large = vi.spyOn(KvReader.prototype, 'dataBytes', 'get').mockReturnValue(BURST * 16 * 512);
+    using _large = vi
+      .spyOn(KvReader.prototype, 'dataBytes', 'get')
+      .mockReturnValue(BURST * 16 * 512);
     const { expectNone, write } = await start();
     await write(BURST);
     await expectNone(10_000);
@@ -135,7 +148,12 @@ describe('no snapshot is taken', () => {
     const { cluster, expectNone, follower, leader, write } = await start();
     const carry = cluster.network.carry.bind(cluster.network);
     cluster.network.carry = (message, socket) => {
-      if (message.type !== 'append-request' || message.to !== follower.id || message.entries.length === 0) carry(message, socket);
+      if (
+        message.type !== 'append-request' ||
+        message.to !== follower.id ||
+        message.entries.length === 0
+      )
+        carry(message, socket);
     };
     await write(BURST);
     for (let step = 0; step < 10; step += 1) {
@@ -160,7 +178,13 @@ describe('no snapshot is taken', () => {
   it('by a node that uses half of its memory', async () => {
     const guardAt = (usedBytes: number) => {
       const readMemory = () => [{ limit: 'its memory', limitBytes: 100, usedBytes }];
-      return new GrowthGuard({ id: 'n1', quotaBytes: null, now: () => 0, readMemory, onChange: () => {} });
+      return new GrowthGuard({
+        id: 'n1',
+        quotaBytes: null,
+        now: () => 0,
+        readMemory,
+        onChange: () => {},
+      });
     };
     expect([49, 50].map((used) => guardAt(used).hasSpareMemory(0))).toEqual([true, false]);
     using _short = vi.spyOn(GrowthGuard.prototype, 'hasSpareMemory').mockReturnValue(false);
@@ -206,7 +230,10 @@ describe('a snapshot that was begun in a pause', () => {
 });
 
 describe('the count of heavy writes', () => {
-  /** Whether a snapshot waits for a pause after this load. `logTime` gives an entry's time by the member's clock. */
+  /**
+   * Whether a snapshot waits for a pause after this load. `logTime` gives an entry's time by the
+   * member's clock.
+   */
   function awaitsPause(perSecond: number, seconds: number, logTime: (now: number) => number) {
     let now = 0;
     const timer = new QuietTimer(LIMITS, { now: () => now } as never);
@@ -219,7 +246,10 @@ describe('the count of heavy writes', () => {
   }
 
   it("does not depend on how the leader's seconds lie to this member's", () => {
-    expect([39, 42].map((seconds) => awaitsPause(700, seconds, (now) => now + 500))).toEqual([false, true]);
+    expect([39, 42].map((seconds) => awaitsPause(700, seconds, (now) => now + 500))).toEqual([
+      false,
+      true,
+    ]);
   });
 
   it('tells light from heavy writing although the time of the entries stands still', () => {

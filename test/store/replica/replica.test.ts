@@ -4,7 +4,8 @@ import type { SimNode } from '../../../src/lab/sim/machine/node.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
 import { SimReplicas } from '../../support/sim-replicas.ts';
 
-const put = (key: string, value: string): string => encodeKvCommand({ type: 'put', key, value, request: null });
+const put = (key: string, value: string): string =>
+  encodeKvCommand({ type: 'put', key, value, request: null });
 
 /** Cuts the machine's power, and looks for the entry in what remains of its log. */
 function hasSynced(node: SimNode, data: string): boolean {
@@ -32,8 +33,18 @@ describe('a replica among others', () => {
     const session = opened.outcome?.ok ? opened.outcome.at.index : 0;
     const write = async (...sequences: readonly number[]): Promise<readonly unknown[]> => {
       const answers = sequences.map((sequence) => {
-        const request = { session, sequence, acknowledged: 0, after: sequence === 1 ? [] : [sequence - 1] };
-        return world.propose(leader, encodeKvCommand({ type: 'put', key: 'k', value: '', request }), 5_000, { request });
+        const request = {
+          session,
+          sequence,
+          acknowledged: 0,
+          after: sequence === 1 ? [] : [sequence - 1],
+        };
+        return world.propose(
+          leader,
+          encodeKvCommand({ type: 'put', key: 'k', value: '', request }),
+          5_000,
+          { request },
+        );
       });
       await world.until('the answers', () => answers.every(({ outcome }) => outcome !== null));
       return answers.map(({ outcome }) => (outcome?.ok ? 'ok' : outcome?.error));
@@ -45,8 +56,13 @@ describe('a replica among others', () => {
   it('keeps every acknowledged put through a loss of power on all nodes', async () => {
     const world = new SimReplicas(5);
     const leader = await world.elect();
-    const answers = Array.from({ length: 100 }, (_, i) => world.propose(leader, put(`k${i}`, `${i}`)));
-    await world.until('some answers', () => answers.filter((each) => each.outcome?.ok).length >= 10);
+    const answers = Array.from({ length: 100 }, (_, i) =>
+      world.propose(leader, put(`k${i}`, `${i}`)),
+    );
+    await world.until(
+      'some answers',
+      () => answers.filter((each) => each.outcome?.ok).length >= 10,
+    );
     const acknowledged = answers.flatMap((each, i) => (each.outcome?.ok ? [i] : []));
     for (const { id } of world.members) world.member(id).losePower();
     for (const { id } of world.members) await world.start(id);
@@ -54,7 +70,8 @@ describe('a replica among others', () => {
     const read = world.read(next);
     await world.until('a read', () => read.outcome !== null);
     expect(read.outcome).toEqual({ ok: true });
-    for (const i of acknowledged) expect(world.replica(next).machine.get(`k${i}`)?.value).toBe(`${i}`);
+    for (const i of acknowledged)
+      expect(world.replica(next).machine.get(`k${i}`)?.value).toBe(`${i}`);
   });
 
   it('replaces a killed leader long before the election timeout, since its connections close', async () => {
@@ -115,7 +132,9 @@ describe('a replica among others', () => {
     // Alone, so that no round trip to a majority gives it the time it needs.
     const world = new SimReplicas(1);
     const first = await world.elect();
-    const answers = Array.from({ length: 3_000 }, (_, i) => world.propose(first, put(`k${i}`, `${i}`)));
+    const answers = Array.from({ length: 3_000 }, (_, i) =>
+      world.propose(first, put(`k${i}`, `${i}`)),
+    );
     await world.until('all answers', () => answers.every((each) => each.outcome !== null));
     world.member(first).losePower();
     await world.start(first);
@@ -143,7 +162,8 @@ describe('a replica among others', () => {
       await world.until('an answer', () => answer.outcome !== null);
       outcomes.push(answer.outcome?.ok === false ? answer.outcome.error : 'applied');
     }
-    // Callers that the deposed leader can still answer get a definite outcome; the others have got an unknown one.
+    // Callers that the deposed leader can still answer get a definite outcome; the others have got
+    // an unknown one.
     expect(outcomes).toEqual(['NOT_LEADER', 'UNKNOWN_OUTCOME']);
   });
 
@@ -156,7 +176,10 @@ describe('a replica among others', () => {
     const other = world.propose(await world.elect(), put('a', 'kept'));
     await world.until('a commit', () => other.outcome !== null);
     world.heal();
-    await world.until('the old leader to catch up', () => world.replica(old).machine.get('a')?.value === 'kept');
+    await world.until(
+      'the old leader to catch up',
+      () => world.replica(old).machine.get('a')?.value === 'kept',
+    );
   });
 
   /** A world in which one follower has missed so many entries; the links are mended. */
@@ -168,7 +191,9 @@ describe('a replica among others', () => {
     const behind = world.members.map(({ id }) => id).find((id) => id !== leader) ?? leader;
     world.isolate(behind);
     for (let done = 0; done < entries; done += 2_000) {
-      const answers = Array.from({ length: 2_000 }, (_, i) => world.propose(leader, put(`k${i}`, 'v'), 60_000));
+      const answers = Array.from({ length: 2_000 }, (_, i) =>
+        world.propose(leader, put(`k${i}`, 'v'), 60_000),
+      );
       await world.until('all answers', () => answers.every(({ outcome }) => outcome?.ok));
     }
     world.heal();
@@ -206,12 +231,18 @@ describe('a replica among others', () => {
         .coreStatus()
         .peers.find(({ id }) => id === behind)?.heardAgoMs ?? Number.POSITIVE_INFINITY;
     await world.until('its first answer', () => heardAgo() < 50);
-    const more = Array.from({ length: 3_000 }, (_, i) => world.propose(leader, put(`m${i}`, 'v'), 60_000));
+    const more = Array.from({ length: 3_000 }, (_, i) =>
+      world.propose(leader, put(`m${i}`, 'v'), 60_000),
+    );
     await world.until('all answers', () => more.every(({ outcome }) => outcome?.ok));
-    expect(world.replica(leader).appliedIndex - world.replica(behind).appliedIndex).toBeGreaterThan(4_096);
+    expect(world.replica(leader).appliedIndex - world.replica(behind).appliedIndex).toBeGreaterThan(
+      4_096,
+    );
     expect(snapshotWriters.has(leader)).toBe(false);
     await world.until('it to catch up', () => snapshotWriters.has(leader));
-    expect(world.replica(leader).appliedIndex - world.replica(behind).appliedIndex).toBeLessThan(4_096 + 1_024);
+    expect(world.replica(leader).appliedIndex - world.replica(behind).appliedIndex).toBeLessThan(
+      4_096 + 1_024,
+    );
   });
 
   it('applies a retried write of one session once', async () => {
@@ -219,13 +250,18 @@ describe('a replica among others', () => {
     const leader = await world.elect();
     const opened = world.propose(leader, encodeKvCommand({ type: 'open-session' }));
     await world.until('a session', () => opened.outcome !== null);
-    const session = opened.outcome?.ok && opened.outcome.reply.type === 'session' ? opened.outcome.reply.session : 0;
+    const session =
+      opened.outcome?.ok && opened.outcome.reply.type === 'session'
+        ? opened.outcome.reply.session
+        : 0;
     const request = { session, sequence: 1, acknowledged: 0 };
     const data = encodeKvCommand({ type: 'put', key: 'a', value: '1', request });
     const first = world.propose(leader, data, 5_000, { request });
     const second = world.propose(leader, data, 5_000, { request });
     await world.until('both answers', () => first.outcome !== null && second.outcome !== null);
-    expect(second.outcome?.ok && second.outcome.reply).toEqual(first.outcome?.ok && first.outcome.reply);
+    expect(second.outcome?.ok && second.outcome.reply).toEqual(
+      first.outcome?.ok && first.outcome.reply,
+    );
     expect(world.replica(leader).machine.get('a')?.version).toBe(1);
   });
 
@@ -233,7 +269,9 @@ describe('a replica among others', () => {
     const world = new SimReplicas(5, 7);
     const leader = await world.elect();
     for (let i = 0; i < 2_000; i += 1) world.propose(leader, put(`k${i % 97}`, `${i}`));
-    await world.until('everyone to apply it', () => world.members.every(({ replica }) => (replica?.appliedIndex ?? 0) >= 2_000));
+    await world.until('everyone to apply it', () =>
+      world.members.every(({ replica }) => (replica?.appliedIndex ?? 0) >= 2_000),
+    );
     expect(new Set(world.members.map(({ replica }) => replica?.machine.hash())).size).toBe(1);
   });
 
@@ -259,7 +297,9 @@ describe('a replica among others', () => {
     replica.propose(put('b', '1'), world.deadline(leader, 5_000), done);
     expect(done).toHaveBeenCalledExactlyOnceWith({ ok: false, error: 'SHUTTING_DOWN' });
     await world.until('another leader', () =>
-      world.members.some(({ id, replica }) => id !== leader && replica?.coreStatus().role === 'leader'),
+      world.members.some(
+        ({ id, replica }) => id !== leader && replica?.coreStatus().role === 'leader',
+      ),
     );
   });
 
@@ -276,9 +316,13 @@ describe('a replica among others', () => {
   it('refuses with OVERLOADED beyond its queue and still answers all it took', async () => {
     const world = new SimReplicas(3);
     const leader = await world.elect();
-    const answers = Array.from({ length: 10_000 }, (_, i) => world.propose(leader, put(`k${i}`, 'v')));
+    const answers = Array.from({ length: 10_000 }, (_, i) =>
+      world.propose(leader, put(`k${i}`, 'v')),
+    );
     await world.until('all answers', () => answers.every((each) => each.outcome !== null));
-    const refused = answers.filter(({ outcome }) => outcome?.ok === false && outcome.error === 'OVERLOADED').length;
+    const refused = answers.filter(
+      ({ outcome }) => outcome?.ok === false && outcome.error === 'OVERLOADED',
+    ).length;
     const accepted = answers.filter(({ outcome }) => outcome?.ok).length;
     expect(refused).toBeGreaterThan(0);
     expect(refused + accepted).toBe(answers.length);

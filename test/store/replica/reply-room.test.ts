@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { asLogIndex } from '../../../src/base/brand.ts';
 import { encodeKvCommand } from '../../../src/store/kv/command-text.ts';
-import type { KvCommand, KvCommandReply, SessionRequestId } from '../../../src/store/kv/commands.ts';
+import type {
+  KvCommand,
+  KvCommandReply,
+  SessionRequestId,
+} from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createEmptyParts } from '../../../src/store/kv/machine-parts.ts';
 import { ReplyRoom } from '../../../src/store/replica/reply-room.ts';
@@ -10,7 +14,9 @@ const ROOM_UNITS = 16_000;
 
 /** A leader's log and state. Entries stay in flight until `commit`. */
 class Leader {
-  readonly machine = new KvMachine(createEmptyParts({ sessions: 1_000, sessionReplies: 512, sessionReplyUnits: ROOM_UNITS }));
+  readonly machine = new KvMachine(
+    createEmptyParts({ sessions: 1_000, sessionReplies: 512, sessionReplyUnits: ROOM_UNITS }),
+  );
   readonly log: string[] = [];
   index = asLogIndex(0);
   readonly #room = new ReplyRoom(1, this);
@@ -30,7 +36,11 @@ class Leader {
     return this;
   }
 
-  swap(request: SessionRequestId, units: number, key = `${request.session}/${request.sequence}`): this {
+  swap(
+    request: SessionRequestId,
+    units: number,
+    key = `${request.session}/${request.sequence}`,
+  ): this {
     return this.append({ type: 'cas', key, expect: null, value: 'x'.repeat(units), request });
   }
 
@@ -53,13 +63,21 @@ class Leader {
   }
 
   readonly keeps = ({ session, sequence }: SessionRequestId): boolean =>
-    (this.machine.keptReply(session, sequence)?.reply.type ?? 'session-expired') !== 'session-expired';
+    (this.machine.keptReply(session, sequence)?.reply.type ?? 'session-expired') !==
+    'session-expired';
 }
 
 describe('the room for replies', () => {
   it('loses its oldest replies to new ones', () => {
     const leader = new Leader();
-    expect(leader.runPrograms(6, ROOM_UNITS / 4).map(leader.keeps)).toEqual([false, false, true, true, true, true]);
+    expect(leader.runPrograms(6, ROOM_UNITS / 4).map(leader.keeps)).toEqual([
+      false,
+      false,
+      true,
+      true,
+      true,
+      true,
+    ]);
   });
 
   it('keeps the small reply of a recent session while large ones come and go', () => {
@@ -72,7 +90,11 @@ describe('the room for replies', () => {
     const leader = new Leader();
     const small = leader.runPrograms(100, 100);
     const large = leader.runPrograms(1, 7_000);
-    expect([...small.slice(0, 1), ...small.slice(-1), ...large].map(leader.keeps)).toEqual([false, true, true]);
+    expect([...small.slice(0, 1), ...small.slice(-1), ...large].map(leader.keeps)).toEqual([
+      false,
+      true,
+      true,
+    ]);
     expect(leader.machine.keptReplies.units).toBeLessThanOrEqual(ROOM_UNITS);
   });
 
@@ -81,7 +103,11 @@ describe('the room for replies', () => {
     leader.runPrograms(200, 100);
     const live = Array.from({ length: 4 }, () => leader.open());
     for (const sequence of [1, 2, 3]) {
-      const requests = live.map(({ session }) => ({ session, sequence, acknowledged: sequence - 1 }));
+      const requests = live.map(({ session }) => ({
+        session,
+        sequence,
+        acknowledged: sequence - 1,
+      }));
       for (const request of requests) leader.swap(request, ROOM_UNITS / 4);
       if (sequence > 1) expect(leader.log.length - leader.index).toBe(4);
       leader.commit();
@@ -94,10 +120,19 @@ describe('the room for replies', () => {
     leader.append({ type: 'put', key: 'large', value: 'x'.repeat(5_000), request: null });
     leader.runPrograms(200, 100);
     const request = leader.open();
-    const query = { start: 'large', end: null, prefix: null, limit: 1, keysOnly: false, countOnly: false, reverse: false };
+    const query = {
+      start: 'large',
+      end: null,
+      prefix: null,
+      limit: 1,
+      keysOnly: false,
+      countOnly: false,
+      reverse: false,
+    };
     const compares = [{ key: 'large', target: 'version', result: 'equal', operand: 0 }] as const;
     if (type === 'cas') leader.swap(request, 1, 'large');
-    else leader.append({ type, compares, success: [], failure: [{ type: 'range', query }], request });
+    else
+      leader.append({ type, compares, success: [], failure: [{ type: 'range', query }], request });
     leader.commit();
     expect(leader.keeps(request)).toBe(true);
   });
@@ -138,6 +173,8 @@ describe('a session whose replies were freed', () => {
     leader.swap({ ...request, sequence: 2 }, ROOM_UNITS);
     expect(leader.runPrograms(1, 100).map(leader.keeps)).toEqual([true]);
     for (const sequence of [1, 2, 3])
-      expect(leader.swap({ ...request, sequence }, 1).commit()).toEqual({ type: 'session-expired' });
+      expect(leader.swap({ ...request, sequence }, 1).commit()).toEqual({
+        type: 'session-expired',
+      });
   });
 });

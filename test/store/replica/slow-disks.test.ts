@@ -1,25 +1,27 @@
 import { expect, it } from 'vitest';
 import { onLinks } from '../../support/narrow-links.ts';
 
-it.each([1, 3])('keeps its leader under steady writes while each disk operation takes 300 ms, with %i nodes', (nodes) =>
-  onLinks(
-    null,
-    async ({ kv, cluster, errors, leader, pause }) => {
-      const { elections } = cluster;
-      for (const { disk } of cluster.voters) disk.slow([300, 300]);
-      const puts: Promise<unknown>[] = [];
-      let longestWaitMs = 0;
-      for (let count = 0; count < 50; count += 1) {
-        puts.push(kv.put(`k${count}`, 'v').catch(() => {}));
-        await pause(100);
-        longestWaitMs = Math.max(longestWaitMs, leader.replica?.gauges.waits().diskMs ?? 0);
-      }
-      await Promise.all(puts);
-      expect([cluster.elections, errors]).toEqual([elections, []]);
-      expect(longestWaitMs, 'the status reports the wait for one write').toBeLessThan(1_000);
-    },
-    { nodes },
-  ),
+it.each([1, 3])(
+  'keeps its leader under steady writes while each disk operation takes 300 ms, with %i nodes',
+  (nodes) =>
+    onLinks(
+      null,
+      async ({ kv, cluster, errors, leader, pause }) => {
+        const { elections } = cluster;
+        for (const { disk } of cluster.voters) disk.slow([300, 300]);
+        const puts: Promise<unknown>[] = [];
+        let longestWaitMs = 0;
+        for (let count = 0; count < 50; count += 1) {
+          puts.push(kv.put(`k${count}`, 'v').catch(() => {}));
+          await pause(100);
+          longestWaitMs = Math.max(longestWaitMs, leader.replica?.gauges.waits().diskMs ?? 0);
+        }
+        await Promise.all(puts);
+        expect([cluster.elections, errors]).toEqual([elections, []]);
+        expect(longestWaitMs, 'the status reports the wait for one write').toBeLessThan(1_000);
+      },
+      { nodes },
+    ),
 );
 
 it('keeps its leader on slow disks while the log gets a format mark and a new segment', () =>
@@ -27,7 +29,9 @@ it('keeps its leader on slow disks while the log gets a format mark and a new se
     const { elections } = cluster;
     for (const { disk } of cluster.voters) disk.slow([300, 300]);
     const options = { deadlineMs: 20_000 };
-    await Promise.all(Array.from({ length: 10 }, (_, count) => kv.put(`k${count}`, 'x'.repeat(30_000), options)));
+    await Promise.all(
+      Array.from({ length: 10 }, (_, count) => kv.put(`k${count}`, 'x'.repeat(30_000), options)),
+    );
     expect([cluster.elections, errors]).toEqual([elections, []]);
   }));
 
@@ -52,17 +56,19 @@ it.each([
   { delaysMs: [950, 950], limitMs: 10_000 },
   { delaysMs: [950, 950, 950, 950], limitMs: 30_000 },
   { delaysMs: [0, 950], limitMs: 30_000 },
-])('replaces a dead leader while disk operations take $delaysMs ms on the other nodes', ({ delaysMs, limitMs }) =>
-  onLinks(
-    null,
-    async ({ cluster, followers, leader, pause }) => {
-      for (const [at, ms] of delaysMs.entries()) followers[at]?.disk.slow([ms, ms]);
-      leader.crash();
-      for (let ms = 0; ms < limitMs && cluster.leader() === null; ms += 100) await pause(100);
-      expect(followers).toContain(cluster.leader());
-    },
-    { nodes: delaysMs.length + 1, roundTripMs: 2 },
-  ),
+])(
+  'replaces a dead leader while disk operations take $delaysMs ms on the other nodes',
+  ({ delaysMs, limitMs }) =>
+    onLinks(
+      null,
+      async ({ cluster, followers, leader, pause }) => {
+        for (const [at, ms] of delaysMs.entries()) followers[at]?.disk.slow([ms, ms]);
+        leader.crash();
+        for (let ms = 0; ms < limitMs && cluster.leader() === null; ms += 100) await pause(100);
+        expect(followers).toContain(cluster.leader());
+      },
+      { nodes: delaysMs.length + 1, roundTripMs: 2 },
+    ),
 );
 
 it('begins no further term while the disks hang, and elects a leader soon afterwards', () =>

@@ -1,5 +1,11 @@
 import { describe, expect, it, vi } from 'vitest';
-import { asLogIndex, asNodeId, asRevision, asTerm, type LogIndex } from '../../../src/base/brand.ts';
+import {
+  asLogIndex,
+  asNodeId,
+  asRevision,
+  asTerm,
+  type LogIndex,
+} from '../../../src/base/brand.ts';
 import type { KvCommandReply } from '../../../src/store/kv/commands.ts';
 import { KvMachine } from '../../../src/store/kv/machine.ts';
 import type { SnapshotMetadata, StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
@@ -17,8 +23,8 @@ const configuration = { voters: [asNodeId('n1')], outgoing: [], learners: [] };
 const NEVER_QUIET = { now: () => 0 } as never;
 
 /**
- * The indices at which a node takes its snapshots while it applies so many entries, each on its disk at once; up to the entry `busyTo` it
- * has more urgent things to do.
+ * The indices at which a node takes its snapshots while it applies so many entries, each on its
+ * disk at once; up to the entry `busyTo` it has more urgent things to do.
  */
 function takenAt(
   policy: Partial<SnapshotPolicy>,
@@ -39,9 +45,19 @@ function takenAt(
     get newest() {
       return newest;
     },
-    write: ({ last }: SnapshotMetadata, _cut: unknown, done: (error: null, snapshot: StoredSnapshot) => void) => {
+    write: (
+      { last }: SnapshotMetadata,
+      _cut: unknown,
+      done: (error: null, snapshot: StoredSnapshot) => void,
+    ) => {
       taken.push(last.index);
-      newest = { last, configuration, sizeBytes: 160, historyBytes: 60, checksum: 0 } as unknown as StoredSnapshot;
+      newest = {
+        last,
+        configuration,
+        sizeBytes: 160,
+        historyBytes: 60,
+        checksum: 0,
+      } as unknown as StoredSnapshot;
       done(null, newest);
       return () => {};
     },
@@ -74,7 +90,10 @@ function takenAt(
   vi.spyOn(machine, 'size', 'get').mockReturnValue(keys);
   for (let index = 1; index <= entries; index += 1) {
     applied = asLogIndex(index);
-    snapshotter.applied({ index: applied, term: asTerm(1), type: 'command', data: 'x'.repeat(10) } as never, replies);
+    snapshotter.applied(
+      { index: applied, term: asTerm(1), type: 'command', data: 'x'.repeat(10) } as never,
+      replies,
+    );
     snapshotter.takeIfDue(machine, applied);
   }
   return taken;
@@ -82,7 +101,9 @@ function takenAt(
 
 describe('members with staggered snapshots', () => {
   it('take their first snapshots at different log lengths, and later ones at the usual interval', () => {
-    const all = [0, 1, 2].map((place) => takenAt({ entries: 30, ...staggeredSnapshotPolicy(place, 3) }, 95));
+    const all = [0, 1, 2].map((place) =>
+      takenAt({ entries: 30, ...staggeredSnapshotPolicy(place, 3) }, 95),
+    );
     expect(all).toEqual([
       [30, 60, 90],
       [20, 50, 80],
@@ -92,7 +113,10 @@ describe('members with staggered snapshots', () => {
 
   it('are also staggered when the size of the log triggers the snapshot', () => {
     const all = [0, 1].map((place) =>
-      takenAt({ entries: 1_000, logBytes: 200, share: 0, ...staggeredSnapshotPolicy(place, 2) }, 65),
+      takenAt(
+        { entries: 1_000, logBytes: 200, share: 0, ...staggeredSnapshotPolicy(place, 2) },
+        65,
+      ),
     );
     expect(all).toEqual([
       [20, 40, 60],
@@ -104,8 +128,19 @@ describe('members with staggered snapshots', () => {
 describe('entries that change many keys', () => {
   const revision = asRevision(1);
   it.each<[string, KvCommandReply]>([
-    ['puts', { type: 'transaction', succeeded: true, revision, results: Array(100).fill({ type: 'put' }) }],
-    ['a deleted range', { type: 'transaction', succeeded: true, revision, results: [{ type: 'delete', deleted: 100 }] }],
+    [
+      'puts',
+      { type: 'transaction', succeeded: true, revision, results: Array(100).fill({ type: 'put' }) },
+    ],
+    [
+      'a deleted range',
+      {
+        type: 'transaction',
+        succeeded: true,
+        revision,
+        results: [{ type: 'delete', deleted: 100 }],
+      },
+    ],
     ['an ended lease', { type: 'revoked', revoked: true, revision, deleted: 100 }],
   ])('make a snapshot due through %s, unless snapshotEntries is set', (_, reply) => {
     expect(takenAt({}, 4_500, 0, [reply])).toEqual([2_000, 4_000]);
@@ -133,7 +168,10 @@ describe('snapshots and the log', () => {
   const machine = new KvMachine();
   const error = new Error('EIO');
 
-  /** A manager whose disk operations wait until `finish` completes the oldest one. Each entry has 10 units. */
+  /**
+   * A manager whose disk operations wait until `finish` completes the oldest one. Each entry has 10
+   * units.
+   */
   function manual(policy: Partial<SnapshotPolicy> = {}, sendsHistory = true) {
     const pending: { readonly name: string; readonly args: unknown[] }[] = [];
     const later =
@@ -153,7 +191,8 @@ describe('snapshots and the log', () => {
     const store = {
       newest: null,
       write: later('write'),
-      offer: (offered: SentSnapshot, wantsHistory: boolean) => (wantsHistory ? offered : { ...offered, sizeBytes: 5 }),
+      offer: (offered: SentSnapshot, wantsHistory: boolean) =>
+        wantsHistory ? offered : { ...offered, sizeBytes: 5 },
       read: later('read'),
       verify: later('verify'),
       receive: later('receive'),
@@ -175,7 +214,9 @@ describe('snapshots and the log', () => {
     const finish = (name: string, ...result: unknown[]): unknown => {
       const { args = [], name: oldest } = pending.shift() ?? {};
       expect(oldest).toBe(name);
-      (args.findLast((arg) => typeof arg === 'function') as (...result: unknown[]) => void)(...result);
+      (args.findLast((arg) => typeof arg === 'function') as (...result: unknown[]) => void)(
+        ...result,
+      );
       return args[0];
     };
     return {
@@ -219,14 +260,21 @@ describe('snapshots and the log', () => {
 
   it('keeps a received state until the commit index passes it, and keeps the log if old snapshots cannot be removed', () => {
     const { consider, finish, log, manager, out, pending } = manual();
-    for (const result of [[error], [null, { loaded: null, next: 3 }], [null, { loaded: { snapshot, machine } }]]) {
+    for (const result of [
+      [error],
+      [null, { loaded: null, next: 3 }],
+      [null, { loaded: { snapshot, machine } }],
+    ]) {
       manager.receivePiece({ snapshot, data: '' } as never);
       finish('receive', ...result);
     }
     consider(0);
     expect(manager.restored(snapshot)).toBe(machine);
     finish('retire', error, null);
-    expect([out, pending]).toMatchObject([[error, { next: 3 }, { type: 'snapshot-received' }, error], []]);
+    expect([out, pending]).toMatchObject([
+      [error, { next: 3 }, { type: 'snapshot-received' }, error],
+      [],
+    ]);
     log.commitIndex = 20;
     consider(20);
     expect(manager.restored(snapshot)).toBeNull();
@@ -253,13 +301,18 @@ describe('snapshots and the log', () => {
     finish('verify', null);
     manager.stop();
     finish('read', null, Buffer.alloc(2));
-    expect(out).toMatchObject([{ offset: 0, data: 'AAA=' }, expect.any(Error), { type: 'snapshot-unreadable' }]);
+    expect(out).toMatchObject([
+      { offset: 0, data: 'AAA=' },
+      expect.any(Error),
+      { type: 'snapshot-unreadable' },
+    ]);
   });
 
   // A leader sent its damaged snapshot again and again, so that no follower could be filled.
   it('writes a damaged snapshot again from memory, also after a failed attempt, and then sends that', () => {
     const { consider, finish, manager, out, pending, store } = manual({}, false);
-    const send = (): void => manager.sendPiece({ to: 'n2', snapshot, offset: 0, count: 5 } as never);
+    const send = (): void =>
+      manager.sendPiece({ to: 'n2', snapshot, offset: 0, count: 5 } as never);
     consider(20);
     finish('write', null, snapshot);
     finish('retire', null, 0);
@@ -279,7 +332,11 @@ describe('snapshots and the log', () => {
       consider(20);
       finish('write', ...result);
     }
-    expect(out).toMatchObject([error, { type: 'snapshot-taken' }, { type: 'snapshot-unreadable', to: 'n2' }]);
+    expect(out).toMatchObject([
+      error,
+      { type: 'snapshot-taken' },
+      { type: 'snapshot-unreadable', to: 'n2' },
+    ]);
     send();
     expect(pending.map(({ name }) => name)).toEqual(['retire', 'read']);
   });

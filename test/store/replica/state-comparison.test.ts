@@ -26,17 +26,24 @@ async function write(world: SimReplicas, id: NodeId, value: string): Promise<voi
 }
 
 /** A cluster with a few writes, at rest. */
-async function settled(
-  size: number,
-): Promise<{ readonly world: SimReplicas; readonly leader: NodeId; readonly followers: readonly NodeId[] }> {
+async function settled(size: number): Promise<{
+  readonly world: SimReplicas;
+  readonly leader: NodeId;
+  readonly followers: readonly NodeId[];
+}> {
   const world = new SimReplicas(size);
   const leader = await world.elect();
   await write(world, leader, 'first');
   await world.run(2_000);
-  return { world, leader, followers: world.members.map(({ id }) => id).filter((id) => id !== leader) };
+  return {
+    world,
+    leader,
+    followers: world.members.map(({ id }) => id).filter((id) => id !== leader),
+  };
 }
 
-const stopped = (world: SimReplicas, id: NodeId) => world.replica(id).stateExchange.divergence?.stopped === true;
+const stopped = (world: SimReplicas, id: NodeId) =>
+  world.replica(id).stateExchange.divergence?.stopped === true;
 
 const readHere = async (world: SimReplicas, id: NodeId) => {
   const result = world.read(id, 5_000, 'here');
@@ -53,12 +60,17 @@ describe('a replica whose state differs from the majority', () => {
     await world.run(1_000);
     await write(world, leader, 'second');
     await world.until('it stops', () => stopped(world, odd), 1_500);
-    expect(world.replica(odd).stateExchange.divergence?.from.toSorted()).toEqual([leader, even].toSorted());
+    expect(world.replica(odd).stateExchange.divergence?.from.toSorted()).toEqual(
+      [leader, even].toSorted(),
+    );
     expect(await readHere(world, odd)).toEqual({ ok: false, error: 'NOT_LEADER' });
     expect(await readHere(world, even)).toEqual({ ok: true });
     await write(world, leader, 'third');
     await world.run(10_000);
-    expect([leader, even].map((id) => world.replica(id).stateExchange.divergence)).toEqual([null, null]);
+    expect([leader, even].map((id) => world.replica(id).stateExchange.divergence)).toEqual([
+      null,
+      null,
+    ]);
   });
 
   it('is told apart by its sessions alone', async () => {
@@ -88,7 +100,9 @@ describe('a replica whose state differs from the majority', () => {
     expect(world.leader()).toBeNull();
     expect(world.replica(leader).coreStatus().role).toBe('follower');
     await world.start(next);
-    await world.until('one of the others leads', () => [next, other].some((id) => id === world.leader()));
+    await world.until('one of the others leads', () =>
+      [next, other].some((id) => id === world.leader()),
+    );
   });
 
   it('answers those who wait: a write that was proposed may have happened', async () => {
@@ -99,7 +113,10 @@ describe('a replica whose state differs from the majority', () => {
     const proposed = world.propose(leader, encodeKvCommand(put('b', '1')), 60_000);
     await world.until('it stops', () => stopped(world, leader), 700);
     expect(proposed.outcome).toEqual({ ok: false, error: 'UNKNOWN_OUTCOME' });
-    expect(world.propose(leader, encodeKvCommand(put('b', '2'))).outcome).toEqual({ ok: false, error: 'NOT_LEADER' });
+    expect(world.propose(leader, encodeKvCommand(put('b', '2'))).outcome).toEqual({
+      ok: false,
+      error: 'NOT_LEADER',
+    });
   });
 
   it('does not serve after a restart either, though its log brings the right state back', async () => {
@@ -150,10 +167,14 @@ describe('replicas that differ without a majority on either side', () => {
     damage(world, odd);
     await world.run(10_000);
     await write(world, leader, 'second');
-    await world.until('both say so', () => [leader, odd].every((id) => world.replica(id).stateExchange.divergence !== null));
+    await world.until('both say so', () =>
+      [leader, odd].every((id) => world.replica(id).stateExchange.divergence !== null),
+    );
     world.member(odd).crash();
     await world.start(odd);
-    await world.until('both are fine', () => [leader, odd].every((id) => world.replica(id).stateExchange.divergence === null));
+    await world.until('both are fine', () =>
+      [leader, odd].every((id) => world.replica(id).stateExchange.divergence === null),
+    );
   });
 
   it('are decided when the third comes', async () => {
@@ -167,7 +188,11 @@ describe('replicas that differ without a majority on either side', () => {
     );
     await world.start(away);
     await world.until('it stops', () => stopped(world, odd), 12_000);
-    await world.until('the leader is fine', () => world.replica(leader).stateExchange.divergence === null, 12_000);
+    await world.until(
+      'the leader is fine',
+      () => world.replica(leader).stateExchange.divergence === null,
+      12_000,
+    );
   });
 });
 
@@ -200,7 +225,13 @@ describe('the places of the log that are compared', () => {
     let time = 1_700_000_000_000;
     const log: LogEntry[] = Array.from({ length: 2_000 }, (_, i) => {
       time += random.next() < 0.02 ? random.integer(0, 5_000) : random.integer(0, 3);
-      return { index: asLogIndex(i + 1), term: asTerm(1), time: asWallClockTime(time), kind: 'noop', data: '' };
+      return {
+        index: asLogIndex(i + 1),
+        term: asTerm(1),
+        time: asWallClockTime(time),
+        kind: 'noop',
+        data: '',
+      };
     });
     const placesFrom = (start: number): readonly number[] => {
       const comparison = new StateComparison();
@@ -213,7 +244,8 @@ describe('the places of the log that are compared', () => {
     };
     const whole = placesFrom(0);
     expect(whole.length).toBeGreaterThan(30);
-    for (const start of [1, 100, 777, 1_999]) expect(placesFrom(start)).toEqual(whole.filter((index) => index > start));
+    for (const start of [1, 100, 777, 1_999])
+      expect(placesFrom(start)).toEqual(whole.filter((index) => index > start));
   });
 });
 
@@ -227,7 +259,9 @@ describe('a vote request to a replica that has stopped', () => {
     world.member(leader).crash();
     const refusals = (): readonly unknown[] =>
       world.events.flatMap(({ id, event }) =>
-        id === other && event.type === 'vote-received' && event.from === odd && !event.granted ? [event.refusal] : [],
+        id === other && event.type === 'vote-received' && event.from === odd && !event.granted
+          ? [event.refusal]
+          : [],
       );
     await world.until('a refusal', () => refusals().length > 0);
     expect(refusals()).toContain('repairing');

@@ -10,7 +10,10 @@ const key = Buffer.from(BUSY_KEY);
 const isStuck = ({ replica }: SimNode): boolean => replica?.isStuck === true;
 
 /** Collects the nodes for which `test` holds at any time from now on. */
-function collect({ machine, nodes }: ServedCluster, test: (node: SimNode) => boolean): ReadonlySet<string> {
+function collect(
+  { machine, nodes }: ServedCluster,
+  test: (node: SimNode) => boolean,
+): ReadonlySet<string> {
   const found = new Set<string>();
   machine.runtime.clock.every(50, () => {
     for (const { id } of nodes.filter(test)) found.add(id);
@@ -19,8 +22,16 @@ function collect({ machine, nodes }: ServedCluster, test: (node: SimNode) => boo
 }
 
 describe('the timer', () => {
-  /** Sends heartbeats to a member that has applied entry 1. Returns whether it is stuck after them. */
-  function beat(timer: StuckTimer, fromMs: number, toMs: number, commit: number, term = 1): boolean {
+  /**
+   * Sends heartbeats to a member that has applied entry 1. Returns whether it is stuck after them.
+   */
+  function beat(
+    timer: StuckTimer,
+    fromMs: number,
+    toMs: number,
+    commit: number,
+    term = 1,
+  ): boolean {
     for (let now = fromMs; now <= toMs; now += 50) {
       timer.onAppendRequest({ commit: asLogIndex(commit), term: asTerm(term) }, asMillis(now));
       timer.afterTurn(asLogIndex(1), false);
@@ -30,11 +41,11 @@ describe('the timer', () => {
 
   it('counts from when the member fell behind', () => {
     const timer = new StuckTimer(500);
-    expect([beat(timer, 0, 59_950, 1), beat(timer, 60_000, 64_950, 2), beat(timer, 65_000, 65_000, 2)]).toEqual([
-      false,
-      false,
-      true,
-    ]);
+    expect([
+      beat(timer, 0, 59_950, 1),
+      beat(timer, 60_000, 64_950, 2),
+      beat(timer, 65_000, 65_000, 2),
+    ]).toEqual([false, false, true]);
   });
 
   it('does not count a long silence', () => {
@@ -44,11 +55,11 @@ describe('the timer', () => {
 
   it('forgets the commit index of a former leader', () => {
     const timer = new StuckTimer(500);
-    expect([beat(timer, 0, 5_000, 9), beat(timer, 5_050, 5_050, 1, 2), beat(timer, 5_100, 20_000, 9)]).toEqual([
-      true,
-      false,
-      false,
-    ]);
+    expect([
+      beat(timer, 0, 5_000, 9),
+      beat(timer, 5_050, 5_050, 1, 2),
+      beat(timer, 5_100, 20_000, 9),
+    ]).toEqual([true, false, false]);
   });
 });
 
@@ -67,19 +78,30 @@ it('lets a stuck node serve what it can finish, and everything once it advances'
     expect([isStuck(node), isReady(node)]).toEqual([true, false]);
 
     void kv
-      .watch({ key: 'quiet' }, { firstNode: node.id, onTrouble: ({ message }) => ended.push(message) })
+      .watch(
+        { key: 'quiet' },
+        { firstNode: node.id, onTrouble: ({ message }) => ended.push(message) },
+      )
       [Symbol.asyncIterator]()
       .next();
     renewals.send({ ID });
     const { revision } = await kv.get(BUSY_KEY);
     expect(await etcd.unary('Put', { key }, 100)).toMatchObject({ code: 14 });
-    expect(await etcd.unary('Range', { key }, 100)).toMatchObject({ code: 14, message: expect.stringContaining('is stuck') });
+    expect(await etcd.unary('Range', { key }, 100)).toMatchObject({
+      code: 14,
+      message: expect.stringContaining('is stuck'),
+    });
     expect(await etcd.start('Watch', 1_000, () => {}).ended).toMatchObject({ code: 14 });
     expect(await etcd.unary('Range', { key, serializable: true }, 100)).toMatchObject({ count: 1 });
     for (const method of ['Status', 'Alarm', 'MemberList', 'LeaseLeases'] as const)
       expect(await etcd.unary(method, {}, 1_000)).toHaveProperty('header');
-    expect((await kv.get(BUSY_KEY, { node: node.id, consistency: 'stale' })).revision).toBeLessThan(revision);
-    for (const _ of world.nodes) expect(await kv.get(BUSY_KEY, { readFrom: 'any', deadlineMs: 200 })).toMatchObject({ revision });
+    expect((await kv.get(BUSY_KEY, { node: node.id, consistency: 'stale' })).revision).toBeLessThan(
+      revision,
+    );
+    for (const _ of world.nodes)
+      expect(await kv.get(BUSY_KEY, { readFrom: 'any', deadlineMs: 200 })).toMatchObject({
+        revision,
+      });
     await world.sleep(1_000);
     expect([renewed, ended]).toEqual([[60], [expect.stringContaining('is stuck')]]);
 
@@ -104,7 +126,8 @@ describe('no node becomes unready', () => {
   )('after an idle minute or under load, with %d ms for each operation of %d disks', (ms, count) =>
     ServedCluster.run(async (world) => {
       const unready = collect(world, (node) => !isReady(node));
-      for (const { disk } of count === 1 ? [world.find('follower')] : world.nodes) disk.slow([ms, ms]);
+      for (const { disk } of count === 1 ? [world.find('follower')] : world.nodes)
+        disk.slow([ms, ms]);
       await world.sleep(60_000);
       await world.keepWriting(8_000);
       expect(unready).toEqual(new Set());
@@ -130,7 +153,9 @@ describe('no node becomes unready', () => {
       for (const node of world.nodes) {
         expect(isReady(node)).toBe(true);
         expect(await world.etcd(node).unary('Range', { key }, 1_000)).toMatchObject({ count: 1 });
-        expect(await world.etcd(node).unary('DeleteRange', { key: Buffer.from(node.id) }, 1_000)).toMatchObject({ deleted: 1 });
+        expect(
+          await world.etcd(node).unary('DeleteRange', { key: Buffer.from(node.id) }, 1_000),
+        ).toMatchObject({ deleted: 1 });
       }
     }));
 });
@@ -141,7 +166,9 @@ it('lets a lagging node refuse new calls and keep its open ones, and serves a cl
       const { kv } = world;
       const node = world.find('follower');
       const etcd = world.etcd(node);
-      const own = world.machine.connect(undefined, { endpoints: world.machine.endpoints.filter(({ id }) => id === node.id) });
+      const own = world.machine.connect(undefined, {
+        endpoints: world.machine.endpoints.filter(({ id }) => id === node.id),
+      });
       const { id: ID } = await kv.grantLease(600_000);
       await kv.put('lock/holder', '');
       const lock = etcd.unary('Lock', { name: Buffer.from('lock'), lease: ID }, 600_000);
@@ -164,10 +191,14 @@ it('lets a lagging node refuse new calls and keep its open ones, and serves a cl
         code: 14,
         message: expect.stringContaining('catching up'),
       });
-      expect(await etcd.unary('Range', { key, serializable: true }, 100)).toMatchObject({ count: 1 });
+      expect(await etcd.unary('Range', { key, serializable: true }, 100)).toMatchObject({
+        count: 1,
+      });
       const { revision } = await own.put(BUSY_KEY, '');
       for (const _ of world.nodes)
-        expect(await own.get(BUSY_KEY, { readFrom: 'any', deadlineMs: 200 })).toMatchObject({ revision });
+        expect(await own.get(BUSY_KEY, { readFrom: 'any', deadlineMs: 200 })).toMatchObject({
+          revision,
+        });
       await world.sleep(100);
       expect([renewed, isReady(node)]).toEqual([[600], false]);
 
@@ -185,7 +216,9 @@ describe('a node that needs a snapshot', () => {
     ServedCluster.run(
       async (world) => {
         const node = world.find('follower');
-        world.cluster.setLinks([{ from: '*', to: node.id, drop: 1, delayMs: [0, 0], duplicate: 0, until: null }]);
+        world.cluster.setLinks([
+          { from: '*', to: node.id, drop: 1, delayMs: [0, 0], duplicate: 0, until: null },
+        ]);
         await world.keepWriting(5_000, 100);
         world.cluster.setLinks([]);
         await test(world, node);

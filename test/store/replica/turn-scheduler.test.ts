@@ -82,7 +82,12 @@ describe('the turns of a member', () => {
     clock.turnsOf.arm(asMillis(160));
     expect(clock.timers).toEqual([150]);
     clock.turnsOf.arm(asMillis(140));
-    expect([clock.timers, clock.pass(139).turns, clock.pass(140).turns, clock.timers]).toEqual([[140], 0, 1, []]);
+    expect([clock.timers, clock.pass(139).turns, clock.pass(140).turns, clock.timers]).toEqual([
+      [140],
+      0,
+      1,
+      [],
+    ]);
     clock.turnsOf.arm(asMillis(120));
     expect(clock.timers).toEqual([140]);
   });

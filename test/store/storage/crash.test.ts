@@ -6,7 +6,10 @@ import { CrashableMemoryDisk } from '../../../src/store/storage/memory/memory-di
 import { LogWorld, openOn } from '../../support/log-world.ts';
 import { searchSize } from '../../support/search-size.ts';
 
-/** The same work for the same seed: batches, several of them together, over some segments, then a clean end. */
+/**
+ * The same work for the same seed: batches, several of them together, over some segments, then a
+ * clean end.
+ */
 function work(disk: CrashableMemoryDisk, seed: number, batches: number, closing = true): LogWorld {
   const random = createSeededRandom(seed);
   const world = new LogWorld();
@@ -36,7 +39,9 @@ function checkNextLife(disk: CrashableMemoryDisk, world: LogWorld, seed: number)
   if (next.acknowledged !== 4) return `not writable: ${next.errors[0]?.message}`;
   // The hardest loss: nothing is there but what was synced, in this life or the one before.
   const second = openOn(disk.afterPowerLoss(random, 0));
-  return second.recovered === null ? `refused later: ${second.error?.message}` : next.objection(second.recovered);
+  return second.recovered === null
+    ? `refused later: ${second.error?.message}`
+    : next.objection(second.recovered);
 }
 
 const stateOf = ({ hardState, entries, commitHint }: RecoveredNodeState) => ({
@@ -59,10 +64,14 @@ describe('a crash', () => {
           disk.crashAt = step;
           const world = work(disk, seed, 16);
           const random = createSeededRandom(step * 7 + (power ?? 0));
-          const next = power === null ? disk.afterProcessCrash(random) : disk.afterPowerLoss(random);
+          const next =
+            power === null ? disk.afterProcessCrash(random) : disk.afterPowerLoss(random);
           const failure = checkNextLife(next, world, seed);
           cases += 1;
-          if (failure !== null) failures.push(`seed ${seed}, step ${step} (${disk.trace.at(-1)}), power ${power}: ${failure}`);
+          if (failure !== null)
+            failures.push(
+              `seed ${seed}, step ${step} (${disk.trace.at(-1)}), power ${power}: ${failure}`,
+            );
         }
       }
     }
@@ -79,7 +88,9 @@ describe('a crash', () => {
       const whole = new CrashableMemoryDisk();
       work(whole, seed, 12);
       const disk = new CrashableMemoryDisk();
-      const syncs = [...whole.trace.keys()].filter((step) => /^sync .*log$/.test(whole.trace[step] ?? ''));
+      const syncs = [...whole.trace.keys()].filter((step) =>
+        /^sync .*log$/.test(whole.trace[step] ?? ''),
+      );
       disk.crashAt = syncs[random.integer(0, syncs.length)] ?? 0;
       const world = work(disk, seed, 12);
       const crashed = disk.afterPowerLoss(random);
@@ -89,9 +100,11 @@ describe('a crash', () => {
         const again = crashed.copy();
         again.crashAt = step;
         openOn(again);
-        const next = step % 2 === 0 ? again.afterProcessCrash(random) : again.afterPowerLoss(random);
+        const next =
+          step % 2 === 0 ? again.afterProcessCrash(random) : again.afterPowerLoss(random);
         const failure = checkNextLife(next, world, seed);
-        if (failure !== null) failures.push(`seed ${seed}, step ${step} (${again.trace.at(-1)}): ${failure}`);
+        if (failure !== null)
+          failures.push(`seed ${seed}, step ${step} (${again.trace.at(-1)}): ${failure}`);
       }
     }
     expect(failures).toEqual([]);
@@ -111,7 +124,9 @@ describe('a crash', () => {
       const kept = next.paths().find((path) => path.startsWith('/data/quarantine/')) ?? '';
       const [, segment = '', from = ''] = /(\d+\.log)-(\d+)$/.exec(kept) ?? [];
       const end = Number(from) + recovered.tornBytes;
-      expect(next.peek(kept).equals(before.peek(`/data/wal/${segment}`).subarray(Number(from), end))).toBe(true);
+      expect(
+        next.peek(kept).equals(before.peek(`/data/wal/${segment}`).subarray(Number(from), end)),
+      ).toBe(true);
       expect(next.peek(`/data/wal/${segment}`)).toHaveLength(Number(from));
       return;
     }

@@ -1,4 +1,7 @@
-/** Damage to files at rest: it is refused, or it touched nothing that matters. An acknowledged entry is never lost or changed. */
+/**
+ * Damage to files at rest: it is refused, or it touched nothing that matters. An acknowledged entry
+ * is never lost or changed.
+ */
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../src/base/brand.ts';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
@@ -7,7 +10,10 @@ import { decodeDurableMark, encodeDurableMark } from '../../../src/store/storage
 import { CrashableMemoryDisk } from '../../../src/store/storage/memory/memory-disk.ts';
 import { StorageError } from '../../../src/store/storage/storage-error.ts';
 import { findNextLogRecordHeader, logRecordEnd } from '../../../src/store/storage/wal/record.ts';
-import { LOG_SEGMENT_HEADER_BYTES, logSegmentChecksumSeed } from '../../../src/store/storage/wal/segment.ts';
+import {
+  LOG_SEGMENT_HEADER_BYTES,
+  logSegmentChecksumSeed,
+} from '../../../src/store/storage/wal/segment.ts';
 import { CLUSTER, LogWorld, NODE, openOn } from '../../support/log-world.ts';
 import { searchSize } from '../../support/search-size.ts';
 
@@ -39,7 +45,8 @@ function image(seed: number, batches = 20): Image {
   return { disk: disk.copy(), earlier, world };
 }
 
-const segments = (disk: CrashableMemoryDisk): readonly string[] => disk.paths().filter((path) => path.endsWith('.log'));
+const segments = (disk: CrashableMemoryDisk): readonly string[] =>
+  disk.paths().filter((path) => path.endsWith('.log'));
 const pick = <T>(random: RandomSource, from: readonly T[]): T => {
   const found = from[random.integer(0, from.length)];
   if (found === undefined) throw new Error('nothing to pick from');
@@ -66,7 +73,10 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
     const path = pick(random, disk.paths());
     const bytes = disk.peek(path);
     const count = pick(random, [1, 1, 2, 8, 64]);
-    const places = Array.from({ length: count }, () => [random.integer(0, bytes.length), 1 << random.integer(0, 8)] as const);
+    const places = Array.from(
+      { length: count },
+      () => [random.integer(0, bytes.length), 1 << random.integer(0, 8)] as const,
+    );
     for (const [at, bit] of places) bytes[at] = (bytes[at] ?? 0) ^ bit;
     return `${path} ${places.map(([at, bit]) => `${at}^${bit}`)}`;
   },
@@ -168,12 +178,19 @@ const DAMAGES: Readonly<Record<string, Damage>> = {
 };
 
 /** Null when the damage was refused in plain words, or did not matter. */
-function verdict(disk: CrashableMemoryDisk, world: LogWorld): { readonly wrong: string | null; readonly refused: boolean } {
+function verdict(
+  disk: CrashableMemoryDisk,
+  world: LogWorld,
+): { readonly wrong: string | null; readonly refused: boolean } {
   const { recovered, error } = openOn(disk);
   if (recovered !== null) return { wrong: world.objection(recovered), refused: false };
-  if (!(error instanceof StorageError)) return { wrong: `not a StorageError: ${error?.stack}`, refused: true };
+  if (!(error instanceof StorageError))
+    return { wrong: `not a StorageError: ${error?.stack}`, refused: true };
   return {
-    wrong: error.kind === 'corrupt' || error.kind === 'suspect' || error.kind === 'foreign' ? null : error.message,
+    wrong:
+      error.kind === 'corrupt' || error.kind === 'suspect' || error.kind === 'foreign'
+        ? null
+        : error.message,
     refused: true,
   };
 }
@@ -196,8 +213,11 @@ describe('damage', () => {
           if (wrong !== null) failures.push(`seed ${seed}.${round}, ${what}: ${wrong}`);
           const untouched = disk
             .paths()
-            .every((path) => before.paths().includes(path) && disk.peek(path).equals(before.peek(path)));
-          if (refused && !untouched) failures.push(`seed ${seed}.${round}, ${what}: refused, but changed`);
+            .every(
+              (path) => before.paths().includes(path) && disk.peek(path).equals(before.peek(path)),
+            );
+          if (refused && !untouched)
+            failures.push(`seed ${seed}.${round}, ${what}: refused, but changed`);
         }
       }
       expect(failures).toEqual([]);
@@ -215,11 +235,19 @@ describe('damage', () => {
         const random = createSeededRandom(seed * 1_000 + round);
         const next = disk.copy();
         // As if the kernel had not yet written the newest one back.
-        next.put('/data/mark', encodeDurableMark((decodeDurableMark(next.peek('/data/mark'), IDENTITY) ?? 0) - 1, IDENTITY));
+        next.put(
+          '/data/mark',
+          encodeDurableMark(
+            (decodeDurableMark(next.peek('/data/mark'), IDENTITY) ?? 0) - 1,
+            IDENTITY,
+          ),
+        );
         DAMAGES['flipped bits in a record']?.({ disk: next, earlier: next, world }, random);
         const { recovered, error } = openOn(next);
         if (recovered !== null)
-          failures.push(`seed ${seed}.${round}: ${world.objection(recovered) ?? 'a flipped bit in a record was accepted'}`);
+          failures.push(
+            `seed ${seed}.${round}: ${world.objection(recovered) ?? 'a flipped bit in a record was accepted'}`,
+          );
         if (error instanceof StorageError && error.kind === 'suspect') suspects += 1;
       }
     }
@@ -231,7 +259,9 @@ describe('damage', () => {
     const { disk } = image(1);
     expect(openOn(disk.copy(), asNodeId('n2')).error).toMatchObject({ kind: 'foreign' });
     expect(openOn(disk.copy(), asNodeId('n2')).error?.message).toContain('node n1');
-    expect(openOn(disk.copy(), asNodeId('n1'), CLUSTER.replace('0', 'f')).error).toMatchObject({ kind: 'foreign' });
+    expect(openOn(disk.copy(), asNodeId('n1'), CLUSTER.replace('0', 'f')).error).toMatchObject({
+      kind: 'foreign',
+    });
   });
 
   it('names the file, the offset and the lost entry', () => {
@@ -254,10 +284,12 @@ describe('damage', () => {
       for (const path of segments(disk)) {
         const bytes = disk.peek(path);
         for (const { at, end } of records(bytes)) {
-          // A boundary between sectors leaves a record's beginning, its end, or a whole sector of it.
+          // A boundary between sectors leaves a record's beginning, its end, or a whole sector of
+          // it.
           expect(isAllZeros(bytes, at, at + 8)).toBe(false);
           expect(isAllZeros(bytes, end - 8, end)).toBe(false);
-          for (let from = at; from + 512 <= end; from += 8) expect(isAllZeros(bytes, from, from + 512)).toBe(false);
+          for (let from = at; from + 512 <= end; from += 8)
+            expect(isAllZeros(bytes, from, from + 512)).toBe(false);
         }
       }
     }

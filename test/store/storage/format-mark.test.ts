@@ -1,5 +1,9 @@
 import { expect, it } from 'vitest';
-import { checkFormatMark, encodeFormatMark, FormatMark } from '../../../src/store/storage/format-mark.ts';
+import {
+  checkFormatMark,
+  encodeFormatMark,
+  FormatMark,
+} from '../../../src/store/storage/format-mark.ts';
 
 it.each([5, 6])('takes the mark of format %i with any one flipped bit for its own', (format) => {
   const refused = [];
@@ -11,9 +15,12 @@ it.each([5, 6])('takes the mark of format %i with any one flipped bit for its ow
   expect(refused).toEqual([]);
 });
 
-it.each(['{"format":9}\n', '{"format":7,"release":"0.7.0"}\n', 'format = 8', ''])('refuses the mark %j', (text) => {
-  expect(checkFormatMark(Buffer.from(text), 'format.json')).toBeInstanceOf(Error);
-});
+it.each(['{"format":9}\n', '{"format":7,"release":"0.7.0"}\n', 'format = 8', ''])(
+  'refuses the mark %j',
+  (text) => {
+    expect(checkFormatMark(Buffer.from(text), 'format.json')).toBeInstanceOf(Error);
+  },
+);
 
 it.each([
   ['', [0, 5, 6, 5, 6], [5, 6]],

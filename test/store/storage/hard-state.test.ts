@@ -1,7 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId, asTerm } from '../../../src/base/brand.ts';
 import type { HardState } from '../../../src/store/raft/stored-state.ts';
-import { decodeHardStateCopy, encodeHardStateCopy, type HardStateCopy } from '../../../src/store/storage/hard-state.ts';
+import {
+  decodeHardStateCopy,
+  encodeHardStateCopy,
+  type HardStateCopy,
+} from '../../../src/store/storage/hard-state.ts';
 
 const IDENTITY = { clusterId: '0123456789abcdef0123456789abcdef', nodeId: asNodeId('n1') };
 const copy = (hardState: HardState): HardStateCopy => ({ sequence: 7, durableBatch: 3, hardState });
@@ -14,7 +18,9 @@ describe('a copy of term and vote', () => {
       { ...PLAIN, boundMs: 1_500 },
       { ...PLAIN, votedFor: null, repairFrom: asTerm(4), boundMs: 60_000 },
     ]) {
-      expect(decodeHardStateCopy(encodeHardStateCopy(copy(state), IDENTITY), 'meta-a', IDENTITY)).toEqual(copy(state));
+      expect(
+        decodeHardStateCopy(encodeHardStateCopy(copy(state), IDENTITY), 'meta-a', IDENTITY),
+      ).toEqual(copy(state));
     }
   });
 

@@ -10,7 +10,11 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { LOCK_KIND } from '../../../src/base/platform.ts';
-import { acquireDirectoryLock, assertDirectoryUnlocked, DirectoryLockHeldError } from '../../../src/store/storage/lock.ts';
+import {
+  acquireDirectoryLock,
+  assertDirectoryUnlocked,
+  DirectoryLockHeldError,
+} from '../../../src/store/storage/lock.ts';
 import { needs, needsRoot } from '../../support/programs.ts';
 
 const LOCK_FILE = resolve(import.meta.dirname, '../../../src/store/storage/lock.ts');
@@ -28,7 +32,10 @@ afterEach(async () => {
 });
 
 /** Takes the lock and keeps it, or says why not; `before` is a command that runs this one. */
-function launch(path: string, before: readonly string[] = []): { child: ChildProcess; said: Promise<string> } {
+function launch(
+  path: string,
+  before: readonly string[] = [],
+): { child: ChildProcess; said: Promise<string> } {
   const program = `import { flushCompileCache } from 'node:module';
     import { acquireDirectoryLock } from ${JSON.stringify(LOCK_FILE)};
     flushCompileCache();
@@ -37,7 +44,13 @@ function launch(path: string, before: readonly string[] = []): { child: ChildPro
       console.log('held', coversContainers);
       setInterval(() => {}, 1000);
     } catch (error) { console.log(error.name, error.pid, error.message); }`;
-  const [command = '', ...words] = [...before, process.execPath, '--input-type=module', '--eval', program];
+  const [command = '', ...words] = [
+    ...before,
+    process.execPath,
+    '--input-type=module',
+    '--eval',
+    program,
+  ];
   const child = spawn(command, words, {
     env: { ...process.env, NODE_COMPILE_CACHE: COMPILE_CACHE },
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -69,7 +82,9 @@ describe('the lock of a directory', () => {
     await mkdir(join(dir, 'data'));
     await symlink(join(dir, 'data'), join(dir, 'alias'));
     const lock = await acquireDirectoryLock(join(dir, 'data'), 'node');
-    await expect(acquireDirectoryLock(join(dir, 'data'), 'node')).rejects.toBeInstanceOf(DirectoryLockHeldError);
+    await expect(acquireDirectoryLock(join(dir, 'data'), 'node')).rejects.toBeInstanceOf(
+      DirectoryLockHeldError,
+    );
     await expect(acquireDirectoryLock(join(dir, 'alias'), 'node')).rejects.toMatchObject({
       pid: process.pid,
       directory: join(dir, 'alias'),
@@ -91,7 +106,11 @@ describe('the lock of a directory', () => {
   it('tells whose process has it, and SIGKILL frees it at once', async () => {
     const child = await holder(dir);
     const refusal = await acquireDirectoryLock(dir, 'node').catch((error: unknown) => error);
-    expect(refusal).toMatchObject({ name: 'DirectoryLockHeldError', kind: 'locked', pid: child.pid });
+    expect(refusal).toMatchObject({
+      name: 'DirectoryLockHeldError',
+      kind: 'locked',
+      pid: child.pid,
+    });
     expect(String(refusal)).toContain(`process ${child.pid}`);
     await end(child);
     await (await acquireDirectoryLock(dir, 'node')).release();
@@ -101,11 +120,16 @@ describe('the lock of a directory', () => {
     const child = await holder(dir);
     child.kill('SIGSTOP');
     await expect
-      .poll(() => String(spawnSync('ps', ['-o', 'state=', '-p', String(child.pid)]).stdout), { timeout: 10_000 })
+      .poll(() => String(spawnSync('ps', ['-o', 'state=', '-p', String(child.pid)]).stdout), {
+        timeout: 10_000,
+      })
       .toMatch(/T/);
     // A paused process does not answer on its socket.
     const pid = LOCK_KIND === 'file' ? child.pid : null;
-    await expect(acquireDirectoryLock(dir, 'node')).rejects.toMatchObject({ name: 'DirectoryLockHeldError', pid });
+    await expect(acquireDirectoryLock(dir, 'node')).rejects.toMatchObject({
+      name: 'DirectoryLockHeldError',
+      pid,
+    });
   });
 
   it('can be checked without a change in the directory', async () => {
@@ -120,15 +144,23 @@ describe('the lock of a directory', () => {
   });
 
   it('goes to exactly one of many concurrent callers', async () => {
-    const all = await Promise.allSettled(Array.from({ length: 20 }, () => acquireDirectoryLock(dir, 'node')));
+    const all = await Promise.allSettled(
+      Array.from({ length: 20 }, () => acquireDirectoryLock(dir, 'node')),
+    );
     const won = all.filter((each) => each.status === 'fulfilled');
     expect(won).toHaveLength(1);
-    expect(all.every((each) => each.status === 'fulfilled' || each.reason instanceof DirectoryLockHeldError)).toBe(true);
+    expect(
+      all.every(
+        (each) => each.status === 'fulfilled' || each.reason instanceof DirectoryLockHeldError,
+      ),
+    ).toBe(true);
     await Promise.all(won.map((each) => each.value.release()));
   });
 
   it('needs a directory', async () => {
-    await expect(acquireDirectoryLock(join(dir, 'none'), 'node')).rejects.toMatchObject({ code: 'ENOENT' });
+    await expect(acquireDirectoryLock(join(dir, 'none'), 'node')).rejects.toMatchObject({
+      code: 'ENOENT',
+    });
   });
 
   it('leaves nothing special behind, and nothing that a copy of the folder would inherit', async () => {
@@ -138,7 +170,8 @@ describe('the lock of a directory', () => {
     spawnSync('cp', ['-a', dir, copy]);
     await (await acquireDirectoryLock(copy, 'node')).release();
     await lock.release();
-    for (const name of await readdir(dir)) expect((await lstat(join(dir, name))).isFile()).toBe(true);
+    for (const name of await readdir(dir))
+      expect((await lstat(join(dir, name))).isFile()).toBe(true);
     await rm(copy, { recursive: true });
     await cp(dir, copy, { recursive: true });
     await (await acquireDirectoryLock(copy, 'node')).release();
@@ -150,7 +183,9 @@ describe('the lock of a directory', () => {
     await mkdir(long);
     const lock = await acquireDirectoryLock(long, 'node');
     await rename(long, join(dir, 'moved'));
-    await expect(acquireDirectoryLock(join(dir, 'moved'), 'node')).rejects.toMatchObject({ pid: process.pid });
+    await expect(acquireDirectoryLock(join(dir, 'moved'), 'node')).rejects.toMatchObject({
+      pid: process.pid,
+    });
     await lock.release();
     await (await acquireDirectoryLock(join(dir, 'moved'), 'node')).release();
   });
@@ -173,28 +208,42 @@ describe.runIf(process.platform === 'linux')('the lock of a directory on Linux',
     const older = createServer((socket) => socket.end('4711\n'));
     older.listen(`\0raftkv-tui/${hash}`);
     await once(older, 'listening');
-    await expect(acquireDirectoryLock(dir, 'node')).rejects.toMatchObject({ name: 'DirectoryLockHeldError', pid: 4_711 });
+    await expect(acquireDirectoryLock(dir, 'node')).rejects.toMatchObject({
+      name: 'DirectoryLockHeldError',
+      pid: 4_711,
+    });
     older.close();
     await once(older, 'close');
     await (await acquireDirectoryLock(dir, 'node')).release();
   });
 
-  it('holds for containers that share the folder and nothing else', { ...NEEDS_CONTAINERS, timeout: 30_000 }, async () => {
+  it('holds for containers that share the folder and nothing else', {
+    ...NEEDS_CONTAINERS,
+    timeout: 30_000,
+  }, async () => {
     const inside = await holder(dir, CONTAINER);
     const refusal = await acquireDirectoryLock(dir, 'node').catch((error: unknown) => error);
     // Its process id belongs to another process here.
     expect(refusal).toMatchObject({ name: 'DirectoryLockHeldError', pid: null });
     expect(String(refusal)).toContain('of another container');
-    expect(await launch(dir, CONTAINER).said).toMatch(/^DirectoryLockHeldError null .* of another container/);
+    expect(await launch(dir, CONTAINER).said).toMatch(
+      /^DirectoryLockHeldError null .* of another container/,
+    );
     await end(inside);
     const outside = await holder(dir);
     outside.kill('SIGSTOP');
-    expect(await launch(dir, CONTAINER).said).toMatch(/^DirectoryLockHeldError null .* does not answer/);
+    expect(await launch(dir, CONTAINER).said).toMatch(
+      /^DirectoryLockHeldError null .* does not answer/,
+    );
   });
 
-  it('says when the file system cannot hold a socket, and then holds for one network', NEEDS_CONTAINERS, async () => {
-    const script = 'mount -t tmpfs -o ro tmpfs "$0" && exec "$@"';
-    const { said } = launch(dir, ['unshare', '--mount', 'sh', '-c', script, dir]);
-    expect(await said).toBe('held false\n');
-  });
+  it(
+    'says when the file system cannot hold a socket, and then holds for one network',
+    NEEDS_CONTAINERS,
+    async () => {
+      const script = 'mount -t tmpfs -o ro tmpfs "$0" && exec "$@"';
+      const { said } = launch(dir, ['unshare', '--mount', 'sh', '-c', script, dir]);
+      expect(await said).toBe('held false\n');
+    },
+  );
 });

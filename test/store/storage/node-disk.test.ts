@@ -11,7 +11,10 @@ import type { LogEntry } from '../../../src/store/raft/stored-state.ts';
 import type { ErrorFirstCallback, RaftLogStore } from '../../../src/store/replica/ports.ts';
 import type { DiskFile } from '../../../src/store/storage/disk.ts';
 import { nodeFsDisk } from '../../../src/store/storage/node-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../../src/store/storage/open-log-store.ts';
+import {
+  type OpenedRaftLogStore,
+  openRaftLogStore,
+} from '../../../src/store/storage/open-log-store.ts';
 
 const CLUSTER = '0123456789abcdef0123456789abcdef';
 
@@ -23,13 +26,23 @@ afterEach(() => rm(dir, { recursive: true }));
 
 const open = (path = dir): Promise<OpenedRaftLogStore> =>
   new Promise((resolve, reject) => {
-    const options = { disk: nodeFsDisk, dir: path, clusterId: CLUSTER, nodeId: asNodeId('n1'), limits: { segmentBytes: 16_384 } };
+    const options = {
+      disk: nodeFsDisk,
+      dir: path,
+      clusterId: CLUSTER,
+      nodeId: asNodeId('n1'),
+      limits: { segmentBytes: 16_384 },
+    };
     openRaftLogStore(options, (error, value) => (error === null ? resolve(value) : reject(error)));
   });
 const append = (store: RaftLogStore, batch: RaftPersistBatch): Promise<void> =>
-  new Promise((resolve, reject) => store.append(batch, (error) => (error === null ? resolve() : reject(error))));
+  new Promise((resolve, reject) =>
+    store.append(batch, (error) => (error === null ? resolve() : reject(error))),
+  );
 const close = (store: RaftLogStore): Promise<void> =>
-  new Promise((resolve, reject) => store.close((error) => (error === null ? resolve() : reject(error))));
+  new Promise((resolve, reject) =>
+    store.close((error) => (error === null ? resolve() : reject(error))),
+  );
 
 const entry = (index: number): LogEntry => ({
   index: asLogIndex(index),
@@ -46,17 +59,31 @@ describe('the log on a real disk', () => {
     const entries = Array.from({ length: 300 }, (_, i) => entry(i + 1));
     await Promise.all(
       entries.map((each, i) =>
-        append(first.store, { hardState: i === 0 ? HARD_STATE : null, entries: [each], commit: asLogIndex(i) }),
+        append(first.store, {
+          hardState: i === 0 ? HARD_STATE : null,
+          entries: [each],
+          commit: asLogIndex(i),
+        }),
       ),
     );
     for (let i = 301; i <= 320; i += 1)
-      await append(first.store, { hardState: null, entries: [entry(i)], commit: asLogIndex(i - 1) });
+      await append(first.store, {
+        hardState: null,
+        entries: [entry(i)],
+        commit: asLogIndex(i - 1),
+      });
     await close(first.store);
     expect((await readdir(join(dir, 'wal'))).length).toBeGreaterThan(2);
 
     const second = await open();
-    expect([...second.recovered.entries]).toEqual(Array.from({ length: 320 }, (_, i) => entry(i + 1)));
-    expect(second.recovered).toMatchObject({ hardState: HARD_STATE, commitHint: 319, tornBytes: 0 });
+    expect([...second.recovered.entries]).toEqual(
+      Array.from({ length: 320 }, (_, i) => entry(i + 1)),
+    );
+    expect(second.recovered).toMatchObject({
+      hardState: HARD_STATE,
+      commitHint: 319,
+      tornBytes: 0,
+    });
     expect(first.store.syncTimes().count).toBeGreaterThan(20);
     await close(second.store);
   });
@@ -67,11 +94,15 @@ describe('the log on a real disk', () => {
     const descriptors = async (): Promise<number> => (await readdir('/dev/fd')).length;
     const atFirst = await descriptors();
     const file = await new Promise<DiskFile>((resolve, reject) =>
-      nodeFsDisk.create(before, (error, created) => (error === null ? resolve(created) : reject(error))),
+      nodeFsDisk.create(before, (error, created) =>
+        error === null ? resolve(created) : reject(error),
+      ),
     );
     await rename(before, after);
     const step = (run: (done: ErrorFirstCallback) => void): Promise<void> =>
-      new Promise((resolve, reject) => run((error) => (error === null ? resolve() : reject(error))));
+      new Promise((resolve, reject) =>
+        run((error) => (error === null ? resolve() : reject(error))),
+      );
     await step((done) => file.writeDurably(Buffer.from('one'), 0, done));
     await step((done) => file.write(Buffer.from('three'), 3, done));
     await step((done) => file.writeDurably(Buffer.from('two'), 3, done));
@@ -83,9 +114,11 @@ describe('the log on a real disk', () => {
 
   it('syncs a durable write itself if no descriptor is left to open the file again', async () => {
     const file =
-      (await new Promise<DiskFile | null>((resolve) => nodeFsDisk.create(join(dir, 'file'), (_, created) => resolve(created)))) ??
-      expect.unreachable();
-    const refuse = (_path: string, _flags: number, done: ErrorFirstCallback): void => done(new Error('EMFILE'));
+      (await new Promise<DiskFile | null>((resolve) =>
+        nodeFsDisk.create(join(dir, 'file'), (_, created) => resolve(created)),
+      )) ?? expect.unreachable();
+    const refuse = (_path: string, _flags: number, done: ErrorFirstCallback): void =>
+      done(new Error('EMFILE'));
     const reopen = vi.spyOn(fs, 'open').mockImplementation(refuse as never);
     syncBuiltinESMExports();
     onTestFinished(async () => {
@@ -94,7 +127,9 @@ describe('the log on a real disk', () => {
       await new Promise((resolve) => file.close(resolve));
     });
     const sync = vi.spyOn(file, 'sync');
-    expect(await new Promise((resolve) => file.writeDurably(Buffer.from('one'), 0, resolve))).toBeNull();
+    expect(
+      await new Promise((resolve) => file.writeDurably(Buffer.from('one'), 0, resolve)),
+    ).toBeNull();
     expect(sync).toHaveBeenCalledOnce();
     expect(await readFile(file.path, 'utf8')).toBe('one');
   });

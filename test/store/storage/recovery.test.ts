@@ -1,25 +1,39 @@
-/** What the end of a log means: each case by hand, and the last batch cut and zeroed at every byte. */
+/**
+ * What the end of a log means: each case by hand, and the last batch cut and zeroed at every byte.
+ */
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../src/base/random.ts';
 import type { RaftLogStore } from '../../../src/store/replica/ports.ts';
 import { encodeDurableMark } from '../../../src/store/storage/durable-mark.ts';
 import { HARD_STATE_FILE_BYTES } from '../../../src/store/storage/hard-state.ts';
-import { CrashableMemoryDisk, createSimFileSystemError } from '../../../src/store/storage/memory/memory-disk.ts';
+import {
+  CrashableMemoryDisk,
+  createSimFileSystemError,
+} from '../../../src/store/storage/memory/memory-disk.ts';
 import {
   findNextLogRecordHeader,
   LOG_RECORD_HEADER_BYTES,
   logRecordEnd,
   seededCrc32,
 } from '../../../src/store/storage/wal/record.ts';
-import { LOG_SEGMENT_HEADER_BYTES, logSegmentChecksumSeed } from '../../../src/store/storage/wal/segment.ts';
+import {
+  LOG_SEGMENT_HEADER_BYTES,
+  logSegmentChecksumSeed,
+} from '../../../src/store/storage/wal/segment.ts';
 import { CLUSTER, NODE, openAmongOthers, openOn } from '../../support/log-world.ts';
 
 const IDENTITY = { clusterId: CLUSTER, nodeId: NODE };
 const LOG = '/data/wal/00000001.log';
 const NEXT_LOG = '/data/wal/00000002.log';
 
-function append(disk: CrashableMemoryDisk, store: RaftLogStore, from: number, texts: readonly string[], t = 1): void {
+function append(
+  disk: CrashableMemoryDisk,
+  store: RaftLogStore,
+  from: number,
+  texts: readonly string[],
+  t = 1,
+): void {
   const entries = texts.map((data, i) => ({
     index: asLogIndex(from + i),
     term: asTerm(t),
@@ -27,12 +41,25 @@ function append(disk: CrashableMemoryDisk, store: RaftLogStore, from: number, te
     kind: 'command' as const,
     data,
   }));
-  store.append({ hardState: { term: asTerm(t), votedFor: null, repairFrom: null }, entries, commit: asLogIndex(0) }, () => {});
+  store.append(
+    {
+      hardState: { term: asTerm(t), votedFor: null, repairFrom: null },
+      entries,
+      commit: asLogIndex(0),
+    },
+    () => {},
+  );
   disk.run();
 }
 
-/** Batches of these texts, then the process dies; `mark` is the durable batch that the mark tells. */
-function logOf(batches: readonly (readonly string[])[], mark: number, terms: readonly number[] = []): CrashableMemoryDisk {
+/**
+ * Batches of these texts, then the process dies; `mark` is the durable batch that the mark tells.
+ */
+function logOf(
+  batches: readonly (readonly string[])[],
+  mark: number,
+  terms: readonly number[] = [],
+): CrashableMemoryDisk {
   const disk = new CrashableMemoryDisk();
   const { store } = openOn(disk);
   if (store === null) throw new Error('not opened');
@@ -81,8 +108,8 @@ describe('the last batch', () => {
     }
   });
 
-  // The bug: after a write that had stopped within the last bytes of a record's header, the node refused to start.
-  // No client had been promised that write, so the tail is cut.
+  // The bug: after a write that had stopped within the last bytes of a record's header, the node
+  // refused to start. No client had been promised that write, so the tail is cut.
   it('zeroed from any byte of a header on is the same: a write may stop anywhere', () => {
     for (const record of recordsOf(UNPROMISED.peek(LOG)).slice(1)) {
       for (let at = record.at; at <= record.at + LOG_RECORD_HEADER_BYTES; at += 1) {
@@ -176,7 +203,8 @@ describe('a directory', () => {
   it('with a term older than its log’s is refused: a vote has been forgotten', () => {
     const disk = logOf([['first'], ['second']], 2, [1, 2]);
     const older = logOf([['first']], 1);
-    for (const name of ['meta-a', 'meta-b']) disk.put(`/data/${name}`, Buffer.from(older.peek(`/data/${name}`)));
+    for (const name of ['meta-a', 'meta-b'])
+      disk.put(`/data/${name}`, Buffer.from(older.peek(`/data/${name}`)));
     expect(textsIn(disk)).toBe('vote');
   });
 
@@ -211,7 +239,8 @@ describe('after a failed sync', () => {
     const { store } = openOn(disk);
     if (store === null) throw new Error('not opened');
     append(disk, store, 1, ['first']);
-    disk.fault = (operation, path) => (operation === 'sync' && path === LOG ? createSimFileSystemError('EIO') : null);
+    disk.fault = (operation, path) =>
+      operation === 'sync' && path === LOG ? createSimFileSystemError('EIO') : null;
     append(disk, store, 2, ['second']);
     // The page cache still has the batch, though the disk does not.
     const next = disk.afterProcessCrash();
@@ -223,24 +252,29 @@ describe('after a failed sync', () => {
     const disk = new CrashableMemoryDisk();
     const { store } = openOn(disk);
     if (store === null) throw new Error('not opened');
-    disk.fault = (operation, path) => (operation === 'sync' && path === '/data/meta-a' ? createSimFileSystemError('EIO') : null);
+    disk.fault = (operation, path) =>
+      operation === 'sync' && path === '/data/meta-a' ? createSimFileSystemError('EIO') : null;
     const vote = { term: asTerm(3), votedFor: asNodeId('n2'), repairFrom: null };
     store.append({ hardState: vote, entries: [], commit: asLogIndex(0) }, () => {});
     disk.run();
     const next = disk.afterProcessCrash();
     expect(openOn(next).recovered?.hardState).toEqual(vote);
-    expect(openOn(next.afterPowerLoss(createSeededRandom(1), 0)).recovered?.hardState).toEqual(vote);
+    expect(openOn(next.afterPowerLoss(createSeededRandom(1), 0)).recovered?.hardState).toEqual(
+      vote,
+    );
   });
 });
 
-// The bug: a start cut the log and its sync failed. The next start read the cut log from the kernel's cache and did not cut it again,
-// so a power loss brought the old tail back behind newer, acknowledged entries.
+// The bug: a start cut the log and its sync failed. The next start read the cut log from the
+// kernel's cache and did not cut it again, so a power loss brought the old tail back behind newer,
+// acknowledged entries.
 describe('a cut that never reached the disk', () => {
   const LONG = [['first'], ['a'.repeat(2_000)]];
 
   /** The next start finds that file's syncs failing; then the process dies. */
   function afterFailedStart(disk: CrashableMemoryDisk): CrashableMemoryDisk {
-    disk.fault = (operation, path) => (operation === 'sync' && path.startsWith(LOG) ? createSimFileSystemError('EIO') : null);
+    disk.fault = (operation, path) =>
+      operation === 'sync' && path.startsWith(LOG) ? createSimFileSystemError('EIO') : null;
     expect(openAmongOthers(disk).error?.message).toContain('EIO');
     return disk.afterProcessCrash();
   }
@@ -261,7 +295,9 @@ describe('a cut that never reached the disk', () => {
     damaged.flip(LOG, (recordsOf(damaged.peek(LOG))[1]?.end ?? 0) - 9, 1);
     const next = afterFailedStart(damaged);
     expect(openAmongOthers(next).recovered?.damage).not.toBeNull();
-    expect(openAmongOthers(next.afterPowerLoss(createSeededRandom(1), 0)).recovered?.damage).toBeNull();
+    expect(
+      openAmongOthers(next.afterPowerLoss(createSeededRandom(1), 0)).recovered?.damage,
+    ).toBeNull();
   });
 });
 
@@ -278,7 +314,10 @@ describe('the name of a file', () => {
       const { store } = openOn(next);
       if (store === null) throw new Error('not opened');
       append(next, store, 1, ['first']);
-      expect([what, textsIn(next.afterPowerLoss(createSeededRandom(1), 0))]).toEqual([what, ['first']]);
+      expect([what, textsIn(next.afterPowerLoss(createSeededRandom(1), 0))]).toEqual([
+        what,
+        ['first'],
+      ]);
     }
   });
 });
@@ -291,9 +330,19 @@ describe('zeros ahead of the log', () => {
       if (store === null) throw new Error('not opened');
       const texts = ['x'.repeat(700), 'y'.repeat(500), 'z'.repeat(400)];
       for (const [i, data] of texts.entries()) {
-        const entry = { index: asLogIndex(i + 1), term: asTerm(1), time: asWallClockTime(9), kind: 'command' as const, data };
+        const entry = {
+          index: asLogIndex(i + 1),
+          term: asTerm(1),
+          time: asWallClockTime(9),
+          kind: 'command' as const,
+          data,
+        };
         store.append(
-          { hardState: { term: asTerm(1), votedFor: null, repairFrom: null }, entries: [entry], commit: asLogIndex(0) },
+          {
+            hardState: { term: asTerm(1), votedFor: null, repairFrom: null },
+            entries: [entry],
+            commit: asLogIndex(0),
+          },
           () => {},
         );
       }

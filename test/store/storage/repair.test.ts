@@ -1,10 +1,20 @@
-/** A damaged log among others: it is mended into the beginning of a repair, and nothing of it is thrown away or made up. */
+/**
+ * A damaged log among others: it is mended into the beginning of a repair, and nothing of it is
+ * thrown away or made up.
+ */
 import { describe, expect, it } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../../src/base/random.ts';
 import type { RecoveredNodeState } from '../../../src/store/replica/ports.ts';
 import { CrashableMemoryDisk } from '../../../src/store/storage/memory/memory-disk.ts';
 import { StorageError } from '../../../src/store/storage/storage-error.ts';
-import { CLUSTER, LogWorld, NODE, type Opening, openAmongOthers, openOn } from '../../support/log-world.ts';
+import {
+  CLUSTER,
+  LogWorld,
+  NODE,
+  type Opening,
+  openAmongOthers,
+  openOn,
+} from '../../support/log-world.ts';
 import { searchSize } from '../../support/search-size.ts';
 
 interface Image {
@@ -26,7 +36,10 @@ function image(seed: number, batches: number): Image {
   return { disk: disk.copy(), world };
 }
 
-/** A stretch of bytes of one file becomes others, or zeros, or is cut off with all that follows; sometimes in several places. */
+/**
+ * A stretch of bytes of one file becomes others, or zeros, or is cut off with all that follows;
+ * sometimes in several places.
+ */
 function harm(disk: CrashableMemoryDisk, random: RandomSource): string {
   const places = random.next() < 0.8 ? 1 : random.integer(2, 5);
   const done: string[] = [];
@@ -39,7 +52,8 @@ function harm(disk: CrashableMemoryDisk, random: RandomSource): string {
     const how = random.integer(0, 20);
     if (how === 0) disk.put(path, bytes.subarray(0, at));
     else {
-      for (let place = at; place < end; place += 1) bytes[place] = how < 4 ? 0 : random.integer(0, 256);
+      for (let place = at; place < end; place += 1)
+        bytes[place] = how < 4 ? 0 : random.integer(0, 256);
       disk.put(path, bytes);
     }
     done.push(`${path} ${at} to ${end} (${how})`);
@@ -52,7 +66,10 @@ const refusedAs = ({ error }: Opening): string =>
 
 function isSame(mended: RecoveredNodeState, again: RecoveredNodeState | null): boolean {
   if (again === null || again.damage !== null) return false;
-  return JSON.stringify([[...again.entries], again.hardState]) === JSON.stringify([[...mended.entries], mended.hardState]);
+  return (
+    JSON.stringify([[...again.entries], again.hardState]) ===
+    JSON.stringify([[...mended.entries], mended.hardState])
+  );
 }
 
 /** Why this is wrong, or what it was. */
@@ -69,9 +86,17 @@ function judge(
   }
   if (recovered.damage === null) return { wrong: world.objection(recovered), outcome: 'whole' };
   const missing = recovered.damage.quarantined.filter((path) => !disk.paths().includes(path));
-  if (missing.length > 0) return { wrong: `not in quarantine: ${missing.join()}`, outcome: 'repair' };
-  const stands = !reopens || isSame(recovered, openAmongOthers(disk.afterPowerLoss(createSeededRandom(1), 0)).recovered);
-  return { wrong: stands ? world.objectionToRepair(recovered) : 'mended, but not the same at the next start', outcome: 'repair' };
+  if (missing.length > 0)
+    return { wrong: `not in quarantine: ${missing.join()}`, outcome: 'repair' };
+  const stands =
+    !reopens ||
+    isSame(recovered, openAmongOthers(disk.afterPowerLoss(createSeededRandom(1), 0)).recovered);
+  return {
+    wrong: stands
+      ? world.objectionToRepair(recovered)
+      : 'mended, but not the same at the next start',
+    outcome: 'repair',
+  };
 }
 
 describe('random bytes in any file', () => {
@@ -88,11 +113,14 @@ describe('random bytes in any file', () => {
         const disk = original.disk.copy();
         const what = harm(disk, random);
         const alone = openOn(disk.copy());
-        const objection = alone.recovered === null ? null : original.world.objection(alone.recovered);
-        if (objection !== null) failures.push(`seed ${seed}.${round}, ${what}, alone: ${objection}`);
+        const objection =
+          alone.recovered === null ? null : original.world.objection(alone.recovered);
+        if (objection !== null)
+          failures.push(`seed ${seed}.${round}, ${what}, alone: ${objection}`);
         const { wrong, outcome } = judge(original, disk, round % 4 === 0);
         if (wrong !== null) failures.push(`seed ${seed}.${round}, ${what}: ${wrong}`);
-        if ((outcome === 'whole') !== (alone.recovered !== null)) failures.push(`seed ${seed}.${round}, ${what}: alone differs`);
+        if ((outcome === 'whole') !== (alone.recovered !== null))
+          failures.push(`seed ${seed}.${round}, ${what}: alone differs`);
         outcomes.set(outcome, (outcomes.get(outcome) ?? 0) + 1);
       }
     }
@@ -122,7 +150,9 @@ function harmUntilDamaged({ disk }: Image, random: RandomSource): CrashableMemor
 /** Null if a start on `disk` begins a correct repair. */
 function objectionToNextStart({ world }: Image, disk: CrashableMemoryDisk): string | null {
   const opening = openAmongOthers(disk);
-  return opening.recovered === null ? refusedAs(opening) : world.objectionToRepair(opening.recovered);
+  return opening.recovered === null
+    ? refusedAs(opening)
+    : world.objectionToRepair(opening.recovered);
 }
 
 describe('a crash while a log is mended', () => {
@@ -143,7 +173,10 @@ describe('a crash while a log is mended', () => {
           openAmongOthers(disk);
           const next = power ? disk.afterPowerLoss(random) : disk.afterProcessCrash(random);
           const wrong = objectionToNextStart(original, next);
-          if (wrong !== null) failures.push(`seed ${seed}, step ${step} (${disk.trace.at(-1)}), power ${power}: ${wrong}`);
+          if (wrong !== null)
+            failures.push(
+              `seed ${seed}, step ${step} (${disk.trace.at(-1)}), power ${power}: ${wrong}`,
+            );
           cases += 1;
         }
       }
@@ -193,7 +226,8 @@ it.each([
   let readings = 0;
   disk.fault = (operation, path) => {
     const segment = disk.paths().find((each) => each.includes('/wal/'));
-    if (operation === 'list' && path.endsWith('/wal') && ++readings <= 2 && segment !== undefined) disk.flip(segment, 21, 0);
+    if (operation === 'list' && path.endsWith('/wal') && ++readings <= 2 && segment !== undefined)
+      disk.flip(segment, 21, 0);
     return null;
   };
   const { error, recovered } = openAmongOthers(disk);

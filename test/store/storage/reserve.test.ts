@@ -1,7 +1,10 @@
 /** Room for votes on a file system that writes nothing in place. */
 import { describe, expect, it } from 'vitest';
 import type { ErrorFirstCallback } from '../../../src/store/replica/ports.ts';
-import { CrashableMemoryDisk, createSimFileSystemError } from '../../../src/store/storage/memory/memory-disk.ts';
+import {
+  CrashableMemoryDisk,
+  createSimFileSystemError,
+} from '../../../src/store/storage/memory/memory-disk.ts';
 import { DISK_RESERVE_FILE_NAME, StorageReserve } from '../../../src/store/storage/reserve.ts';
 
 const SIZE = 64 * 1_024;
@@ -17,7 +20,8 @@ function copyOnWrite() {
   const held = (): number => disk.peek(`/data/${DISK_RESERVE_FILE_NAME}`).length;
   /** What others take as soon as it is free. */
   let taken = 0;
-  disk.fault = (operation) => (operation === 'write' && held() + taken >= SIZE ? createSimFileSystemError('ENOSPC') : null);
+  disk.fault = (operation) =>
+    operation === 'write' && held() + taken >= SIZE ? createSimFileSystemError('ENOSPC') : null;
   const write = (bytes: number): string => {
     let outcome = 'none';
     const step = (done: ErrorFirstCallback): void => {

@@ -1,6 +1,12 @@
 import { describe, expect, it, vi } from 'vitest';
 import { assert, InvariantViolation } from '../../../src/base/assert.ts';
-import { type Procedure, run, type Step, wait, waitForAll } from '../../../src/store/storage/sequence.ts';
+import {
+  type Procedure,
+  run,
+  type Step,
+  wait,
+  waitForAll,
+} from '../../../src/store/storage/sequence.ts';
 
 const failure = new Error('EIO');
 

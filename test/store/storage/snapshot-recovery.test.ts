@@ -7,7 +7,10 @@ import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../src/store/kv/snapshot.ts';
 import type { LogEntry, StoredSnapshot } from '../../../src/store/raft/stored-state.ts';
 import { CrashableMemoryDisk } from '../../../src/store/storage/memory/memory-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../../src/store/storage/open-log-store.ts';
+import {
+  type OpenedRaftLogStore,
+  openRaftLogStore,
+} from '../../../src/store/storage/open-log-store.ts';
 import { CLUSTER, NODE, SMALL } from '../../support/log-world.ts';
 
 const entry = (index: number, inTerm: number): LogEntry => ({
@@ -40,13 +43,21 @@ function filled(disk: CrashableMemoryDisk, count: number): OpenedRaftLogStore {
   const hardState = { term: asTerm(5), votedFor: null, repairFrom: null };
   log.store.append({ hardState, entries: [], commit: asLogIndex(0) }, () => {});
   for (let index = 1; index <= count; index += 1) {
-    log.store.append({ hardState: null, entries: [entry(index, 2)], commit: asLogIndex(0) }, () => {});
+    log.store.append(
+      { hardState: null, entries: [entry(index, 2)], commit: asLogIndex(0) },
+      () => {},
+    );
     disk.run();
   }
   return log;
 }
 
-function take(disk: CrashableMemoryDisk, { snapshots, store }: OpenedRaftLogStore, index: number, inTerm = 2): void {
+function take(
+  disk: CrashableMemoryDisk,
+  { snapshots, store }: OpenedRaftLogStore,
+  index: number,
+  inTerm = 2,
+): void {
   const head = {
     last: { index: asLogIndex(index), term: asTerm(inTerm) },
     time: asWallClockTime(index),
@@ -59,7 +70,8 @@ function take(disk: CrashableMemoryDisk, { snapshots, store }: OpenedRaftLogStor
   disk.run();
 }
 
-const segments = (disk: CrashableMemoryDisk): string[] => disk.paths().filter((path) => /\/wal\/\d+\.log$/.test(path));
+const segments = (disk: CrashableMemoryDisk): string[] =>
+  disk.paths().filter((path) => /\/wal\/\d+\.log$/.test(path));
 const whole = (disk: CrashableMemoryDisk): string[] =>
   disk.paths().filter((path) => path.endsWith('.snap') && path.startsWith('/data/snap/'));
 const summary = ({ recovered: { offset, entries, snapshot, damage } }: OpenedRaftLogStore) => ({
@@ -90,9 +102,15 @@ describe('a start', () => {
     const hardState = { term: asTerm(5), votedFor: null, repairFrom: null };
     log.store.append({ hardState, entries: [], commit: asLogIndex(0) }, () => {});
     const count = LIMITS.logTailKept + 400;
-    const entries = Array.from({ length: count }, (_, i) => ({ ...entry(i + 1, 2), data: `c${i + 1}` }));
+    const entries = Array.from({ length: count }, (_, i) => ({
+      ...entry(i + 1, 2),
+      data: `c${i + 1}`,
+    }));
     for (let i = 0; i < count; i += 500) {
-      log.store.append({ hardState: null, entries: entries.slice(i, i + 500), commit: asLogIndex(i) }, () => {});
+      log.store.append(
+        { hardState: null, entries: entries.slice(i, i + 500), commit: asLogIndex(i) },
+        () => {},
+      );
       disk.run();
     }
     take(disk, log, count - 100);
@@ -102,16 +120,24 @@ describe('a start', () => {
   });
 
   describe('after a snapshot that stands for most of the log', () => {
-    /** Two snapshots, of `count` - 400 and `count` - 100 entries, and the log since the older one. */
+    /**
+     * Two snapshots, of `count` - 400 and `count` - 100 entries, and the log since the older one.
+     */
     function long(): { readonly disk: CrashableMemoryDisk; readonly count: number } {
       const disk = new CrashableMemoryDisk();
       const log = opened(disk);
       const hardState = { term: asTerm(5), votedFor: null, repairFrom: null };
       log.store.append({ hardState, entries: [], commit: asLogIndex(0) }, () => {});
       const count = 2 * LIMITS.logTailKept;
-      const entries = Array.from({ length: count }, (_, i) => ({ ...entry(i + 1, 2), data: `c${i + 1}` }));
+      const entries = Array.from({ length: count }, (_, i) => ({
+        ...entry(i + 1, 2),
+        data: `c${i + 1}`,
+      }));
       for (let i = 0; i < count; i += 50) {
-        log.store.append({ hardState: null, entries: entries.slice(i, i + 50), commit: asLogIndex(i) }, () => {});
+        log.store.append(
+          { hardState: null, entries: entries.slice(i, i + 50), commit: asLogIndex(i) },
+          () => {},
+        );
         disk.run();
       }
       take(disk, log, count - 100);
@@ -130,7 +156,11 @@ describe('a start', () => {
       take(disk, log, count - 50);
       take(disk, log, count);
       expect(segments(disk).length).toBeLessThan(3);
-      expect(summary(opened(disk.afterProcessCrash()))).toMatchObject({ snapshot: count, last: count, damaged: false });
+      expect(summary(opened(disk.afterProcessCrash()))).toMatchObject({
+        snapshot: count,
+        last: count,
+        damaged: false,
+      });
     });
 
     it('reads the whole log when one of those is missing that it would pass over', () => {
@@ -141,7 +171,10 @@ describe('a start', () => {
       opened(disk);
       const first = disk.trace.findIndex((step) => step.startsWith('create'));
       const untilChanged = first < 0 ? disk.trace : disk.trace.slice(0, first);
-      for (const path of left) expect(untilChanged.filter((step) => step === `read ${path}`).length, path).toBeGreaterThan(1);
+      for (const path of left)
+        expect(untilChanged.filter((step) => step === `read ${path}`).length, path).toBeGreaterThan(
+          1,
+        );
     });
 
     it('passes over damage in what it does not read, and mends the whole log for damage in what it does', () => {
@@ -149,7 +182,11 @@ describe('a start', () => {
       const all = segments(disk);
       const before = disk.copy();
       before.flip(all[1] ?? '', 300, 1);
-      expect(summary(opened(before))).toMatchObject({ snapshot: count - 100, last: count, damaged: false });
+      expect(summary(opened(before))).toMatchObject({
+        snapshot: count - 100,
+        last: count,
+        damaged: false,
+      });
       const after = disk.copy();
       after.flip(all.at(-2) ?? '', 300, 1);
       const repairing = opened(after);
@@ -157,7 +194,10 @@ describe('a start', () => {
         0,
         after.trace.findIndex((step) => step.startsWith('create')),
       );
-      for (const path of all) expect(untilChanged.filter((step) => step === `read ${path}`).length, path).toBeGreaterThan(1);
+      for (const path of all)
+        expect(untilChanged.filter((step) => step === `read ${path}`).length, path).toBeGreaterThan(
+          1,
+        );
       expect(repairing.recovered.damage).not.toBeNull();
       expect(repairing.recovered.hardState.repairFrom).toBe(6);
     });
@@ -209,13 +249,20 @@ describe('a start', () => {
       take(disk, log, 100, 4);
       disk.crashAt = disk.steps + steps;
       let acknowledged = false;
-      log.store.append({ hardState: null, reset, entries: [entry(101, 5)], commit: asLogIndex(100) }, () => {
-        acknowledged = true;
-      });
+      log.store.append(
+        { hardState: null, reset, entries: [entry(101, 5)], commit: asLogIndex(100) },
+        () => {
+          acknowledged = true;
+        },
+      );
       disk.run();
       for (const next of [disk.afterProcessCrash()]) {
         const found = summary(opened(next));
-        expect(found, `step ${steps}`).toMatchObject({ snapshot: 100, offset: 100, damaged: false });
+        expect(found, `step ${steps}`).toMatchObject({
+          snapshot: 100,
+          offset: 100,
+          damaged: false,
+        });
         if (acknowledged) expect(found.last, `step ${steps}`).toBe(101);
         cases += 1;
       }
@@ -224,7 +271,8 @@ describe('a start', () => {
     expect(cases).toBeGreaterThan(5);
   });
 
-  // The bug: a damaged log was cut for a snapshot whose name was not durable yet, and a power loss took the name.
+  // The bug: a damaged log was cut for a snapshot whose name was not durable yet, and a power loss
+  // took the name.
   it('makes the name of a snapshot durable before the log is cut for it', () => {
     const ended = (steps: number): CrashableMemoryDisk => {
       const disk = new CrashableMemoryDisk();
@@ -242,7 +290,10 @@ describe('a start', () => {
     const next = ended(steps).afterProcessCrash();
     next.flip(segments(next).at(-1) ?? '', 300, 1);
     expect(summary(opened(next))).toMatchObject({ snapshot: 20, damaged: true });
-    expect(summary(opened(next.afterPowerLoss(createSeededRandom(1), 0)))).toMatchObject({ snapshot: 20, damaged: false });
+    expect(summary(opened(next.afterPowerLoss(createSeededRandom(1), 0)))).toMatchObject({
+      snapshot: 20,
+      damaged: false,
+    });
   });
 
   it('passes over segments that were being removed when it stopped', () => {
@@ -266,9 +317,20 @@ it('keeps the entries after a received snapshot, although older entries still wa
   const reset = log.snapshots.newest ?? expect.unreachable();
   const errors: unknown[] = [];
   // The first batch occupies the disk, so the other two wait together.
-  for (const batch of [{ entries: [entry(4, 2)] }, { entries: [entry(5, 2)] }, { reset, entries: [entry(51, 4)] }])
-    log.store.append({ hardState: null, commit: asLogIndex(0), ...batch }, (error) => errors.push(error));
+  for (const batch of [
+    { entries: [entry(4, 2)] },
+    { entries: [entry(5, 2)] },
+    { reset, entries: [entry(51, 4)] },
+  ])
+    log.store.append({ hardState: null, commit: asLogIndex(0), ...batch }, (error) =>
+      errors.push(error),
+    );
   disk.run();
   expect(errors).toEqual([null, null, null]);
-  expect(summary(opened(disk.afterProcessCrash()))).toEqual({ snapshot: 50, offset: 50, last: 51, damaged: false });
+  expect(summary(opened(disk.afterProcessCrash()))).toEqual({
+    snapshot: 50,
+    offset: 50,
+    last: 51,
+    damaged: false,
+  });
 });

@@ -1,4 +1,7 @@
-/** What a start makes of a snapshot and a log that a crash has left together (docs/decisions/0006-snapshots.md, 4 and 5). */
+/**
+ * What a start makes of a snapshot and a log that a crash has left together
+ * (docs/decisions/0006-snapshots.md, 4 and 5).
+ */
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
@@ -6,16 +9,26 @@ import { KvMachine } from '../../../src/store/kv/machine.ts';
 import { createSnapshotChunkSource } from '../../../src/store/kv/snapshot.ts';
 import type { LogEntry } from '../../../src/store/raft/stored-state.ts';
 import { CrashableMemoryDisk } from '../../../src/store/storage/memory/memory-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../../src/store/storage/open-log-store.ts';
+import {
+  type OpenedRaftLogStore,
+  openRaftLogStore,
+} from '../../../src/store/storage/open-log-store.ts';
 import { snapshotFileName } from '../../../src/store/storage/snapshots/snapshot-format.ts';
 import { CLUSTER, DIR, NODE, SMALL } from '../../support/log-world.ts';
 
-function open(disk: CrashableMemoryDisk, limits = SMALL, freeMemoryBytes = () => Number.POSITIVE_INFINITY): OpenedRaftLogStore {
+function open(
+  disk: CrashableMemoryDisk,
+  limits = SMALL,
+  freeMemoryBytes = () => Number.POSITIVE_INFINITY,
+): OpenedRaftLogStore {
   const opened: OpenedRaftLogStore[] = [];
-  openRaftLogStore({ disk, dir: DIR, clusterId: CLUSTER, nodeId: NODE, limits, freeMemoryBytes, alone: false }, (error, log) => {
-    if (error !== null) throw error;
-    opened.push(log);
-  });
+  openRaftLogStore(
+    { disk, dir: DIR, clusterId: CLUSTER, nodeId: NODE, limits, freeMemoryBytes, alone: false },
+    (error, log) => {
+      if (error !== null) throw error;
+      opened.push(log);
+    },
+  );
   disk.run();
   const [log] = opened;
   if (log === undefined) throw new Error('the log was not opened');
@@ -31,20 +44,34 @@ const entry = (index: number): LogEntry => ({
 });
 
 /** A log of so many entries of term 1, in several segments. */
-function logOf(count: number): { readonly disk: CrashableMemoryDisk; readonly log: OpenedRaftLogStore } {
+function logOf(count: number): {
+  readonly disk: CrashableMemoryDisk;
+  readonly log: OpenedRaftLogStore;
+} {
   const disk = new CrashableMemoryDisk();
   const log = open(disk);
   for (let index = 1; index <= count; index += 1) {
     const hardState = { term: asTerm(2), votedFor: null, repairFrom: null };
-    log.store.append({ hardState, entries: [entry(index)], commit: asLogIndex(0) }, (error) => expect(error).toBeNull());
+    log.store.append({ hardState, entries: [entry(index)], commit: asLogIndex(0) }, (error) =>
+      expect(error).toBeNull(),
+    );
     disk.run();
   }
   return { disk, log };
 }
 
-function addSnapshot(disk: CrashableMemoryDisk, { snapshots }: OpenedRaftLogStore, index: number, inTerm: number): void {
+function addSnapshot(
+  disk: CrashableMemoryDisk,
+  { snapshots }: OpenedRaftLogStore,
+  index: number,
+  inTerm: number,
+): void {
   const configuration = { voters: [NODE, asNodeId('n2')], outgoing: [], learners: [] };
-  const head = { last: { index: asLogIndex(index), term: asTerm(inTerm) }, time: asWallClockTime(0), configuration };
+  const head = {
+    last: { index: asLogIndex(index), term: asTerm(inTerm) },
+    time: asWallClockTime(0),
+    configuration,
+  };
   using cut = createSnapshotChunkSource(new KvMachine(), 100);
   snapshots.write(head, cut, (...[error]) => expect(error).toBeNull());
   disk.run();
@@ -53,7 +80,13 @@ function addSnapshot(disk: CrashableMemoryDisk, { snapshots }: OpenedRaftLogStor
 function startOf(disk: CrashableMemoryDisk) {
   const { offset, entries, commitHint, snapshot, damage } = open(disk.copy()).recovered;
   const indexes = Array.from(entries, ({ index }) => index);
-  return { offset, indexes, commitHint, snapshot: snapshot?.snapshot.last.index ?? null, isDamaged: damage !== null };
+  return {
+    offset,
+    indexes,
+    commitHint,
+    snapshot: snapshot?.snapshot.last.index ?? null,
+    isDamaged: damage !== null,
+  };
 }
 
 describe('a start with a snapshot', () => {
@@ -72,7 +105,13 @@ describe('a start with a snapshot', () => {
   it('begins the log anew when another entry stands at its end: what follows belongs to another log (openraft#559)', () => {
     const { disk, log } = logOf(6);
     addSnapshot(disk, log, 4, 2);
-    const anew = { offset: { index: 4, term: 2 }, indexes: [], commitHint: 4, snapshot: 4, isDamaged: false };
+    const anew = {
+      offset: { index: 4, term: 2 },
+      indexes: [],
+      commitHint: 4,
+      snapshot: 4,
+      isDamaged: false,
+    };
     expect(startOf(disk)).toEqual(anew);
     open(disk);
     expect(startOf(disk), 'once more').toEqual(anew);
@@ -82,7 +121,10 @@ describe('a start with a snapshot', () => {
     const { disk, log } = logOf(60);
     addSnapshot(disk, log, 58, 1);
     // With this size, the tail is one segment.
-    const { offset, entries, damage } = open(disk.copy(), { ...SMALL, segmentBytes: LIMITS.logTailKeptBytes }).recovered;
+    const { offset, entries, damage } = open(disk.copy(), {
+      ...SMALL,
+      segmentBytes: LIMITS.logTailKeptBytes,
+    }).recovered;
     expect(offset.index).toBeGreaterThan(20);
     expect(offset.index).toBeLessThan(58);
     expect([offset.index + entries.length, damage]).toEqual([60, null]);
@@ -102,7 +144,13 @@ describe('a start with a snapshot', () => {
   it('begins the log anew when it ends before the snapshot', () => {
     const { disk, log } = logOf(3);
     addSnapshot(disk, log, 6, 2);
-    const anew = { offset: { index: 6, term: 2 }, indexes: [], commitHint: 6, snapshot: 6, isDamaged: false };
+    const anew = {
+      offset: { index: 6, term: 2 },
+      indexes: [],
+      commitHint: 6,
+      snapshot: 6,
+      isDamaged: false,
+    };
     expect(startOf(disk)).toEqual(anew);
   });
 

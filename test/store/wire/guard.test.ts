@@ -4,7 +4,8 @@ import { LIMITS } from '../../../src/base/limits.ts';
 import { CLIENT_FRAME_LIMITS, parseRpcFrame } from '../../../src/store/wire/guard.ts';
 import { findJsonComplexityProblem } from '../../../src/store/wire/scan.ts';
 
-const guard = (text: string): ReturnType<typeof parseRpcFrame> => parseRpcFrame(text, CLIENT_FRAME_LIMITS);
+const guard = (text: string): ReturnType<typeof parseRpcFrame> =>
+  parseRpcFrame(text, CLIENT_FRAME_LIMITS);
 
 describe('a frame', () => {
   it('passes as it is when it is one call', () => {
@@ -27,14 +28,18 @@ describe('a frame', () => {
   });
 
   it.each([
-    ['[{"jsonrpc":"2.0","id":1,"method":"a"},{"jsonrpc":"2.0","method":"b"},{"jsonrpc":"2.0","id":1,"method":"c"}]'],
+    [
+      '[{"jsonrpc":"2.0","id":1,"method":"a"},{"jsonrpc":"2.0","method":"b"},{"jsonrpc":"2.0","id":1,"method":"c"}]',
+    ],
     ['[{"jsonrpc":"2.0","id":"x","method":"a"},{"jsonrpc":"2.0","id":"x","method":"c"}]'],
   ])('passes when two ids are the same, since each call is answered: %s', (text) => {
     expect(guard(text)).toEqual({ type: 'calls', batch: true, calls: JSON.parse(text) });
   });
 
   it('that is a batch has an answer of its own for each member that is no call', () => {
-    expect(guard('[1,{"jsonrpc":"2.0","id":7,"method":"m"},{"jsonrpc":"2.0","id":8,"method":5}]')).toMatchObject({
+    expect(
+      guard('[1,{"jsonrpc":"2.0","id":7,"method":"m"},{"jsonrpc":"2.0","id":8,"method":5}]'),
+    ).toMatchObject({
       calls: [{ id: 7 }],
       refused: [
         { id: null, kind: 'INVALID_REQUEST' },
@@ -44,13 +49,22 @@ describe('a frame', () => {
   });
 
   it('is answered under its own id where that can be read', () => {
-    expect(guard('{"jsonrpc":"2.0","id":"q","method":"m","params":[]}')).toMatchObject({ id: 'q', kind: 'INVALID_PARAMS' });
-    expect(guard('{"jsonrpc":"2.0","id":{},"method":"m"}')).toMatchObject({ id: null, kind: 'INVALID_REQUEST' });
+    expect(guard('{"jsonrpc":"2.0","id":"q","method":"m","params":[]}')).toMatchObject({
+      id: 'q',
+      kind: 'INVALID_PARAMS',
+    });
+    expect(guard('{"jsonrpc":"2.0","id":{},"method":"m"}')).toMatchObject({
+      id: null,
+      kind: 'INVALID_REQUEST',
+    });
   });
 
   it.each([
     ['{"jsonrpc":"2.0","id":1,"result":null}', 'replies'],
-    ['[{"jsonrpc":"2.0","id":1,"result":1},{"jsonrpc":"2.0","id":2,"error":{"code":-32001,"message":"m"}}]', 'replies'],
+    [
+      '[{"jsonrpc":"2.0","id":1,"result":1},{"jsonrpc":"2.0","id":2,"error":{"code":-32001,"message":"m"}}]',
+      'replies',
+    ],
     ['{"jsonrpc":"2.0","id":1,"result":1,"error":{"code":1,"message":"m"}}', 'refused'],
     ['{"jsonrpc":"2.0","id":1,"error":{"code":"1","message":"m"}}', 'refused'],
     ['{"jsonrpc":"2.0","id":1,"error":null}', 'refused'],
@@ -99,8 +113,10 @@ describe('a frame', () => {
     fc.assert(
       fc.property(fc.json({ maxDepth: 8 }), (text) => {
         const guarded = guard(text);
-        if (guarded.type === 'refused') expect(guarded).toMatchObject({ kind: 'INVALID_REQUEST', fatal: false });
-        else expect(guarded).toMatchObject({ type: 'calls', calls: [], refused: expect.anything() });
+        if (guarded.type === 'refused')
+          expect(guarded).toMatchObject({ kind: 'INVALID_REQUEST', fatal: false });
+        else
+          expect(guarded).toMatchObject({ type: 'calls', calls: [], refused: expect.anything() });
       }),
     );
   });
@@ -118,7 +134,10 @@ describe('the look at the shape', () => {
       fc.property(fc.json({ maxDepth: 6 }), (text) => {
         const depth = depthOf(JSON.parse(text));
         expect(findJsonComplexityProblem(text, { depth, tokens: 1e6 })).toBeNull();
-        if (depth > 0) expect(findJsonComplexityProblem(text, { depth: depth - 1, tokens: 1e6 })).toBe('too-deep');
+        if (depth > 0)
+          expect(findJsonComplexityProblem(text, { depth: depth - 1, tokens: 1e6 })).toBe(
+            'too-deep',
+          );
       }),
     );
   });
@@ -126,14 +145,18 @@ describe('the look at the shape', () => {
   it('is not fooled by brackets and quotes within strings', () => {
     fc.assert(
       fc.property(fc.array(fc.constantFrom('\\', '"', '[', '{', ':', 'x', '\n')), (parts) => {
-        expect(findJsonComplexityProblem(JSON.stringify([parts.join('')]), { depth: 1, tokens: 3 })).toBeNull();
+        expect(
+          findJsonComplexityProblem(JSON.stringify([parts.join('')]), { depth: 1, tokens: 3 }),
+        ).toBeNull();
       }),
     );
   });
 
   it('counts tokens to the last one', () => {
     expect(findJsonComplexityProblem('[1,2,{"a":"b"}]', { depth: 2, tokens: 9 })).toBeNull();
-    expect(findJsonComplexityProblem('[1,2,{"a":"b"}]', { depth: 2, tokens: 8 })).toBe('too-many-tokens');
+    expect(findJsonComplexityProblem('[1,2,{"a":"b"}]', { depth: 2, tokens: 8 })).toBe(
+      'too-many-tokens',
+    );
   });
 
   it.each(['[', ']', '{"a', '"', '"\\"', '[]]'])('finds %j unbalanced', (text) => {
@@ -142,7 +165,9 @@ describe('the look at the shape', () => {
 
   it('lets a frame be exactly as deep as it may', () => {
     const nested = (depth: number): string => '['.repeat(depth) + ']'.repeat(depth);
-    expect(guard(nested(LIMITS.frameDepth))).toMatchObject({ refused: [{ detail: 'a call is an object' }] });
+    expect(guard(nested(LIMITS.frameDepth))).toMatchObject({
+      refused: [{ detail: 'a call is an object' }],
+    });
     expect(guard(nested(LIMITS.frameDepth + 1))).toMatchObject({ fatal: true });
   });
 });

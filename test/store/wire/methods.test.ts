@@ -11,7 +11,11 @@ import { anyCodePoint } from '../../support/code-points.ts';
 
 describe('parameters', () => {
   it('get their defaults', () => {
-    expect(parseRpcParams('kv.get', { key: 'k' })).toEqual({ key: 'k', consistency: 'linearizable', forward: true });
+    expect(parseRpcParams('kv.get', { key: 'k' })).toEqual({
+      key: 'k',
+      consistency: 'linearizable',
+      forward: true,
+    });
     expect(parseRpcParams('node.status', undefined)).toEqual({});
   });
 
@@ -33,30 +37,41 @@ describe('parameters', () => {
   it('never throw anything but an RpcError, whatever they are', () => {
     const names = Object.keys(RPC_METHODS) as RpcMethodName[];
     fc.assert(
-      fc.property(fc.constantFrom(...names), fc.anything({ withNullPrototype: true }), (name, params) => {
-        try {
-          parseRpcParams(name, params);
-        } catch (error) {
-          expect(error).toMatchObject({ name: 'RpcError', outcome: 'definite' });
-        }
-      }),
+      fc.property(
+        fc.constantFrom(...names),
+        fc.anything({ withNullPrototype: true }),
+        (name, params) => {
+          try {
+            parseRpcParams(name, params);
+          } catch (error) {
+            expect(error).toMatchObject({ name: 'RpcError', outcome: 'definite' });
+          }
+        },
+      ),
       { numRuns: 1_000 },
     );
   });
 
   it('are refused with a short message without control characters', () => {
     const member = `\x1b]52;c;aGk=\x07${'x'.repeat(10_000)}`;
-    expect(() => parseRpcParams('kv.get', { key: 'k', [member]: 1 })).toThrow(/^[\x20-\x7e…]{1,300}$/);
+    expect(() => parseRpcParams('kv.get', { key: 'k', [member]: 1 })).toThrow(
+      /^[\x20-\x7e…]{1,300}$/,
+    );
   });
 });
 
 describe('results', () => {
   it('may have fields that a later release adds', () => {
-    expect(parseRpcResult('kv.delete', { deleted: true, revision: 4, later: 1 })).toEqual({ deleted: true, revision: 4 });
+    expect(parseRpcResult('kv.delete', { deleted: true, revision: 4, later: 1 })).toEqual({
+      deleted: true,
+      revision: 4,
+    });
   });
 
   it('with an unexpected shape mean an unknown outcome', () => {
-    expect(() => parseRpcResult('kv.put', { revision: 'x' })).toThrow(expect.objectContaining({ outcome: 'unknown' }));
+    expect(() => parseRpcResult('kv.put', { revision: 'x' })).toThrow(
+      expect.objectContaining({ outcome: 'unknown' }),
+    );
   });
 });
 
@@ -73,7 +88,9 @@ describe('the size of a text', () => {
   it('may reach its limit and not one byte more', () => {
     const most = '𝄞'.repeat(LIMITS.keyBytes / 4);
     expect(parseRpcParams('kv.get', { key: most }).key).toBe(most);
-    expect(() => parseRpcParams('kv.get', { key: `${most}x` })).toThrow(expect.objectContaining({ kind: 'TOO_LARGE' }));
+    expect(() => parseRpcParams('kv.get', { key: `${most}x` })).toThrow(
+      expect.objectContaining({ kind: 'TOO_LARGE' }),
+    );
   });
 });
 
@@ -82,7 +99,8 @@ describe('the method table', () => {
     const document = getOpenRpcDocument();
     expect(document.methods).toHaveLength(Object.keys(RPC_METHODS).length);
     const text = JSON.stringify(document);
-    for (const [, kind] of text.matchAll(/#\/components\/errors\/([A-Z_]+)/g)) expect(Object.keys(RPC_ERRORS)).toContain(kind);
+    for (const [, kind] of text.matchAll(/#\/components\/errors\/([A-Z_]+)/g))
+      expect(Object.keys(RPC_ERRORS)).toContain(kind);
     expect(text).not.toContain('"$ref":"#/$defs');
     expect(getOpenRpcDocument()).toBe(document);
   });
@@ -101,17 +119,32 @@ describe('values of any bytes', () => {
 
   it.each([
     ['kv.put', (fields: object) => ({ key: 'k', ...fields }), ''],
-    ['kv.txn', (fields: object) => ({ success: [{ type: 'put', key: 'k', ...fields }] }), 'success.0'],
-    ['kv.txn', (fields: object) => ({ compare: [{ key: 'k', target: 'value', ...fields }] }), 'compare.0'],
+    [
+      'kv.txn',
+      (fields: object) => ({ success: [{ type: 'put', key: 'k', ...fields }] }),
+      'success.0',
+    ],
+    [
+      'kv.txn',
+      (fields: object) => ({ compare: [{ key: 'k', target: 'value', ...fields }] }),
+      'compare.0',
+    ],
   ] as const)('stand in `value` or in `base64` of %s, never in both', (method, params, where) => {
     for (const fields of [{ value: '' }, { base64: '' }, { base64: bytes(LIMITS.valueBytes) }])
       expect(refusalOf(method, params(fields))).not.toBeInstanceOf(Error);
     const at = where === '' ? 'params' : where;
-    expect(refusalOf(method, params({}))).toMatchObject({ kind: 'INVALID_PARAMS', message: `${at}: \`value\` is missing` });
-    expect(refusalOf(method, params({ value: '', base64: '' }))).toMatchObject({ kind: 'INVALID_PARAMS' });
+    expect(refusalOf(method, params({}))).toMatchObject({
+      kind: 'INVALID_PARAMS',
+      message: `${at}: \`value\` is missing`,
+    });
+    expect(refusalOf(method, params({ value: '', base64: '' }))).toMatchObject({
+      kind: 'INVALID_PARAMS',
+    });
     expect(refusalOf(method, params({ base64: '/w=' }))).toMatchObject({ kind: 'INVALID_PARAMS' });
     for (const more of [1, 2, 3])
-      expect(refusalOf(method, params({ base64: bytes(LIMITS.valueBytes + more) }))).toMatchObject({ kind: 'TOO_LARGE' });
+      expect(refusalOf(method, params({ base64: bytes(LIMITS.valueBytes + more) }))).toMatchObject({
+        kind: 'TOO_LARGE',
+      });
   });
 });
 
@@ -132,8 +165,20 @@ describe('a transaction', () => {
     ['reads a key and a range at once', { failure: [{ type: 'range', key: 'k', start: '' }] }],
     ['compares a version with a text', { compare: [{ key: 'k', target: 'version', value: '1' }] }],
     ['does something unknown', { success: [{ type: 'swap', key: 'k' }] }],
-    ['compares too often', { compare: Array(LIMITS.transactionComparisons + 1).fill({ key: 'k', target: 'lease', operand: 0 }) }],
-    ['does too much', { failure: Array(LIMITS.transactionOperations + 1).fill({ type: 'delete', key: 'k' }) }],
+    [
+      'compares too often',
+      {
+        compare: Array(LIMITS.transactionComparisons + 1).fill({
+          key: 'k',
+          target: 'lease',
+          operand: 0,
+        }),
+      },
+    ],
+    [
+      'does too much',
+      { failure: Array(LIMITS.transactionOperations + 1).fill({ type: 'delete', key: 'k' }) },
+    ],
   ])('is refused when it %s', (_, params) => {
     expect(refusalOf('kv.txn', params)).toMatchObject({ kind: 'INVALID_PARAMS' });
   });

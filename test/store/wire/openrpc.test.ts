@@ -1,4 +1,7 @@
-/** The document that rpc.discover answers with, as the tools of OpenRPC 1.3 read it: JSON Schema draft 7. */
+/**
+ * The document that rpc.discover answers with, as the tools of OpenRPC 1.3 read it: JSON Schema
+ * draft 7.
+ */
 import { Ajv } from 'ajv';
 import { describe, expect, it } from 'vitest';
 import { getOpenRpcDocument } from '../../../src/store/wire/openrpc.ts';
@@ -14,9 +17,13 @@ interface Method {
 }
 
 describe('the OpenRPC document', () => {
-  const document = JSON.parse(JSON.stringify(getOpenRpcDocument())) as { readonly methods: readonly Method[] };
+  const document = JSON.parse(JSON.stringify(getOpenRpcDocument())) as {
+    readonly methods: readonly Method[];
+  };
   const schemas = document.methods.flatMap(({ name, params, result }) =>
-    [...params, ...(result === undefined ? [] : [result])].map((each) => [`${name} ${each.name}`, each.schema] as const),
+    [...params, ...(result === undefined ? [] : [result])].map(
+      (each) => [`${name} ${each.name}`, each.schema] as const,
+    ),
   );
 
   it('has schemas for every method', () => {

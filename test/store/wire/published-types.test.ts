@@ -1,4 +1,7 @@
-/** The type checker runs the assertions about types: `npm run lint` fails if a field is in only a type or only its schema. */
+/**
+ * The type checker runs the assertions about types: `npm run lint` fails if a field is in only a
+ * type or only its schema.
+ */
 
 import { readFileSync } from 'node:fs';
 import { expect, expectTypeOf, it } from 'vitest';
@@ -14,23 +17,38 @@ import type { memberStatusSchema, raftEventSchema } from '../../../src/store/wir
 import type { traceRecordSchema } from '../../../src/store/wire/trace-methods.ts';
 
 type Leaf = string | number | boolean | null | undefined;
-type PathsBelow<T> = { [Key in keyof T & string]-?: Key | `${Key}.${Paths<T[Key]>}` }[keyof T & string];
-/** The names of all fields, such as `links.peer`. Assignability alone would miss an optional field. */
-type Paths<T> = T extends Leaf ? never : T extends readonly (infer Item)[] ? Paths<Item> : PathsBelow<T>;
+type PathsBelow<T> = { [Key in keyof T & string]-?: Key | `${Key}.${Paths<T[Key]>}` }[keyof T &
+  string];
+/**
+ * The names of all fields, such as `links.peer`. Assignability alone would miss an optional field.
+ */
+type Paths<T> = T extends Leaf
+  ? never
+  : T extends readonly (infer Item)[]
+    ? Paths<Item>
+    : PathsBelow<T>;
 type Differences<A, B> = Exclude<Paths<A>, Paths<B>> | Exclude<Paths<B>, Paths<A>>;
 
 /** The Raft core's configuration has these fields, and a client's parser drops them. */
 type Dropped = `configuration.${'addresses' | 'joining' | 'removed'}${string}`;
 
 it('has generated the types of the status from the current schemas', () => {
-  expect(readFileSync(GENERATED_FILE, 'utf8'), 'run `npm run generate:status-types`').toBe(generateStatusTypes());
+  expect(readFileSync(GENERATED_FILE, 'utf8'), 'run `npm run generate:status-types`').toBe(
+    generateStatusTypes(),
+  );
   expectTypeOf<Inferred<typeof memberStatusSchema>>().toExtend<MemberStatus>();
   expectTypeOf<MemberStatus>().toExtend<Inferred<typeof memberStatusSchema>>();
 });
 
 it('has a field in the schema for everything that the Raft core and the replica report', () => {
-  type Reported = RaftStatus & { halted: Halt; divergence: StateDivergence; checkpoints: StateHashCheckpoint };
-  expectTypeOf<Exclude<Paths<Reported>, Paths<Inferred<typeof memberStatusSchema>>>>().toExtend<Dropped>();
+  type Reported = RaftStatus & {
+    halted: Halt;
+    divergence: StateDivergence;
+    checkpoints: StateHashCheckpoint;
+  };
+  expectTypeOf<
+    Exclude<Paths<Reported>, Paths<Inferred<typeof memberStatusSchema>>>
+  >().toExtend<Dropped>();
   expectTypeOf<Inferred<typeof raftEventSchema>>().toExtend<RaftEvent>();
   expectTypeOf<Differences<Inferred<typeof raftEventSchema>, RaftEvent>>().toBeNever();
 });

@@ -15,7 +15,10 @@ describe('a message between peers', () => {
         const guarded = parseRpcFrame(text, PEER_FRAME_LIMITS);
         expect(guarded).toMatchObject({ type: 'calls' });
         const call = guarded.type === 'calls' ? guarded.calls[0] : undefined;
-        expect(decodeRaftMessage(call?.method ?? '', call?.params, FROM, TO)).toEqual({ ok: true, message });
+        expect(decodeRaftMessage(call?.method ?? '', call?.params, FROM, TO)).toEqual({
+          ok: true,
+          message,
+        });
       }),
       { numRuns: 500 },
     );
@@ -39,7 +42,8 @@ describe('a message between peers', () => {
     );
   });
 
-  // The bug: the check of a message accepted text that was not whole base64. Only the snapshot's own checksums refused it.
+  // The bug: the check of a message accepted text that was not whole base64. Only the snapshot's
+  // own checksums refused it.
   it('never passes with a piece of a snapshot that is no base64', () => {
     fc.assert(
       fc.property(
@@ -78,11 +82,15 @@ describe('a message between peers', () => {
         const { method, params } = encodeRaftMessage(message);
         const names = Object.keys(params);
         const name = names[pick % names.length] ?? '';
-        const without = Object.fromEntries(Object.entries(params).filter(([other]) => other !== name));
+        const without = Object.fromEntries(
+          Object.entries(params).filter(([other]) => other !== name),
+        );
         expect(decodeRaftMessage(method, { ...params, [name]: value }, FROM, TO).ok).toBe(false);
         expect(decodeRaftMessage(method, without, FROM, TO).ok).toBe(false);
         // A hello may grow; all others are fixed for good.
-        expect(decodeRaftMessage(method, { ...params, added: value }, FROM, TO).ok).toBe(method === 'raft.hello');
+        expect(decodeRaftMessage(method, { ...params, added: value }, FROM, TO).ok).toBe(
+          method === 'raft.hello',
+        );
       }),
       { numRuns: 500 },
     );
@@ -90,9 +98,13 @@ describe('a message between peers', () => {
 
   it('never throws on anything at all', () => {
     fc.assert(
-      fc.property(fc.constantFrom(...Object.keys(RAFT_METHOD_SPECS), 'constructor'), fc.anything(), (method, params) => {
-        expect(decodeRaftMessage(method, params, FROM, TO).ok).toBe(false);
-      }),
+      fc.property(
+        fc.constantFrom(...Object.keys(RAFT_METHOD_SPECS), 'constructor'),
+        fc.anything(),
+        (method, params) => {
+          expect(decodeRaftMessage(method, params, FROM, TO).ok).toBe(false);
+        },
+      ),
     );
   });
 
@@ -119,7 +131,12 @@ describe('a message between peers', () => {
   });
 
   it('turns a negative zero into a plain one', () => {
-    const decoded = decodeRaftMessage('raft.timeoutNow', { from: FROM, to: TO, term: -0 }, FROM, TO);
+    const decoded = decodeRaftMessage(
+      'raft.timeoutNow',
+      { from: FROM, to: TO, term: -0 },
+      FROM,
+      TO,
+    );
     expect(decoded.ok && Object.is(decoded.message.term, 0)).toBe(true);
   });
 });

@@ -4,7 +4,11 @@ import { asNodeId } from '../../../src/base/brand.ts';
 import { LIMITS } from '../../../src/base/limits.ts';
 import { RPC_METHODS } from '../../../src/store/wire/methods.ts';
 import { encodeRaftMessage } from '../../../src/store/wire/raft-codec.ts';
-import { decodeRaftFrame, encodeRaftFrame, type RaftFrameDecodeResult } from '../../../src/store/wire/raft-frames.ts';
+import {
+  decodeRaftFrame,
+  encodeRaftFrame,
+  type RaftFrameDecodeResult,
+} from '../../../src/store/wire/raft-frames.ts';
 import { FROM, messages, TO } from '../../support/arbitrary-messages.ts';
 
 const decode = (text: string): RaftFrameDecodeResult => decodeRaftFrame(text, FROM, TO);
@@ -32,10 +36,15 @@ describe('a frame between peers', () => {
   it('is JSON-RPC 2.0 as the method table describes it', () => {
     fc.assert(
       fc.property(messages, (message) => {
-        const { jsonrpc, method, params, ...rest } = JSON.parse(encodeRaftFrame(message)) as Record<string, unknown>;
+        const { jsonrpc, method, params, ...rest } = JSON.parse(encodeRaftFrame(message)) as Record<
+          string,
+          unknown
+        >;
         expect({ jsonrpc, rest }).toEqual({ jsonrpc: '2.0', rest: {} });
         expect({ method, params }).toEqual(encodeRaftMessage(message));
-        expect(RPC_METHODS[method as 'raft.timeoutNow'].params.safeParse(params).error).toBeUndefined();
+        expect(
+          RPC_METHODS[method as 'raft.timeoutNow'].params.safeParse(params).error,
+        ).toBeUndefined();
       }),
     );
   });
@@ -87,11 +96,19 @@ describe('a frame between peers', () => {
     ['a log ahead of the term', '"prevLogTerm":1', '"prevLogTerm":3'],
     ['an entry ahead of the term', '"entries":[]', '"entries":[[3,5,"x"]]'],
     ['entries that nest', '"entries":[]', `"entries":${'['.repeat(50_000)}${']'.repeat(50_000)}`],
-    ['too many entries', '"entries":[]', `"entries":[${'[2,5],'.repeat(LIMITS.appendEntries)}[2,5]]`],
+    [
+      'too many entries',
+      '"entries":[]',
+      `"entries":[${'[2,5],'.repeat(LIMITS.appendEntries)}[2,5]]`,
+    ],
     ['something after its end', '"entries":[]}}', '"entries":[]}}}}'],
     ['a member more', '"entries":[]', '"entries":[],"x":[]'],
   ])('is refused with %s', (_, from, to) => {
-    const text = JSON.stringify({ jsonrpc: '2.0', method: 'raft.appendEntries', params: heartbeat });
+    const text = JSON.stringify({
+      jsonrpc: '2.0',
+      method: 'raft.appendEntries',
+      params: heartbeat,
+    });
     expect(decode(text).ok).toBe(true);
     expect(text.split(from)).toHaveLength(2);
     expect(decode(text.replace(from, to)).ok).toBe(false);
@@ -99,12 +116,21 @@ describe('a frame between peers', () => {
 
   it('may be a batch, and is refused whole with one bad call', () => {
     const call = { jsonrpc: '2.0', method: 'raft.appendEntries', params: heartbeat };
-    expect(decode(JSON.stringify([call, call]))).toMatchObject({ ok: true, messages: [{ commit: 7 }, { commit: 7 }] });
-    expect(decode(JSON.stringify([call, { ...call, params: { ...heartbeat, term: 0 } }])).ok).toBe(false);
+    expect(decode(JSON.stringify([call, call]))).toMatchObject({
+      ok: true,
+      messages: [{ commit: 7 }, { commit: 7 }],
+    });
+    expect(decode(JSON.stringify([call, { ...call, params: { ...heartbeat, term: 0 } }])).ok).toBe(
+      false,
+    );
   });
 
   it('asks nothing', () => {
-    expect(decode(JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'raft.appendEntries', params: heartbeat })).ok).toBe(false);
+    expect(
+      decode(
+        JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'raft.appendEntries', params: heartbeat }),
+      ).ok,
+    ).toBe(false);
     expect(decode('{"jsonrpc":"2.0","id":1,"result":{}}').ok).toBe(false);
   });
 });

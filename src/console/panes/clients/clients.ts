@@ -40,7 +40,12 @@ const idOf = (client: ListedClient): string => `${formatClientName(client)} ${cl
 
 function visibleClients(state: State): readonly ListedClient[] {
   const clients = state.moment === null ? (data.get(state).list?.clients ?? []) : [];
-  return filtered(state, 'clients', clients, (client) => `${idOf(client)} ${client.ports.join(' ')}`);
+  return filtered(
+    state,
+    'clients',
+    clients,
+    (client) => `${idOf(client)} ${client.ports.join(' ')}`,
+  );
 }
 
 function cursorOf(state: State): number {
@@ -52,7 +57,8 @@ function cursorOf(state: State): number {
   );
 }
 
-const selectedClient = (state: State): ListedClient | undefined => visibleClients(state)[cursorOf(state)];
+const selectedClient = (state: State): ListedClient | undefined =>
+  visibleClients(state)[cursorOf(state)];
 
 /** Without a named row, the menu is that of the node, which has the faults of all its clients. */
 function openFaultMenu(state: State, usual: (state: State) => State): State {
@@ -68,14 +74,29 @@ export const clientsView: View = {
   key: 'C',
   about: 'the applications that call each node',
   history: ['events'],
-  keys: [...TRAFFIC_KEYS, FILTER, COPY, FAULT_MENU, ...HEAL_KEYS, WHY_PROBLEM, ...MOVE_KEYS, ...TRAVEL_KEYS, LAST_VIEW],
+  keys: [
+    ...TRAFFIC_KEYS,
+    FILTER,
+    COPY,
+    FAULT_MENU,
+    ...HEAL_KEYS,
+    WHY_PROBLEM,
+    ...MOVE_KEYS,
+    ...TRAVEL_KEYS,
+    LAST_VIEW,
+  ],
   filters: [wordFilter('clients')],
   list: (state) => {
     const all = visibleClients(state).map(idOf);
-    return { cursor: cursorOf(state), count: all.length, select: (to) => selection.set(state, { id: all[to] ?? null }) };
+    return {
+      cursor: cursorOf(state),
+      count: all.length,
+      select: (to) => selection.set(state, { id: all[to] ?? null }),
+    };
   },
   copy: (state) => ({ name: 'name', text: selectedClient(state)?.name ?? undefined }),
-  intercept: (state, action, run) => (action === FAULT_MENU.action ? openFaultMenu(state, run) : run(state)),
+  intercept: (state, action, run) =>
+    action === FAULT_MENU.action ? openFaultMenu(state, run) : run(state),
   render: renderClientsView,
   load: loadClients,
   dueInMs: () => 1_000,
@@ -83,7 +104,12 @@ export const clientsView: View = {
 
 function loadClients(state: State): State {
   const { loadedAt, loading } = data.get(state);
-  if (state.moment !== null || loading !== null || (loadedAt !== null && state.now - loadedAt < reloadMs(state))) return state;
+  if (
+    state.moment !== null ||
+    loading !== null ||
+    (loadedAt !== null && state.now - loadedAt < reloadMs(state))
+  )
+    return state;
   return load(state, data, {
     name: 'clients',
     run: ({ driver }) => readClients(driver),
@@ -115,7 +141,10 @@ function renderClientsView(state: State, { width, height }: Area, glyphs: Glyphs
     ...describeLeases(list).map((text) => textRow(` ${text}`, 'dim')),
   ].slice(0, Math.floor(height / 3));
   if (clients.length === 0)
-    return [...note(list.clients.length === 0 ? NO_CLIENTS : 'No client matches. Esc clears the filter.'), ...footer];
+    return [
+      ...note(list.clients.length === 0 ? NO_CLIENTS : 'No client matches. Esc clears the filter.'),
+      ...footer,
+    ];
   const names = new Set(clients.map(({ name }) => name)).size;
   const area = { width, height: height - 1 - footer.length };
   return [
@@ -129,14 +158,22 @@ function columnsOf({ status }: State, width: number): Columns<ListedClient> {
   const faults = status.faults.filter(({ action }) => isClientFaultAction(action));
   const faultsOf = ({ name, node }: ListedClient): string =>
     faults
-      .filter(({ action, nodes }) => isClientFaultAction(action) && (action.client ?? name) === name && nodes.includes(node))
+      .filter(
+        ({ action, nodes }) =>
+          isClientFaultAction(action) && (action.client ?? name) === name && nodes.includes(node),
+      )
       .map(({ id, label }) => `${id} ${label}`)
       .join('; ');
   return [
     column(
       'CLIENT',
       100,
-      (client) => [span(sanitizeUntrustedText(formatClientName(client), width), client.connections > 0 ? 'bold' : 'dim')],
+      (client) => [
+        span(
+          sanitizeUntrustedText(formatClientName(client), width),
+          client.connections > 0 ? 'bold' : 'dim',
+        ),
+      ],
       { shrinkTo: 14 },
     ),
     column('NODE', 99, ({ node }) => node),
@@ -144,10 +181,15 @@ function columnsOf({ status }: State, width: number): Columns<ListedClient> {
     rightColumn('CONNECTIONS', 50, ({ connections }) => formatWithCommas(connections)),
     rightColumn('CALLS/S', 95, formatCallRate),
     rightColumn('CALLS', 30, ({ calls }) => formatWithCommas(calls), DIM),
-    rightColumn('ERRORS', 90, ({ errors }) => [span(formatWithCommas(errors), errors > 0 ? 'warn' : undefined)]),
+    rightColumn('ERRORS', 90, ({ errors }) => [
+      span(formatWithCommas(errors), errors > 0 ? 'warn' : undefined),
+    ]),
     rightColumn('WATCHES', 80, ({ watches }) => formatWithCommas(watches)),
     rightColumn('LEASES', 70, ({ leases }) => formatWithCommas(leases)),
     faults.length > 0 &&
-      column('FAULTS', 85, (client) => sanitizeUntrustedText(faultsOf(client), width), { style: 'warn', shrinkTo: 14 }),
+      column('FAULTS', 85, (client) => sanitizeUntrustedText(faultsOf(client), width), {
+        style: 'warn',
+        shrinkTo: 14,
+      }),
   ];
 }

@@ -40,7 +40,8 @@ function cardList(state: State): List {
 
 /** Under load only the folded log shows commands. */
 function loadPanels(state: State): State {
-  const showsCommands = !isUnderSteadyLoad(state) || state.status.leader === null || findLogFold(state) !== null;
+  const showsCommands =
+    !isUnderSteadyLoad(state) || state.status.leader === null || findLogFold(state) !== null;
   return loadLogs(requestRecentKeys(state), showsCommands ? newestRanges(state) : [], true);
 }
 
@@ -76,8 +77,10 @@ export const clusterView: View = {
   // The keys and entries follow the cluster, not each key press.
   load: (state, hasNewData) => (hasNewData ? loadPanels(state) : state),
   update: (state, message) => {
-    if (message.type === 'trace') return electionTrace.set(state, { rows: message.trace?.rows ?? [] });
-    if (message.type === 'data' || message.type === 'task-done' || message.type === 'moment') return trackFirstSteps(state);
+    if (message.type === 'trace')
+      return electionTrace.set(state, { rows: message.trace?.rows ?? [] });
+    if (message.type === 'data' || message.type === 'task-done' || message.type === 'moment')
+      return trackFirstSteps(state);
     if (message.type === 'key') return trackJourney(state);
     const written = message.type === 'finished' ? (message.result.written ?? []) : [];
     return markKeys(

@@ -1,4 +1,7 @@
-/** Draws the database size of each node as a bar: space in use, free space in the file, and the rest of the quota. */
+/**
+ * Draws the database size of each node as a bar: space in use, free space in the file, and the rest
+ * of the quota.
+ */
 
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import type { DatabaseSize, ObservedNode, StatusPollingLoad } from '../../../ops/cluster/driver.ts';
@@ -10,7 +13,10 @@ import type { State } from '../../state/state.ts';
 import { nodeLabel } from '../../widgets/nodes.ts';
 
 const BAR_CELLS = 20;
-/** Share of its quota from which a database is drawn as a warning; from `FULL` on, it is drawn as an error. */
+/**
+ * Share of its quota from which a database is drawn as a warning; from `FULL` on, it is drawn as an
+ * error.
+ */
 const NEAR = 0.8;
 const FULL = 0.95;
 
@@ -19,7 +25,10 @@ export function renderDatabases(state: State, width: number, glyphs: Glyphs): re
   const title = panelTitle('DATABASES', width, glyphs, requestsRemark(polling));
   const size = (name: string, keep: number, field: keyof DatabaseSize): Column<ObservedNode> =>
     rightColumn(name, keep, ({ database, state }) =>
-      textRow(database?.[field] == null ? '-' : formatByteSize(database[field]), state === 'up' ? 'plain' : 'dim'),
+      textRow(
+        database?.[field] == null ? '-' : formatByteSize(database[field]),
+        state === 'up' ? 'plain' : 'dim',
+      ),
     );
   const columns: Columns<ObservedNode> = [
     column('  NODE', 100, ({ id }) => `  ${nodeLabel(state, id, glyphs)}`, { style: 'bold' }),
@@ -37,13 +46,16 @@ export function renderDatabases(state: State, width: number, glyphs: Glyphs): re
 function requestsRemark(polling: StatusPollingLoad | undefined): Row {
   if (polling === undefined) return [];
   const slowed = polling.isSlowedDown ? ', slowed down' : '';
-  return [dim(`this console: ${polling.requestsPerSecond.toFixed(1)} requests/s to a node${slowed}`)];
+  return [
+    dim(`this console: ${polling.requestsPerSecond.toFixed(1)} requests/s to a node${slowed}`),
+  ];
 }
 
 function quotaCell({ database }: ObservedNode, glyphs: Glyphs): Row {
   if (database?.quotaBytes == null) return textRow('-', 'dim');
   const { allocatedBytes, quotaBytes, usedBytes } = database;
-  const cells = (bytes: number): number => Math.min(BAR_CELLS, Math.round((BAR_CELLS * bytes) / quotaBytes));
+  const cells = (bytes: number): number =>
+    Math.min(BAR_CELLS, Math.round((BAR_CELLS * bytes) / quotaBytes));
   const share = allocatedBytes / quotaBytes;
   let style: Style = 'good';
   if (share >= FULL) style = 'bad';
@@ -60,5 +72,8 @@ function quotaCell({ database }: ObservedNode, glyphs: Glyphs): Row {
 
 function alarmCell({ alarms = [] }: ObservedNode): Row {
   if (alarms.length === 0) return textRow('none', 'dim');
-  return textRow(alarms.map((alarm) => (alarm === 'no-space' ? 'NOSPACE' : 'CORRUPT')).join(' '), 'bad');
+  return textRow(
+    alarms.map((alarm) => (alarm === 'no-space' ? 'NOSPACE' : 'CORRUPT')).join(' '),
+    'bad',
+  );
 }

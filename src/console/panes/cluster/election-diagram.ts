@@ -1,6 +1,7 @@
 /**
- * Draws the last election as a diagram of lanes: a row for each of its steps. The traced messages add who was asked, and the
- * answers that no step names. Nodes always trace their elections, so this costs them nothing.
+ * Draws the last election as a diagram of lanes: a row for each of its steps. The traced messages
+ * add who was asked, and the answers that no step names. Nodes always trace their elections, so
+ * this costs them nothing.
  */
 
 import type { NodeId } from '../../../base/brand.ts';
@@ -29,16 +30,31 @@ export const electionTrace = slot<{ readonly rows: readonly TraceRow[] }>({ rows
 
 const LABEL_CELLS = 34;
 
-const findLastSteps = memoize(['events', 'moment'], ({ events, moment }, voters: number, committedTerm: number) =>
-  // The events of a moment are in order already.
-  listLastElectionSteps(moment === null ? sortByCause(events.items) : events.items, voters, committedTerm),
+const findLastSteps = memoize(
+  ['events', 'moment'],
+  ({ events, moment }, voters: number, committedTerm: number) =>
+    // The events of a moment are in order already.
+    listLastElectionSteps(
+      moment === null ? sortByCause(events.items) : events.items,
+      voters,
+      committedTerm,
+    ),
 );
 
-export function drawElectionPanel(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+export function drawElectionPanel(
+  state: State,
+  { width, height }: Area,
+  glyphs: Glyphs,
+): readonly Row[] {
   const { moment, status } = state;
-  const steps = moment?.election?.steps ?? findLastSteps(state, listVoters(status).length, findCommittedTerm(status));
+  const steps =
+    moment?.election?.steps ??
+    findLastSteps(state, listVoters(status).length, findCommittedTerm(status));
   const ids = status.nodes.map(({ id }) => id).join(' ');
-  const key = moment?.election === undefined && canPlayLastElection(state) ? findOfferedKey(state, 'play-election') : null;
+  const key =
+    moment?.election === undefined && canPlayLastElection(state)
+      ? findOfferedKey(state, 'play-election')
+      : null;
   return drawPanel(state, steps, electionTrace.get(state).rows, ids, key, width, height, glyphs);
 }
 
@@ -55,20 +71,39 @@ const drawPanel = memoize(
     glyphs: Glyphs,
   ): readonly Row[] => {
     const ids = names.split(' ');
-    const lanes = { ids, pitch: clamp(Math.floor((width - 4 - LABEL_CELLS) / ids.length), 3, 6), glyphs };
-    const messages = trace.filter((row): row is MessageRow => row.type === 'message' && /vote$|^append$/.test(row.message.kind));
+    const lanes = {
+      ids,
+      pitch: clamp(Math.floor((width - 4 - LABEL_CELLS) / ids.length), 3, 6),
+      glyphs,
+    };
+    const messages = trace.filter(
+      (row): row is MessageRow => row.type === 'message' && /vote$|^append$/.test(row.message.kind),
+    );
     const rows = steps.flatMap((step) => {
       const isCurrent = step === moment?.election?.steps.at(-1);
       const mark = span(isCurrent ? `${shapesOf(glyphs).down} ` : '  ', 'key');
-      const own = [mark, ...drawStep(step, messages, lanes), span(step.label, isCurrent ? 'key' : styleOf(step))];
-      return step.type === 'followers' ? [...drawOtherAnswers(steps, step, messages, lanes), own] : [own];
+      const own = [
+        mark,
+        ...drawStep(step, messages, lanes),
+        span(step.label, isCurrent ? 'key' : styleOf(step)),
+      ];
+      return step.type === 'followers'
+        ? [...drawOtherAnswers(steps, step, messages, lanes), own]
+        : [own];
     });
-    const heads = [span('  '), ...ids.map((id) => span(id.slice(1 - lanes.pitch).padEnd(lanes.pitch), 'bold'))];
+    const heads = [
+      span('  '),
+      ...ids.map((id) => span(id.slice(1 - lanes.pitch).padEnd(lanes.pitch), 'bold')),
+    ];
     const isOpen = steps.length > 0 && steps.every(({ type }) => type !== 'victory');
     const present = isOpen ? 'ELECTION WITHOUT A WINNER' : 'LAST ELECTION';
     const title = textRow(moment === null ? present : 'ELECTION', 'title');
-    const remark = key === null || steps.length === 0 ? [] : [span(key, 'key'), dim(' plays it step by step')];
-    const body = steps.length === 0 ? [textRow(' No election is recorded yet.', 'dim')] : [heads, ...rows.slice(3 - height)];
+    const remark =
+      key === null || steps.length === 0 ? [] : [span(key, 'key'), dim(' plays it step by step')];
+    const body =
+      steps.length === 0
+        ? [textRow(' No election is recorded yet.', 'dim')]
+        : [heads, ...rows.slice(3 - height)];
     return drawBox({ width, height, title, remark }, body, glyphs);
   },
 );
@@ -78,7 +113,10 @@ function styleOf({ type }: ElectionStep): Style {
   return type === 'note' ? 'dim' : 'plain';
 }
 
-/** For each receiver, the message that is closest to `event`. Pre-votes and appends repeat within a term. */
+/**
+ * For each receiver, the message that is closest to `event`. Pre-votes and appends repeat within a
+ * term.
+ */
 function listSent(
   messages: readonly MessageRow[],
   kind: string,
@@ -86,29 +124,42 @@ function listSent(
   event: ClusterEvent,
 ): readonly MessageRow[] {
   const term = event.raft !== undefined && 'term' in event.raft ? event.raft.term : null;
-  const distanceOf = ({ sent, time }: MessageRow): number => Math.abs((sent?.time ?? time) - event.time);
-  const all = messages.filter(({ message }) => message.kind === kind && message.from === from && message.fields['term'] === term);
+  const distanceOf = ({ sent, time }: MessageRow): number =>
+    Math.abs((sent?.time ?? time) - event.time);
+  const all = messages.filter(
+    ({ message }) =>
+      message.kind === kind && message.from === from && message.fields['term'] === term,
+  );
   const closestLast = all.sort((a, b) => distanceOf(b) - distanceOf(a));
   return [...new Map(closestLast.map((row) => [row.message.to, row])).values()];
 }
 
-function drawStep({ type, event, nodes }: ElectionStep, messages: readonly MessageRow[], lanes: Lanes): Row {
+function drawStep(
+  { type, event, nodes }: ElectionStep,
+  messages: readonly MessageRow[],
+  lanes: Lanes,
+): Row {
   const cells = drawEmptyLanes(lanes);
   const { glyphs } = lanes;
   const raft = event?.raft;
   const [from = '', to = ''] = nodes;
   if (type === 'request' && event !== null && raft?.type === 'election') {
-    const [kind, style] = raft.preVote ? (['pre-vote', 'dim'] as const) : (['vote', termStyle(raft.term)] as const);
+    const [kind, style] = raft.preVote
+      ? (['pre-vote', 'dim'] as const)
+      : (['vote', termStyle(raft.term)] as const);
     drawBroadcast(cells, listSent(messages, kind, event.node, event), style, lanes);
     drawMark(cells, from, span(glyphs.candidate, 'warn'), lanes);
   } else if (type === 'request' || type === 'reply') {
     const isRefused = raft?.type === 'vote-received' && !raft.granted;
     drawArrow(cells, { from, to, style: isRefused ? 'bad' : 'good', fate: 'received' }, lanes);
   } else if (type === 'followers' && event !== null && raft?.type === 'role') {
-    const appends = listSent(messages, 'append', raft.leader, event).filter(({ message }) => nodes.includes(message.to));
+    const appends = listSent(messages, 'append', raft.leader, event).filter(({ message }) =>
+      nodes.includes(message.to),
+    );
     drawBroadcast(cells, appends, termStyle(raft.term), lanes);
     drawMark(cells, raft.leader ?? '', span(glyphs.leader, 'leader'), lanes);
-  } else if (type === 'note') for (const node of nodes) drawMark(cells, node, span(glyphs.follower, 'warn'), lanes);
+  } else if (type === 'note')
+    for (const node of nodes) drawMark(cells, node, span(glyphs.follower, 'warn'), lanes);
   else drawMark(cells, from, markOf(type, glyphs), lanes);
   return cells;
 }
@@ -119,17 +170,31 @@ function markOf(type: ElectionStep['type'], glyphs: Glyphs): Span {
 }
 
 /** The longest arrow comes first, so that the heads of the others stay visible. */
-function drawBroadcast(cells: Span[], sent: readonly MessageRow[], style: Style, lanes: Lanes): void {
-  const lengthOf = ({ message }: MessageRow): number => Math.abs(lanes.ids.indexOf(message.to) - lanes.ids.indexOf(message.from));
+function drawBroadcast(
+  cells: Span[],
+  sent: readonly MessageRow[],
+  style: Style,
+  lanes: Lanes,
+): void {
+  const lengthOf = ({ message }: MessageRow): number =>
+    Math.abs(lanes.ids.indexOf(message.to) - lanes.ids.indexOf(message.from));
   for (const { message, end } of sent.toSorted((a, b) => lengthOf(b) - lengthOf(a)))
     drawArrow(
       cells,
-      { from: message.from, to: message.to, style, fate: end?.type === 'dropped' ? 'dropped' : 'received' },
+      {
+        from: message.from,
+        to: message.to,
+        style,
+        fate: end?.type === 'dropped' ? 'dropped' : 'received',
+      },
       lanes,
     );
 }
 
-/** A candidate does not report the answers that arrive after it has won or lost, but their senders have traced them. */
+/**
+ * A candidate does not report the answers that arrive after it has won or lost, but their senders
+ * have traced them.
+ */
 function drawOtherAnswers(
   steps: readonly ElectionStep[],
   followers: ElectionStep,
@@ -137,10 +202,17 @@ function drawOtherAnswers(
   lanes: Lanes,
 ): readonly Row[] {
   const term = followers.event && termAt(followers.event);
-  const events = steps.flatMap(({ event }) => (event !== null && termAt(event) === term ? event : []));
+  const events = steps.flatMap(({ event }) =>
+    event !== null && termAt(event) === term ? event : [],
+  );
   const isNamed = ({ message }: MessageRow): boolean =>
-    events.some(({ node, raft }) => node === message.from && raft?.type === 'vote-received' && raft.from === message.to);
-  const requests = events.filter(isCandidacy).flatMap((event) => listSent(messages, 'vote', event.node, event));
+    events.some(
+      ({ node, raft }) =>
+        node === message.from && raft?.type === 'vote-received' && raft.from === message.to,
+    );
+  const requests = events
+    .filter(isCandidacy)
+    .flatMap((event) => listSent(messages, 'vote', event.node, event));
   return requests.flatMap((row) => {
     const { from, to } = row.message;
     const verdict = row.end?.type === 'received' ? row.end.verdict : '';
@@ -152,7 +224,11 @@ function drawOtherAnswers(
       [
         span('  '),
         ...cells,
-        dim(refusal === undefined ? `${to} votes for ${from}, too late to count` : `${to} refuses ${from}: ${refusal}`),
+        dim(
+          refusal === undefined
+            ? `${to} votes for ${from}, too late to count`
+            : `${to} refuses ${from}: ${refusal}`,
+        ),
       ],
     ];
   });

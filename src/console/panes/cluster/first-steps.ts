@@ -1,6 +1,7 @@
 /**
- * The experiment that the Keys panel suggests for an empty store, and the steps that lead on from it. Its first step writes a key,
- * so the others stay below that key until the user has finished them or has gone on to something else.
+ * The experiment that the Keys panel suggests for an empty store, and the steps that lead on from
+ * it. Its first step writes a key, so the others stay below that key until the user has finished
+ * them or has gone on to something else.
  */
 
 import type { ActiveFault } from '../../../ops/cluster/driver.ts';
@@ -34,7 +35,12 @@ interface Experiment {
   readonly hasSplit: boolean;
 }
 
-const experiment = slot<Experiment>({ phase: 'none', hasWatched: false, hasFollowed: false, hasSplit: false });
+const experiment = slot<Experiment>({
+  phase: 'none',
+  hasWatched: false,
+  hasFollowed: false,
+  hasSplit: false,
+});
 
 /** A user with more keys than this needs no guidance. */
 const MAX_KEYS = 3;
@@ -53,7 +59,8 @@ export function trackFirstSteps(state: State): State {
   }
 
   const next = findNextPhase(state);
-  if (next !== phase) return next === 'none' ? experiment.reset(state) : experiment.set(state, { phase: next });
+  if (next !== phase)
+    return next === 'none' ? experiment.reset(state) : experiment.set(state, { phase: next });
   return phase === 'recovered' && !hasSplit && state.status.faults.some(isSplit)
     ? experiment.set(state, { hasSplit: true })
     : state;
@@ -72,7 +79,8 @@ function findNextPhase(state: State): Phase {
   const { faults } = state.status;
   const count = countKeys(state);
   if ((phase === 'none' && count !== 0) || (count ?? 0) > MAX_KEYS) return 'none';
-  if (phase === 'recovered') return state.lesson === null && faults.every(isSplit) ? 'recovered' : 'none';
+  if (phase === 'recovered')
+    return state.lesson === null && faults.every(isSplit) ? 'recovered' : 'none';
   if (faults.length > 1 || faults.some(({ action }) => action.type !== 'kill')) return 'none';
   if (faults.length === 1) return 'killed';
   return phase === 'killed' ? 'recovered' : 'begun';
@@ -81,8 +89,18 @@ function findNextPhase(state: State): Phase {
 function listSteps(state: State): readonly Step[] {
   const { phase } = experiment.get(state);
   const isGuided =
-    state.lesson !== null || state.narration !== null || state.torture !== null || state.capabilities.has('virtual-time');
-  if (phase === 'none' || isGuided || state.replay || state.moment !== null || state.traffic.isRunning) return [];
+    state.lesson !== null ||
+    state.narration !== null ||
+    state.torture !== null ||
+    state.capabilities.has('virtual-time');
+  if (
+    phase === 'none' ||
+    isGuided ||
+    state.replay ||
+    state.moment !== null ||
+    state.traffic.isRunning
+  )
+    return [];
   // In the fault menu, the keys of the steps would inject faults.
   if (overlayOf(state)?.kind === 'menu') return [];
   return phase === 'recovered' ? listFurtherSteps(state) : listExperimentSteps(state);
@@ -95,9 +113,11 @@ function listFurtherSteps(state: State): readonly Step[] {
   const key = (action: string): string => keyFor(keymap, action);
 
   const journeyKeys =
-    findJourneyKey(state, lastWrite.get(state).id) ?? `${key('command')}put ${chooseUnusedKey(state)} 1, then ${key('journey')}`;
+    findJourneyKey(state, lastWrite.get(state).id) ??
+    `${key('command')}put ${chooseUnusedKey(state)} 1, then ${key('journey')}`;
   const follow = { text: 'Follow a write', keys: journeyKeys, isDone: hasFollowed };
-  const splitKeys = ownActionOf(state, 'm') === undefined ? `${key('fault-menu')}, then m` : key('fault-menu');
+  const splitKeys =
+    ownActionOf(state, 'm') === undefined ? `${key('fault-menu')}, then m` : key('fault-menu');
   const split = { text: 'Split the cluster', keys: splitKeys, isDone: hasSplit };
   // Each lesson needs a certain number of nodes, and this command starts them.
   const learn = { text: 'Take a lesson', keys: 'raftkv-tui learn' };
@@ -112,7 +132,9 @@ function listExperimentSteps(state: State): readonly Step[] {
   const { phase, hasWatched } = experiment.get(state);
   const isEmpty = countKeys(state) === 0;
   const key = (action: string): string => keyFor(keymap, action);
-  const hasArrows = ['left', 'right'].every((name) => keymap.some(({ action, keys }) => action === name && keys.includes(name)));
+  const hasArrows = ['left', 'right'].every((name) =>
+    keymap.some(({ action, keys }) => action === name && keys.includes(name)),
+  );
   const write = { text: 'Write a key', keys: `${key('command')}put hello world`, isDone: !isEmpty };
   const choose = {
     text: 'Choose the leader',
@@ -124,12 +146,21 @@ function listExperimentSteps(state: State): readonly Step[] {
     const keys = `${key('fault-menu')}, then ${ownActionOf(state, 'k') === undefined ? 'k' : 'Enter'}`;
     const kill = { text: 'Kill it', keys, isDone: phase === 'killed' };
     // The cursor is still on the dead node, so the key for why would not explain the election.
-    const hasAsked = state.transcript.some(({ line }) => ['why leader', `why ${status.leader}`].includes(line.trim()));
+    const hasAsked = state.transcript.some(({ line }) =>
+      ['why leader', `why ${status.leader}`].includes(line.trim()),
+    );
     const ask = { text: 'Ask who won', keys: `${key('command')}why leader`, isDone: hasAsked };
     const playKey = findPlayKey(state);
-    const play = playKey === null ? [] : [{ text: 'Play the election', keys: playKey, isDone: hasWatched }];
+    const play =
+      playKey === null ? [] : [{ text: 'Play the election', keys: playKey, isDone: hasWatched }];
     const canElect = kill.isDone && status.nodes.length > 2;
-    return [write, choose, kill, ...(canElect ? [...play, ask] : []), { text: 'Bring it back', keys: key('undo') }];
+    return [
+      write,
+      choose,
+      kill,
+      ...(canElect ? [...play, ask] : []),
+      { text: 'Bring it back', keys: key('undo') },
+    ];
   }
   if (!isEmpty) return [];
   const looks = [
@@ -148,7 +179,8 @@ export function drawFirstSteps(state: State, height: number, glyphs: Glyphs): re
     const name = ` ${i + 1}. ${text.padEnd(TEXT_CELLS)}`;
     return isDone ? [dim(name), span(glyphs.holds, 'good')] : [span(name), span(keys, 'key')];
   });
-  if (height < rows.length) return rows.slice(steps.findLastIndex(({ isDone }) => isDone) + 1).slice(0, height);
+  if (height < rows.length)
+    return rows.slice(steps.findLastIndex(({ isDone }) => isDone) + 1).slice(0, height);
   const spare = height - rows.length - MEANINGS.length;
   const gap = (from: number): readonly Row[] => (spare >= from ? [[]] : []);
   return spare < 0 ? rows : [...gap(2), ...rows, ...gap(1), ...MEANINGS];

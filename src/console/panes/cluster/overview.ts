@@ -1,4 +1,7 @@
-/** Draws the first view: the nodes, their logs, the timeline, keys and events. A large screen adds plots and the last election. */
+/**
+ * Draws the first view: the nodes, their logs, the timeline, keys and events. A large screen adds
+ * plots and the last election.
+ */
 
 import type { LessonPage } from '../../../lab/lesson/shown.ts';
 import { doesClusterReportLogEntries } from '../../../ops/explain/log-cells.ts';
@@ -22,7 +25,12 @@ import {
   TIMELINE_ROWS,
   USUAL_LIST_ROWS,
 } from '../../widgets/history-panels.ts';
-import { drawKeysPanel, drawLessonKeys, measureKeysPanel, planKeysPanel } from '../../widgets/keys-panel.ts';
+import {
+  drawKeysPanel,
+  drawLessonKeys,
+  measureKeysPanel,
+  planKeysPanel,
+} from '../../widgets/keys-panel.ts';
 import { drawLogLegend } from '../../widgets/log-blocks.ts';
 import { findLogFold, type LogFold } from '../../widgets/log-fold.ts';
 import { drawFoldedLogs, drawLogs } from '../../widgets/log-panel.ts';
@@ -42,13 +50,18 @@ const SPLIT_FROM = 76;
 const SIDE_CELLS = 60;
 const MIN_PANEL_ROWS = 3;
 const MIN_EVENTS_CELLS = 36;
-/** A large terminal shows the last election between the keys and the events. `playedRows` hold the last four steps. */
+/**
+ * A large terminal shows the last election between the keys and the events. `playedRows` hold the
+ * last four steps.
+ */
 const ELECTION = { cells: 68, leastRows: 12, playedRows: 7, keysCells: 48 };
 const LOG_TITLE_CELLS = 10;
 /** A frame around the ruler and one log. */
 const FOLDED_ROWS = 4;
 
-/** The height of each panel, and the rows of the findings. `rest` is for the plots and the lists. */
+/**
+ * The height of each panel, and the rows of the findings. `rest` is for the plots and the lists.
+ */
 interface Heights {
   readonly cards: number;
   readonly findings: number;
@@ -59,13 +72,16 @@ interface Heights {
 }
 
 export function renderClusterOverview(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
-  if (state.lesson?.shown.showsKeys) return drawLessonOverview(state, state.lesson.shown, { width, height }, glyphs);
+  if (state.lesson?.shown.showsKeys)
+    return drawLessonOverview(state, state.lesson.shown, { width, height }, glyphs);
   const side = sizeClass(state.size) === 'L' ? SIDE_CELLS : 0;
   const area = { width: width - side, height };
   const fold = doesClusterReportLogEntries(state.status) ? findLogFold(state) : null;
   const hint = drawMinorityHint(state);
-  // Only a large screen has a row for the hint. On others it stands in the next line, which is the title of the logs.
-  const hintRows = hint.length > 0 && side > 0 ? [[blanks(area.width - rowWidth(hint) - 1), ...hint]] : [];
+  // Only a large screen has a row for the hint. On others it stands in the next line, which is the
+  // title of the logs.
+  const hintRows =
+    hint.length > 0 && side > 0 ? [[blanks(area.width - rowWidth(hint) - 1), ...hint]] : [];
   const { cards, findings, problems, logs, time, rest } = shareRows(
     state,
     { ...area, height: height - hintRows.length },
@@ -77,18 +93,34 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
     ...hintRows,
     ...framePanel(problems, area.width, findings, glyphs),
   ];
-  const logPanel = drawLogPanel(state, fold, { ...area, height: logs }, glyphs, hintRows.length === 0 ? hint : []);
+  const logPanel = drawLogPanel(
+    state,
+    fold,
+    { ...area, height: logs },
+    glyphs,
+    hintRows.length === 0 ? hint : [],
+  );
   const below = { width, height: logs + time + rest };
   if (side === 0 && canDrawPlayedElection(state, below)) {
     // The logs decide the votes, so they stay if there is room.
     const shownLogs = below.height - logs >= ELECTION.leastRows ? logPanel : [];
-    return [...upper, ...shownLogs, ...drawPlayedElection(state, { width, height: below.height - shownLogs.length }, glyphs)];
+    return [
+      ...upper,
+      ...shownLogs,
+      ...drawPlayedElection(state, { width, height: below.height - shownLogs.length }, glyphs),
+    ];
   }
 
   const lower = drawLowerPanels(state, { width, height: rest }, glyphs);
   // A short timeline has no rows for its own frame, so it shares the lines of its neighbours.
   if (side === 0 && time > 0 && time <= SHORT_TIMELINE_ROWS && logs > 0 && rest > 0)
-    return [...upper, ...joinFrames([logPanel, drawTimePanel(state, { width, height: time + 2 }, glyphs), lower], glyphs)];
+    return [
+      ...upper,
+      ...joinFrames(
+        [logPanel, drawTimePanel(state, { width, height: time + 2 }, glyphs), lower],
+        glyphs,
+      ),
+    ];
   const main = [...upper, ...logPanel, ...drawTimePanel(state, { ...area, height: time }, glyphs)];
   if (side === 0) return [...main, ...lower];
   const node = state.status.nodes.find(({ id }) => id === state.nodeCursor);
@@ -100,7 +132,10 @@ export function renderClusterOverview(state: State, { width, height }: Area, gly
 const canDrawPlayedElection = ({ moment }: State, { width, height }: Area): boolean =>
   moment?.election !== undefined && width >= ELECTION.cells && height >= ELECTION.playedRows;
 
-/** While an election plays, its diagram takes the place of the other panels. The events stay if they fit beside it. */
+/**
+ * While an election plays, its diagram takes the place of the other panels. The events stay if they
+ * fit beside it.
+ */
 function drawPlayedElection(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
   const eventsCells = width - ELECTION.cells;
   if (eventsCells < MIN_EVENTS_CELLS) return drawElectionPanel(state, { width, height }, glyphs);
@@ -110,8 +145,15 @@ function drawPlayedElection(state: State, { width, height }: Area, glyphs: Glyph
   ]);
 }
 
-/** The subject of the lesson comes first: the programs or the nodes, and right below them the keys. */
-function drawLessonOverview(state: State, page: LessonPage, { width, height }: Area, glyphs: Glyphs): Rows {
+/**
+ * The subject of the lesson comes first: the programs or the nodes, and right below them the keys.
+ */
+function drawLessonOverview(
+  state: State,
+  page: LessonPage,
+  { width, height }: Area,
+  glyphs: Glyphs,
+): Rows {
   const upper = drawLessonSubject(state, page, { width, height }, glyphs);
   const fold = findLogFold(state);
   const wanted = fold === null ? state.status.nodes.length + 3 : FOLDED_ROWS;
@@ -124,32 +166,61 @@ function drawLessonOverview(state: State, page: LessonPage, { width, height }: A
   ];
 }
 
-function drawLessonSubject(state: State, { programs, language }: LessonPage, { width, height }: Area, glyphs: Glyphs): Rows {
+function drawLessonSubject(
+  state: State,
+  { programs, language }: LessonPage,
+  { width, height }: Area,
+  glyphs: Glyphs,
+): Rows {
   const { least, most } = measureNodes(state.status, width);
-  const withKeys = (top: Rows): Rows => [...top, ...drawLessonKeys(state, { width, height: height - top.length }, glyphs)];
+  const withKeys = (top: Rows): Rows => [
+    ...top,
+    ...drawLessonKeys(state, { width, height: height - top.length }, glyphs),
+  ];
   if (programs !== undefined && programs.keepsNodes !== true)
-    return withKeys(drawPrograms(programs, language, { width, height: Math.min(height, PROGRAMS_ROWS) }, glyphs));
+    return withKeys(
+      drawPrograms(programs, language, { width, height: Math.min(height, PROGRAMS_ROWS) }, glyphs),
+    );
   const nodes = withKeys(
-    drawCards(state, { width, height: Math.min(height - MIN_PANEL_ROWS, height > 20 ? most : least) }, glyphs),
+    drawCards(
+      state,
+      { width, height: Math.min(height - MIN_PANEL_ROWS, height > 20 ? most : least) },
+      glyphs,
+    ),
   );
   if (programs === undefined) return nodes;
   const room = Math.min(height - nodes.length, PROGRAMS_ROWS - 2);
-  return [...nodes, ...(room > 0 ? drawPrograms(programs, language, { width, height: room }, glyphs) : [])];
+  return [
+    ...nodes,
+    ...(room > 0 ? drawPrograms(programs, language, { width, height: room }, glyphs) : []),
+  ];
 }
 
-function shareRows(state: State, { width, height }: Area, fold: LogFold | null, glyphs: Glyphs): Heights {
+function shareRows(
+  state: State,
+  { width, height }: Area,
+  fold: LogFold | null,
+  glyphs: Glyphs,
+): Heights {
   const { status } = state;
   const count = status.nodes.length;
   const nodes = measureNodes(status, width);
   const problems = hasUnexplainedProblem(state)
-    ? renderFindingsPanel(state, width - 2, Math.min(Math.floor(height * 0.3), height - nodes.least - count - 7), glyphs)
+    ? renderFindingsPanel(
+        state,
+        width - 2,
+        Math.min(Math.floor(height * 0.3), height - nodes.least - count - 7),
+        glyphs,
+      )
     : [];
   const isTall = height - nodes.most - problems.length - count - 3 >= 12;
   const fixed = (rows: number): { least: number; most: number } => ({ least: rows, most: rows });
   const open = { least: Math.min(count + 2, 4), most: count + (isTall || count < 5 ? 3 : 2) };
   const entries = fold === null ? open : fixed(FOLDED_ROWS);
   // The rows of an answer come from the logs, since equal ones can share a row.
-  const keepsFaultRow = shownAnswer(state) !== undefined && height - nodes.least - problems.length - 8 >= SHORT_TIMELINE_ROWS;
+  const keepsFaultRow =
+    shownAnswer(state) !== undefined &&
+    height - nodes.least - problems.length - 8 >= SHORT_TIMELINE_ROWS;
   const timeline = isTall
     ? fixed(TIMELINE_ROWS + (sizeClass(state.size) === 'L' ? 3 : 0))
     : { least: keepsFaultRow ? SHORT_TIMELINE_ROWS : 2, most: SHORT_TIMELINE_ROWS };
@@ -160,7 +231,14 @@ function shareRows(state: State, { width, height }: Area, fold: LogFold | null, 
     { least: problems.length > 0 || count > 5 ? 3 : 4, most: 4 },
     state.debug === null ? timeline : fixed(0),
   ]);
-  return { cards, findings, problems, logs, time, rest: lists === 0 ? 0 : height - cards - findings - logs - time };
+  return {
+    cards,
+    findings,
+    problems,
+    logs,
+    time,
+    rest: lists === 0 ? 0 : height - cards - findings - logs - time,
+  };
 }
 
 function drawCards(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
@@ -176,21 +254,46 @@ function drawCards(state: State, { width, height }: Area, glyphs: Glyphs): Rows 
     steps: state.moment?.election?.steps,
     slowDisks: findSlowDisks(state),
   };
-  return fitRows(drawNodes({ ...scene, lateMs: lateAfterMs(status), normalLag: normalLagOf(state) }, width, height), height);
+  return fitRows(
+    drawNodes(
+      { ...scene, lateMs: lateAfterMs(status), normalLag: normalLagOf(state) },
+      width,
+      height,
+    ),
+    height,
+  );
 }
 
-function drawLogPanel(state: State, fold: LogFold | null, { width, height }: Area, glyphs: Glyphs, hint: Row = []): Rows {
+function drawLogPanel(
+  state: State,
+  fold: LogFold | null,
+  { width, height }: Area,
+  glyphs: Glyphs,
+  hint: Row = [],
+): Rows {
   if (!doesClusterReportLogEntries(state.status))
     return framePanel(renderDatabases(state, width - 2, glyphs), width, height, glyphs);
   const inner = { width: width - 2, height: height - 2 };
-  const selected = state.marked.length === 0 ? [] : [span(`${state.marked.length} selected`, 'key')];
+  const selected =
+    state.marked.length === 0 ? [] : [span(`${state.marked.length} selected`, 'key')];
   const remark = [...filterRemark(filterOf(state, 'nodes')), ...selected];
-  const usual = fold === null ? drawLogLegend() : [dim(fold.isEqual ? 'all logs are equal' : 'all logs are in step')];
-  const rows = fold === null ? drawLogs(state, inner, glyphs) : drawFoldedLogs(state, fold.node, inner, glyphs);
+  const usual =
+    fold === null
+      ? drawLogLegend()
+      : [dim(fold.isEqual ? 'all logs are equal' : 'all logs are in step')];
+  const rows =
+    fold === null
+      ? drawLogs(state, inner, glyphs)
+      : drawFoldedLogs(state, fold.node, inner, glyphs);
   const hints = hint.length === 0 ? [] : [[...usual, blanks(3), ...hint], hint, hint.slice(1)];
   const fitting = hints.find((row) => rowWidth(row) <= inner.width - LOG_TITLE_CELLS) ?? [];
   const shown = [remark, fitting].find((row) => row.length > 0) ?? usual;
-  return framePanel([panelTitle('LOG', inner.width, glyphs, shown), ...rows], width, height, glyphs);
+  return framePanel(
+    [panelTitle('LOG', inner.width, glyphs, shown), ...rows],
+    width,
+    height,
+    glyphs,
+  );
 }
 
 function drawLowerPanels(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
@@ -204,25 +307,45 @@ function drawLowerPanels(state: State, { width, height }: Area, glyphs: Glyphs):
   ];
 }
 
-/** The keys get more room while they have several columns of values. If need be, they take that of the events. */
+/**
+ * The keys get more room while they have several columns of values. If need be, they take that of
+ * the events.
+ */
 function drawLists(state: State, { width, height }: Area, glyphs: Glyphs): Rows {
   const planned = planKeysPanel(state, height);
   const isSplit = planned.sides.length > 0;
-  const panel = { ...planned, steps: isSplit ? [] : drawFirstSteps(state, height - 2 - planned.keys.length, glyphs) };
-  if (state.lesson !== null || (width < SPLIT_FROM && !isSplit)) return drawEventsPanel(state, { width, height }, glyphs);
-  const forSteps = Math.min(width - MIN_EVENTS_CELLS, Math.max(0, ...panel.steps.map(rowWidth)) + 3);
-  const keys = Math.max(Math.floor(width * 0.4), isSplit ? measureKeysPanel(panel) + (width >= 110 ? 14 : 4) : forSteps);
-  const narrowKeys = Math.max(ELECTION.keysCells, isSplit ? measureKeysPanel(panel) + 14 : forSteps);
+  const panel = {
+    ...planned,
+    steps: isSplit ? [] : drawFirstSteps(state, height - 2 - planned.keys.length, glyphs),
+  };
+  if (state.lesson !== null || (width < SPLIT_FROM && !isSplit))
+    return drawEventsPanel(state, { width, height }, glyphs);
+  const forSteps = Math.min(
+    width - MIN_EVENTS_CELLS,
+    Math.max(0, ...panel.steps.map(rowWidth)) + 3,
+  );
+  const keys = Math.max(
+    Math.floor(width * 0.4),
+    isSplit ? measureKeysPanel(panel) + (width >= 110 ? 14 : 4) : forSteps,
+  );
+  const narrowKeys = Math.max(
+    ELECTION.keysCells,
+    isSplit ? measureKeysPanel(panel) + 14 : forSteps,
+  );
   const hasRoom =
-    sizeClass(state.size) === 'L' && height >= ELECTION.leastRows && width - narrowKeys - ELECTION.cells >= MIN_EVENTS_CELLS;
+    sizeClass(state.size) === 'L' &&
+    height >= ELECTION.leastRows &&
+    width - narrowKeys - ELECTION.cells >= MIN_EVENTS_CELLS;
   if (hasRoom && canPlayElections(state))
     return beside([
       drawKeysPanel(state, panel, { width: narrowKeys, height }, glyphs),
       drawElectionPanel(state, { width: ELECTION.cells, height }, glyphs),
       drawEventsPanel(state, { width: width - narrowKeys - ELECTION.cells, height }, glyphs),
     ]);
-  if (canDrawPlayedElection(state, { width, height })) return drawPlayedElection(state, { width, height }, glyphs);
-  if (width - keys < MIN_EVENTS_CELLS) return drawKeysPanel(state, panel, { width, height }, glyphs);
+  if (canDrawPlayedElection(state, { width, height }))
+    return drawPlayedElection(state, { width, height }, glyphs);
+  if (width - keys < MIN_EVENTS_CELLS)
+    return drawKeysPanel(state, panel, { width, height }, glyphs);
   return beside([
     drawKeysPanel(state, panel, { width: keys, height }, glyphs),
     drawEventsPanel(state, { width: width - keys, height }, glyphs),

@@ -1,4 +1,7 @@
-/** Draws the two programs of a lesson on both sides of the store, with an arrow for each call. Time runs downwards. */
+/**
+ * Draws the two programs of a lesson on both sides of the store, with an arrow for each call. Time
+ * runs downwards.
+ */
 
 import { PROGRAM_TEXTS, type ShownCall, type ShownPrograms } from '../../../lab/lesson/programs.ts';
 import type { LessonLanguage } from '../../../lab/lesson/text.ts';
@@ -34,27 +37,45 @@ export function drawPrograms(
   const rows = calls.flatMap((call, y) => {
     const cellOf = (side: 0 | 1): Row => {
       // Without the heading, a call names its program.
-      const named = area.height < MIN_FRAMED_ROWS ? { ...call, call: `${call.program}: ${call.call}` } : call;
+      const named =
+        area.height < MIN_FRAMED_ROWS ? { ...call, call: `${call.program}: ${call.call}` } : call;
       if (call.program === names[side]) return drawArrow(named, side, lane, glyphs);
-      return calls.slice(0, y).findLast(({ program }) => program === names[side])?.pauses ? textRow(pause, 'warn') : [];
+      return calls.slice(0, y).findLast(({ program }) => program === names[side])?.pauses
+        ? textRow(pause, 'warn')
+        : [];
     };
     const usual = PROGRAM_STYLES[names.indexOf(call.program ?? '')] ?? 'warn';
-    const row = call.hasFailed ? join(cellOf, `${glyphs.broken} ${call.answer}`, 'bad') : join(cellOf, call.answer, usual);
+    const row = call.hasFailed
+      ? join(cellOf, `${glyphs.broken} ${call.answer}`, 'bad')
+      : join(cellOf, call.answer, usual);
     const paused = textRow(`${pause} ${PROGRAM_TEXTS.paused[language]}`, 'warn');
-    return call.pauses ? [row, join((side) => (names[side] === call.program ? paused : []), '', 'plain')] : [row];
+    return call.pauses
+      ? [row, join((side) => (names[side] === call.program ? paused : []), '', 'plain')]
+      : [row];
   });
-  if (area.height < MIN_FRAMED_ROWS) return rows.slice(-area.height).map((row) => [blanks(1), ...row]);
-  const heading = join((side) => [span(names[side], PROGRAM_STYLES[side], true)], PROGRAM_TEXTS.store[language], 'bold');
+  if (area.height < MIN_FRAMED_ROWS)
+    return rows.slice(-area.height).map((row) => [blanks(1), ...row]);
+  const heading = join(
+    (side) => [span(names[side], PROGRAM_STYLES[side], true)],
+    PROGRAM_TEXTS.store[language],
+    'bold',
+  );
   const rest = Array.from({ length: area.height }, (_, y) =>
     join(() => [], y + rows.length === 0 ? PROGRAM_TEXTS.none[language] : '', 'dim'),
   );
   const title = textRow(PROGRAM_TEXTS.title[language], 'title');
-  return drawBox({ ...area, title }, [heading, ...rows.slice(Math.min(-1, 3 - area.height)), ...rest], glyphs);
+  return drawBox(
+    { ...area, title },
+    [heading, ...rows.slice(Math.min(-1, 3 - area.height)), ...rest],
+    glyphs,
+  );
 }
 
 function drawArrow({ call }: ShownCall, side: 0 | 1, width: number, glyphs: Glyphs): Row {
   const text = span(call);
   const style = PROGRAM_STYLES[side];
   const line = glyphs.horizontal.repeat(Math.max(0, width - text.cells - 2));
-  return side === 0 ? [text, span(` ${line}${glyphs.cursor}`, style)] : [span(`${shapesOf(glyphs).from}${line} `, style), text];
+  return side === 0
+    ? [text, span(` ${line}${glyphs.cursor}`, style)]
+    : [span(`${shapesOf(glyphs).from}${line} `, style), text];
 }

@@ -30,15 +30,21 @@ interface CommandLine {
   readonly prompt: Prompt;
 }
 
-const withPrompt = (state: State, prompt: Prompt): State => withOverlay<CommandLine>(state, { type: 'command', prompt });
+const withPrompt = (state: State, prompt: Prompt): State =>
+  withOverlay<CommandLine>(state, { type: 'command', prompt });
 
 const isNewKey = (line: string): boolean => line.startsWith('put ');
 
 /** In Keys, the `n` of `npm test` begins the line `put pm test`. */
 function submit(state: State, line: string): State {
   if (!openField.get(state).mayBeWord || !isNewKey(line)) return submitLine(state, line, 'command');
-  const consequence = { level: 1, text: 'your first letter was the shortcut for a new key' } as const;
-  const listed = lastAnswer.reset(addEntry(emit(state, { type: 'remember', line }), line), { id: state.nextId });
+  const consequence = {
+    level: 1,
+    text: 'your first letter was the shortcut for a new key',
+  } as const;
+  const listed = lastAnswer.reset(addEntry(emit(state, { type: 'remember', line }), line), {
+    id: state.nextId,
+  });
   return ask(listed, { id: state.nextId, line, action: null, consequence, where: 'command' });
 }
 
@@ -55,8 +61,12 @@ export const commandLine: Overlay<CommandLine> = {
   isField: () => true,
   globalKeys: [
     {
-      ...bind('command', ':', 'type a command', 'Open the prompt: every command of the shell, from every view.', (state) =>
-        openCommandLine(state, ''),
+      ...bind(
+        'command',
+        ':',
+        'type a command',
+        'Open the prompt: every command of the shell, from every view.',
+        (state) => openCommandLine(state, ''),
       ),
       group: 'basics',
       hint: 'command',
@@ -68,24 +78,45 @@ export const commandLine: Overlay<CommandLine> = {
   opens: {
     command: (state, { text }) =>
       requestPreview(
-        withPrompt(state, { ...EMPTY_PROMPT, line: replaceEditorText(EMPTY_PROMPT.line, text), isPrefilled: true }),
+        withPrompt(state, {
+          ...EMPTY_PROMPT,
+          line: replaceEditorText(EMPTY_PROMPT.line, text),
+          isPrefilled: true,
+        }),
         text,
       ),
   },
-  render: (_, { prompt }, { width, height }, glyphs) => renderCandidates(prompt, width, Math.min(8, height), glyphs),
+  render: (_, { prompt }, { width, height }, glyphs) =>
+    renderCandidates(prompt, width, Math.min(8, height), glyphs),
   statusLine: (state, { prompt }, width, glyphs) =>
-    renderPromptLine(`:${escapeForTerminal(promptText(state))}`, prompt.line, width, glyphs, suggestionFor(prompt, state)),
+    renderPromptLine(
+      `:${escapeForTerminal(promptText(state))}`,
+      prompt.line,
+      width,
+      glyphs,
+      suggestionFor(prompt, state),
+    ),
   footer: ({ prompt }) => prompt.preview,
   hints: () => [['Enter', 'run'], ['Tab', 'complete'], ...HISTORY_HINTS, ['Esc', 'close']],
   onKey: (state, own, key) => {
     const name = keyName(key);
     const { line } = own.prompt;
-    if ((name === 'escape' || name === 'backspace') && line.text === '' && line.search === null) return closed(state);
+    if ((name === 'escape' || name === 'backspace') && line.text === '' && line.search === null)
+      return closed(state);
     // Up brings the line back.
     if (name === 'escape' && line.search === null)
-      return splitCommands(line.text).reduce((next, each) => emit(next, { type: 'remember', line: each }), closed(state));
+      return splitCommands(line.text).reduce(
+        (next, each) => emit(next, { type: 'remember', line: each }),
+        closed(state),
+      );
     // No letter belongs at the end of a whole line that a key has written, such as `cut n1 n2`.
-    if (own.prompt.isPrefilled && continuesWord(state, key) && !isNewKey(line.text) && !line.text.endsWith(' ')) return state;
+    if (
+      own.prompt.isPrefilled &&
+      continuesWord(state, key) &&
+      !isNewKey(line.text) &&
+      !line.text.endsWith(' ')
+    )
+      return state;
     return typeKey(state, fieldOf(state, own), key);
   },
   update: (before, message) => {

@@ -1,7 +1,11 @@
 /** The state of the value editor. */
 
 import type { JsonLayout } from '../../../base/text/json-layout.ts';
-import { type Draft, findEditProblem, valueOfDraft } from '../../../ops/commands/keys/value-edit.ts';
+import {
+  type Draft,
+  findEditProblem,
+  valueOfDraft,
+} from '../../../ops/commands/keys/value-edit.ts';
 import type { LineEditorState } from '../../../ops/shell/line-editor.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 
@@ -11,7 +15,10 @@ export interface KeyEdit {
   readonly purpose: 'edit' | 'restore';
   /** The version that the edit replaces; null if the key must not exist. */
   readonly base: KeyValue | null;
-  /** The version from which the edit began. A draft returns to it, so that a conflict is shown again. */
+  /**
+   * The version from which the edit began. A draft returns to it, so that a conflict is shown
+   * again.
+   */
   readonly origin: KeyValue | null;
   readonly layout: JsonLayout | null;
   readonly line: LineEditorState;
@@ -27,11 +34,18 @@ export interface KeyEdit {
   readonly since: number;
 }
 
-export const draftOf = ({ origin, layout, line }: KeyEdit): Draft => ({ base: origin, layout, text: line.text });
+export const draftOf = ({ origin, layout, line }: KeyEdit): Draft => ({
+  base: origin,
+  layout,
+  text: line.text,
+});
 export const valueOfEdit = (edit: KeyEdit): string => valueOfDraft(draftOf(edit));
-export const isChanged = (edit: KeyEdit): boolean => valueOfEdit(edit) !== (edit.origin?.value ?? '');
+export const isChanged = (edit: KeyEdit): boolean =>
+  valueOfEdit(edit) !== (edit.origin?.value ?? '');
 export const isEditable = ({ line }: KeyEdit): boolean => findEditProblem(line.text) === null;
 
-/** While the user types in a value of several lines, Enter begins a new line. Otherwise it saves. */
+/**
+ * While the user types in a value of several lines, Enter begins a new line. Otherwise it saves.
+ */
 export const entersNewLine = ({ stage, base, line }: KeyEdit): boolean =>
   stage === 'typing' && (line.text.includes('\n') || base?.value.includes('\n') === true);

@@ -4,7 +4,11 @@ import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { clusterFlagsOf } from '../../../ops/commands/advised-command.ts';
-import { describeConflict, type SaveOutcome, saveValue } from '../../../ops/commands/keys/save-value.ts';
+import {
+  describeConflict,
+  type SaveOutcome,
+  saveValue,
+} from '../../../ops/commands/keys/save-value.ts';
 import {
   beginDraft,
   type Draft,
@@ -12,7 +16,11 @@ import {
   findEditProblem,
   findJsonWarning,
 } from '../../../ops/commands/keys/value-edit.ts';
-import { applyValueEditorInput, EMPTY_LINE_EDITOR_STATE, replaceEditorText } from '../../../ops/shell/line-editor.ts';
+import {
+  applyValueEditorInput,
+  EMPTY_LINE_EDITOR_STATE,
+  replaceEditorText,
+} from '../../../ops/shell/line-editor.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { addEntry, changeEntry, recordChange } from '../../actions/commands.ts';
 import { keyName } from '../../input/key-input.ts';
@@ -24,7 +32,14 @@ import { type Overlay, ownState, viewOf } from '../../state/pane.ts';
 import { closed, notify, refuseChange, type State, withOverlay } from '../../state/state.ts';
 import { canAnswer } from '../../state/strokes.ts';
 import { openField } from '../../state/word.ts';
-import { draftOf, entersNewLine, isChanged, isEditable, type KeyEdit, valueOfEdit } from './edit-state.ts';
+import {
+  draftOf,
+  entersNewLine,
+  isChanged,
+  isEditable,
+  type KeyEdit,
+  valueOfEdit,
+} from './edit-state.ts';
 import { listEditHints, renderEditLine, renderEditPanel } from './view.ts';
 
 export const valueEditor: Overlay<KeyEdit> = {
@@ -33,7 +48,8 @@ export const valueEditor: Overlay<KeyEdit> = {
   isModal: true,
   isField: ({ stage }) => stage !== 'busy',
   opens: {
-    edit: (state, { kv, inEditor }) => refuseChange(state) ?? beginEdit(state, kv.key, kv, inEditor),
+    edit: (state, { kv, inEditor }) =>
+      refuseChange(state) ?? beginEdit(state, kv.key, kv, inEditor),
     restore: (state, { current, old }) =>
       refuseChange(state) ??
       atStage(
@@ -44,11 +60,18 @@ export const valueEditor: Overlay<KeyEdit> = {
       ),
   },
   update: (state, message) => {
-    const asked = message.type === 'finished' && state.overlay === null ? message.result.toEdit : undefined;
+    const asked =
+      message.type === 'finished' && state.overlay === null ? message.result.toEdit : undefined;
     if (asked === undefined) return state;
-    return beginEdit(asked.discardsDraft ? setDraft(state, asked.key, null) : state, asked.key, asked.kv, false);
+    return beginEdit(
+      asked.discardsDraft ? setDraft(state, asked.key, null) : state,
+      asked.key,
+      asked.kv,
+      false,
+    );
   },
-  render: (state, edit, area, glyphs) => (viewOf(state).hasValuePane ? [] : renderEditPanel(edit, area, glyphs)),
+  render: (state, edit, area, glyphs) =>
+    viewOf(state).hasValuePane ? [] : renderEditPanel(edit, area, glyphs),
   renderValuePane: renderEditPanel,
   cancel: closeEdit,
   statusLine: (_, edit, _width, glyphs) => renderEditLine(edit, glyphs),
@@ -58,15 +81,25 @@ export const valueEditor: Overlay<KeyEdit> = {
     if (edit.stage === 'busy') return state;
     if (edit.isLeaving) return answerLeaving(state, { ...edit, isLeaving: false }, name);
     if (name === 'escape') return closeEdit(state, edit);
-    if (name === 'ctrl-x') return hasDraft(edit) ? withOverlay(state, { ...edit, isLeaving: true }) : discard(state, edit);
+    if (name === 'ctrl-x')
+      return hasDraft(edit)
+        ? withOverlay(state, { ...edit, isLeaving: true })
+        : discard(state, edit);
     // People press Ctrl-S twice out of habit, so only Enter answers a question.
     if (name === 'ctrl-s' && (edit.stage === 'conflict' || edit.stage === 'confirm')) return state;
     if (name === 'ctrl-s' || (name === 'enter' && !entersNewLine(edit)))
-      return edit.stage !== 'typing' && !canAnswer(state, edit.since) ? state : submit(state, edit, name === 'enter');
+      return edit.stage !== 'typing' && !canAnswer(state, edit.since)
+        ? state
+        : submit(state, edit, name === 'enter');
     if (name === 'ctrl-o' && !isNonUtf8ByteText(edit.line.text)) return openEditor(state, edit);
     if (!isEditable(edit)) return state;
     const line = applyValueEditorInput(edit.line, key, edit.base?.value);
-    return withOverlay<KeyEdit>(state, { ...edit, line, stage: 'typing', notice: edit.stage === 'typing' ? edit.notice : '' });
+    return withOverlay<KeyEdit>(state, {
+      ...edit,
+      line,
+      stage: 'typing',
+      notice: edit.stage === 'typing' ? edit.notice : '',
+    });
   },
 };
 
@@ -106,11 +139,14 @@ function beginEdit(state: State, key: string, kv: KeyValue | null, inEditor: boo
     : atStage(state, edit, 'typing', draft === undefined ? '' : 'This is your unsaved draft.');
 }
 
-const dropDraft = (state: State, { key, purpose }: KeyEdit): State => (purpose === 'edit' ? setDraft(state, key, null) : state);
+const dropDraft = (state: State, { key, purpose }: KeyEdit): State =>
+  purpose === 'edit' ? setDraft(state, key, null) : state;
 
-const hasDraft = (edit: KeyEdit): boolean => isChanged(edit) && (edit.purpose === 'edit' || edit.stage === 'typing');
+const hasDraft = (edit: KeyEdit): boolean =>
+  isChanged(edit) && (edit.purpose === 'edit' || edit.stage === 'typing');
 
-const discard = (state: State, edit: KeyEdit): State => notify(closed(dropDraft(state, edit)), 'The edit was discarded.');
+const discard = (state: State, edit: KeyEdit): State =>
+  notify(closed(dropDraft(state, edit)), 'The edit was discarded.');
 
 /** The question is nano's, whose users press Ctrl-X and y to save. */
 function answerLeaving(state: State, edit: KeyEdit, name: string | null): State {
@@ -122,7 +158,10 @@ function answerLeaving(state: State, edit: KeyEdit, name: string | null): State 
 function closeEdit(state: State, edit: KeyEdit): State {
   const { key, base, line } = edit;
   if (!hasDraft(edit)) return closed(dropDraft(state, edit));
-  const how = base !== null && viewOf(state).hasValuePane ? keyFor(state.keymap, 'edit-key') : `:edit ${quoteWordIfNeeded(key)}`;
+  const how =
+    base !== null && viewOf(state).hasValuePane
+      ? keyFor(state.keymap, 'edit-key')
+      : `:edit ${quoteWordIfNeeded(key)}`;
   return notify(
     closed(setDraft(state, key, { ...draftOf(edit), cursor: line.cursor })),
     `Your draft is kept. ${how} opens it again.`,
@@ -141,7 +180,12 @@ function openEditor(state: State, edit: KeyEdit): State {
 function onEdited(state: State, outcome: EditorOutcome): State {
   const edit = ownState(state, valueEditor);
   if (edit === null) return state;
-  if ('text' in outcome) return submit(state, { ...edit, stage: 'typing', line: replaceEditorText(edit.line, outcome.text) });
+  if ('text' in outcome)
+    return submit(state, {
+      ...edit,
+      stage: 'typing',
+      line: replaceEditorText(edit.line, outcome.text),
+    });
   if (isChanged(edit)) return atStage(state, edit, 'failed', outcome.problem);
   return notify(closed(state), `${outcome.problem} Nothing was saved.`, 'warn');
 }
@@ -151,7 +195,10 @@ function submit(state: State, edit: KeyEdit, isEnter = false): State {
   // After a failure the outcome may be unknown, so only the store can tell that nothing changes.
   if (valueOfEdit(edit) === base?.value && stage !== 'failed')
     return notify(closed(dropDraft(state, edit)), 'The value is unchanged.');
-  const problem = edit.purpose === 'edit' && edit.warnedText !== line.text ? findJsonWarning(draftOf(edit)) : null;
+  const problem =
+    edit.purpose === 'edit' && edit.warnedText !== line.text
+      ? findJsonWarning(draftOf(edit))
+      : null;
   if (problem !== null) {
     const warning = `${problem}. Enter saves it anyway; type to correct it.`;
     return atStage(state, { ...edit, warnedText: line.text }, 'confirm', warning);
@@ -159,7 +206,12 @@ function submit(state: State, edit: KeyEdit, isEnter = false): State {
   if (stage === 'typing' && state.capabilities.has('confirmed-changes'))
     return atStage(state, edit, 'confirm', `Enter writes this value to ${state.status.name}.`);
   if (stage === 'typing' && isEnter && openField.get(state).mayBeWord)
-    return atStage(state, edit, 'confirm', 'Did you mean to edit this value? Enter saves it, and Esc does not.');
+    return atStage(
+      state,
+      edit,
+      'confirm',
+      'Did you mean to edit this value? Enter saves it, and Esc does not.',
+    );
   return startTask(atStage(state, edit, 'busy', 'Saving.'), {
     name: 'save-value',
     journeyLabel: `edit ${quoteWordIfNeeded(key)}`,
@@ -175,17 +227,25 @@ function onSaved(state: State, edit: KeyEdit, outcome: SaveOutcome): State {
   const isOpen = open?.key === edit.key && open.stage === 'busy';
   const succeed = (revision: number): State => {
     const result = { lines: ['OK'], trailer: `rev ${revision}`, exit: 0 };
-    const listed = changeEntry(addEntry(dropDraft(isOpen ? closed(state) : state, edit), commandOf(edit)), state.nextId, {
-      result,
-    });
-    return recordChange(notify(listed, `Saved ${name}   rev ${revision}`), `${edit.purpose} ${name}`);
+    const listed = changeEntry(
+      addEntry(dropDraft(isOpen ? closed(state) : state, edit), commandOf(edit)),
+      state.nextId,
+      {
+        result,
+      },
+    );
+    return recordChange(
+      notify(listed, `Saved ${name}   rev ${revision}`),
+      `${edit.purpose} ${name}`,
+    );
   };
   if (outcome.type === 'saved') {
     const written = [{ revision: outcome.revision, keys: [{ key: edit.key, exists: true }] }];
     return addToJournal(succeed(outcome.revision), `${edit.purpose} ${name}`, { written });
   }
   // A second attempt after an unknown outcome finds its own value.
-  if (outcome.type === 'conflict' && outcome.current?.value === valueOfEdit(edit)) return succeed(outcome.current.modRevision);
+  if (outcome.type === 'conflict' && outcome.current?.value === valueOfEdit(edit))
+    return succeed(outcome.current.modRevision);
   const problem = outcome.type === 'failed' ? outcome.problem : describeConflict(outcome.current);
   if (!isOpen) return notify(state, `${name}: ${problem}`, 'error');
   return outcome.type === 'failed'
@@ -200,6 +260,7 @@ function commandOf(edit: KeyEdit): string {
   const { key, base } = edit;
   const value = valueOfEdit(edit);
   const lease = base?.lease === undefined ? '' : ` --lease ${base.lease}`;
-  const canBeTyped = value.length <= MAX_TYPED_UNITS && escapeForTerminal(value) === value && isEditable(edit);
+  const canBeTyped =
+    value.length <= MAX_TYPED_UNITS && escapeForTerminal(value) === value && isEditable(edit);
   return `put ${quoteWordIfNeeded(key)} ${canBeTyped ? quoteWordIfNeeded(value) : '-'}${lease}`;
 }

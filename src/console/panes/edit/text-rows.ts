@@ -1,4 +1,7 @@
-/** Draws the lines of a value around the editor's cursor. Only the visible part of a large value is measured. */
+/**
+ * Draws the lines of a value around the editor's cursor. Only the visible part of a large value is
+ * measured.
+ */
 
 import { clamp } from '../../../base/numbers.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
@@ -32,8 +35,13 @@ export function renderTextRows(
   const rows = lines.slice(top, top + height).map((line, i): Row => {
     const number = ` ${String(top + i + 1).padStart(digits)} `;
     const row =
-      top + i === current ? [span(number, 'key'), ...cursorRow()] : [dim(number), span(sanitizeUntrustedText(line, room))];
+      top + i === current
+        ? [span(number, 'key'), ...cursorRow()]
+        : [dim(number), span(sanitizeUntrustedText(line, room))];
     return truncateRow(row, width, glyphs.ellipsis);
   });
-  return [...rows, ...Array.from({ length: Math.min(height, MIN_ROWS) - rows.length }, (): Row => [])];
+  return [
+    ...rows,
+    ...Array.from({ length: Math.min(height, MIN_ROWS) - rows.length }, (): Row => []),
+  ];
 }

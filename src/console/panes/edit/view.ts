@@ -12,10 +12,16 @@ import { renderValueChange } from '../../widgets/key-parts.ts';
 import { entersNewLine, isChanged, isEditable, type KeyEdit, valueOfEdit } from './edit-state.ts';
 import { renderTextRows } from './text-rows.ts';
 
-export function renderEditPanel(edit: KeyEdit, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+export function renderEditPanel(
+  edit: KeyEdit,
+  { width, height }: Area,
+  glyphs: Glyphs,
+): readonly Row[] {
   const { key, purpose, base, line, stage, notice } = edit;
   const about =
-    base === null ? 'does not exist' : `rev ${base.modRevision}${base.lease === undefined ? '' : `  keeps lease ${base.lease}`}`;
+    base === null
+      ? 'does not exist'
+      : `rev ${base.modRevision}${base.lease === undefined ? '' : `  keeps lease ${base.lease}`}`;
   const title = panelTitle(
     `${stage === 'conflict' ? 'CONFLICT' : purpose.toUpperCase()} ${sanitizeUntrustedText(key, width)}`,
     width,
@@ -24,14 +30,21 @@ export function renderEditPanel(edit: KeyEdit, { width, height }: Area, glyphs: 
   );
   const unlessFailed = stage === 'busy' ? 'dim' : 'warn';
   const style = stage === 'failed' ? 'bad' : unlessFailed;
-  const words = (notice === '' ? [] : wrapTextByWord(escapeForTerminal(notice), width - 2, glyphs.ellipsis)).map((text) =>
-    textRow(` ${text}`, style),
-  );
+  const words = (
+    notice === '' ? [] : wrapTextByWord(escapeForTerminal(notice), width - 2, glyphs.ellipsis)
+  ).map((text) => textRow(` ${text}`, style));
   const takesText = isEditable(edit) && !edit.isLeaving;
   if (stage === 'typing')
-    return [title, ...words, ...renderTextRows(line, { width, height: height - 1 - words.length }, glyphs, takesText)];
+    return [
+      title,
+      ...words,
+      ...renderTextRows(line, { width, height: height - 1 - words.length }, glyphs, takesText),
+    ];
   if (stage === 'busy') return [title, ...words];
-  const change = renderValueChange(base?.value ?? null, valueOfEdit(edit), 'yours', { width, height: height - words.length - 1 });
+  const change = renderValueChange(base?.value ?? null, valueOfEdit(edit), 'yours', {
+    width,
+    height: height - words.length - 1,
+  });
   return [title, ...words, ...change];
 }
 
@@ -41,7 +54,12 @@ export function renderEditLine(edit: KeyEdit, glyphs: Glyphs): Row {
   if (!isEditable(edit)) return textRow(' This value cannot be edited here.', 'dim');
   const facts = [isChanged(edit) ? 'changed' : 'unchanged'];
   if (layout === null) facts.push(...describeLineEnds(line.text, base?.value ?? ''));
-  else facts.push(findJsonSyntaxError(line.text) === null ? 'will be stored on one line, as it was' : 'not valid JSON');
+  else
+    facts.push(
+      findJsonSyntaxError(line.text) === null
+        ? 'will be stored on one line, as it was'
+        : 'not valid JSON',
+    );
   return textRow(` ${facts.join(` ${glyphs.dot} `)}`, 'dim');
 }
 

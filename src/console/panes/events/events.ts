@@ -2,7 +2,16 @@
 
 import { clamp } from '../../../base/numbers.ts';
 import { formatWithCommas, startOfDay } from '../../../base/text/wording.ts';
-import { COPY, FILTER, followKey, HEAL_KEYS, LAST_VIEW, OPEN, QUIET_FAULT_MENU, WHY } from '../../actions/keys.ts';
+import {
+  COPY,
+  FILTER,
+  followKey,
+  HEAL_KEYS,
+  LAST_VIEW,
+  OPEN,
+  QUIET_FAULT_MENU,
+  WHY,
+} from '../../actions/keys.ts';
 import { MOVE_KEYS } from '../../actions/list.ts';
 import { drawPressOffer } from '../../actions/offers.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
@@ -39,11 +48,15 @@ function selectedEvent(state: State): EventRow | undefined {
 
 function openEvent(state: State): State {
   const event = selectedEvent(state);
-  return event === undefined ? notify(state, 'No event under the cursor.') : show(state, 'event', event);
+  return event === undefined
+    ? notify(state, 'No event under the cursor.')
+    : show(state, 'event', event);
 }
 
 const toggleFollowing = (state: State): State =>
-  selection.set(state, { seq: selection.get(state).seq === null ? (selectedEvent(state)?.seq ?? null) : null });
+  selection.set(state, {
+    seq: selection.get(state).seq === null ? (selectedEvent(state)?.seq ?? null) : null,
+  });
 
 export const eventsView: View = {
   id: 'events',
@@ -75,8 +88,10 @@ export const eventsView: View = {
   },
   open: openEvent,
   copy: (state) => ({ name: 'event', text: selectedEvent(state)?.text }),
-  click: (state, target) => (target.type === 'event' ? selection.set(state, { seq: target.seq }) : null),
-  update: (state, _, before) => (state.moment !== before.moment || isRewound(state, before) ? selection.reset(state) : state),
+  click: (state, target) =>
+    target.type === 'event' ? selection.set(state, { seq: target.seq }) : null,
+  update: (state, _, before) =>
+    state.moment !== before.moment || isRewound(state, before) ? selection.reset(state) : state,
   render,
 };
 
@@ -91,24 +106,59 @@ function render(state: State, { width, height }: Area, glyphs: Glyphs): readonly
     [
       ...(dropped > 0 ? [span(`${formatWithCommas(dropped)} dropped  `, 'warn')] : []),
       ...filterRemark(filter),
-      ...(selection.get(state).seq === null ? [dim('following')] : drawPressOffer(state, 'follow', 'to follow')),
+      ...(selection.get(state).seq === null
+        ? [dim('following')]
+        : drawPressOffer(state, 'follow', 'to follow')),
     ],
   );
-  if (all.length === 0) return [title, textRow(filter === '' ? NO_EVENTS : ' No event matches. Esc clears the filter.', 'dim')];
-  return [title, ...renderList(state, startOfDay(state.wall), all, cursorIn(state, all), width, Math.max(1, height - 1), glyphs)];
+  if (all.length === 0)
+    return [
+      title,
+      textRow(filter === '' ? NO_EVENTS : ' No event matches. Esc clears the filter.', 'dim'),
+    ];
+  return [
+    title,
+    ...renderList(
+      state,
+      startOfDay(state.wall),
+      all,
+      cursorIn(state, all),
+      width,
+      Math.max(1, height - 1),
+      glyphs,
+    ),
+  ];
 }
 
-/** Keeps the event at `cursor` in the middle of the rows, or further down at the end of the list. */
+/**
+ * Keeps the event at `cursor` in the middle of the rows, or further down at the end of the list.
+ */
 const renderList = memoize(
   [],
-  (_, today: number, all: readonly EventRow[], cursor: number, width: number, height: number, glyphs: Glyphs): readonly Row[] => {
+  (
+    _,
+    today: number,
+    all: readonly EventRow[],
+    cursor: number,
+    width: number,
+    height: number,
+    glyphs: Glyphs,
+  ): readonly Row[] => {
     const first = clamp(cursor - (height >> 1), 0, all.length - height);
     const shown = all.slice(first, first + height);
     const blocks = shown.map((event, i) => {
-      const rows = renderEvent(event, { shown, width, today, wraps: true, hasDetails: true }, glyphs);
+      const rows = renderEvent(
+        event,
+        { shown, width, today, wraps: true, hasDetails: true },
+        glyphs,
+      );
       if (first + i !== cursor) return rows;
       return rows.map((row, y) =>
-        highlight(y === 0 ? [span(glyphs.cursor, 'key'), ...dropIndent(row)] : row, width, glyphs.ellipsis),
+        highlight(
+          y === 0 ? [span(glyphs.cursor, 'key'), ...dropIndent(row)] : row,
+          width,
+          glyphs.ellipsis,
+        ),
       );
     });
     const rows = blocks.flat();

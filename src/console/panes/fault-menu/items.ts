@@ -1,11 +1,17 @@
-/** Builds the console's menu of faults to inject (`f`): key, command and predicted effect of each item. */
+/**
+ * Builds the console's menu of faults to inject (`f`): key, command and predicted effect of each
+ * item.
+ */
 
 import type { NodeId } from '../../../base/brand.ts';
 import type { ClusterAction, DriverCapability } from '../../../ops/cluster/driver.ts';
 import { parsePartitionGroups } from '../../../ops/commands/node-set.ts';
 import { listVoters } from '../../../ops/explain/connectivity.ts';
 import { predictActionConsequence } from '../../../ops/explain/consequence.ts';
-import type { ClientFaultAction, ClientLinkFaultAction } from '../../../store/fault/client-faults.ts';
+import type {
+  ClientFaultAction,
+  ClientLinkFaultAction,
+} from '../../../store/fault/client-faults.ts';
 import { formatFaultCommand, type NodeFaultAction } from '../../../store/fault/cluster-faults.ts';
 import { formatFaultLabel } from '../../../store/fault/fault-label.ts';
 import { parseNodeFaultFlags } from '../../../store/fault/node-fault-effect.ts';
@@ -29,7 +35,8 @@ export interface FaultMenuItem {
   readonly isHidden?: true;
 }
 
-type MenuState = Pick<State, 'status' | 'capabilities'> & Partial<Pick<State, 'transcript' | 'now'>>;
+type MenuState = Pick<State, 'status' | 'capabilities'> &
+  Partial<Pick<State, 'transcript' | 'now'>>;
 type Choice = Pick<FaultMenuItem, 'key' | 'label' | 'about' | 'line' | 'action' | 'isHidden'> &
   Partial<Pick<FaultMenuItem, 'preview'>>;
 
@@ -44,10 +51,21 @@ const NODE_FAULTS = [
   ['J', 'clock jump', 'sets the wall clock an hour ahead', 'clock', 'jump', '1h'],
 ] as const;
 
-/** Lists the items for `nodes`, or for one `client` of theirs. The menu is empty if one of them has left the cluster. */
-export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[], client?: string): readonly FaultMenuItem[] {
+/**
+ * Lists the items for `nodes`, or for one `client` of theirs. The menu is empty if one of them has
+ * left the cluster.
+ */
+export function buildFaultMenu(
+  state: MenuState,
+  nodes: readonly NodeId[],
+  client?: string,
+): readonly FaultMenuItem[] {
   const [first] = nodes;
-  if (first === undefined || !nodes.every((node) => state.status.nodes.some(({ id }) => id === node))) return [];
+  if (
+    first === undefined ||
+    !nodes.every((node) => state.status.nodes.some(({ id }) => id === node))
+  )
+    return [];
   const can = (capability: DriverCapability): boolean => state.capabilities.has(capability);
   const groups: Readonly<Record<string, readonly Choice[]>> =
     client !== undefined
@@ -72,7 +90,8 @@ export function buildFaultMenu(state: MenuState, nodes: readonly NodeId[], clien
     state.status.faults.every(({ label }) => label !== line);
   return Object.entries(groups).flatMap(([group, choices]) =>
     choices.filter(isNew).map((choice): FaultMenuItem => {
-      if (choice.action === null) return { preview: 'you can edit the command first', ...choice, group, level: 0 };
+      if (choice.action === null)
+        return { preview: 'you can edit the command first', ...choice, group, level: 0 };
       const { level, text } = predictActionConsequence(state.status, choice.action);
       return { ...choice, group, preview: text, level };
     }),
@@ -83,22 +102,49 @@ export function faultMenuCursor(items: readonly FaultMenuItem[], selected: strin
   return items.findIndex(({ key }) => key === selected);
 }
 
-function processChoices({ status, capabilities }: MenuState, nodes: readonly NodeId[]): readonly Choice[] {
+function processChoices(
+  { status, capabilities }: MenuState,
+  nodes: readonly NodeId[],
+): readonly Choice[] {
   const names = nodes.join(',');
-  const states = new Set(status.nodes.filter(({ id }) => nodes.includes(id)).map((node) => node.state));
+  const states = new Set(
+    status.nodes.filter(({ id }) => nodes.includes(id)).map((node) => node.state),
+  );
   const isAlive = states.has('up') || states.has('paused');
   return [
     ...(isAlive
-      ? [actionChoice('k', 'kill -9', 'ends the process at once', `kill ${names}`, { type: 'kill', nodes, forMs: null })]
+      ? [
+          actionChoice('k', 'kill -9', 'ends the process at once', `kill ${names}`, {
+            type: 'kill',
+            nodes,
+            forMs: null,
+          }),
+        ]
       : []),
     ...(states.has('down')
-      ? [actionChoice('r', 'restart', 'starts the process again', `restart ${names}`, { type: 'restart', nodes })]
+      ? [
+          actionChoice('r', 'restart', 'starts the process again', `restart ${names}`, {
+            type: 'restart',
+            nodes,
+          }),
+        ]
       : []),
     ...(states.has('up')
-      ? [actionChoice('z', 'pause', 'freezes the process', `pause ${names}`, { type: 'pause', nodes, forMs: null })]
+      ? [
+          actionChoice('z', 'pause', 'freezes the process', `pause ${names}`, {
+            type: 'pause',
+            nodes,
+            forMs: null,
+          }),
+        ]
       : []),
     ...(states.has('paused')
-      ? [actionChoice('g', 'resume', 'lets the frozen process continue', `resume ${names}`, { type: 'resume', nodes })]
+      ? [
+          actionChoice('g', 'resume', 'lets the frozen process continue', `resume ${names}`, {
+            type: 'resume',
+            nodes,
+          }),
+        ]
       : []),
     ...(states.has('up') && capabilities.has('node-faults')
       ? [
@@ -149,7 +195,11 @@ function linkChoices(state: MenuState, nodes: readonly NodeId[], first: NodeId):
   if (far === undefined) return [];
   const partition: ClusterAction = { type: 'partition', groups: [nodes, rest], forMs: null };
   return [
-    actionChoice('i', 'isolate', 'cuts it off from all other nodes', `isolate ${names}`, { type: 'isolate', nodes, forMs: null }),
+    actionChoice('i', 'isolate', 'cuts it off from all other nodes', `isolate ${names}`, {
+      type: 'isolate',
+      nodes,
+      forMs: null,
+    }),
     ...(nodes.length > 1 && rest.length > 0
       ? [
           actionChoice(
@@ -163,44 +213,93 @@ function linkChoices(state: MenuState, nodes: readonly NodeId[], first: NodeId):
       : []),
     ...(nodes.length === 1 ? partitionChoices(state, first) : []),
     promptChoice('o', 'cut 1-way', 'cuts a link in one direction', `cut ${first} ${far}`),
-    promptChoice('l', 'latency', 'delays the messages of a link', `link ${first} ${far} --delay 80ms..120ms --both`),
+    promptChoice(
+      'l',
+      'latency',
+      'delays the messages of a link',
+      `link ${first} ${far} --delay 80ms..120ms --both`,
+    ),
     ...(state.capabilities.has('stream-links')
       ? []
       : [
-          promptChoice('d', 'drop', 'loses some messages of a link', `link ${first} ${far} --drop 30% --both`),
-          promptChoice('x', 'duplicate', 'delivers some messages of a link twice', `link ${first} ${far} --duplicate 30% --both`),
+          promptChoice(
+            'd',
+            'drop',
+            'loses some messages of a link',
+            `link ${first} ${far} --drop 30% --both`,
+          ),
+          promptChoice(
+            'x',
+            'duplicate',
+            'delivers some messages of a link twice',
+            `link ${first} ${far} --duplicate 30% --both`,
+          ),
         ]),
   ];
 }
 
-const clientChoice = (key: string, label: string, about: string, action: ClientFaultAction): Choice =>
-  actionChoice(key, label, about, formatFaultCommand(action), action);
+const clientChoice = (
+  key: string,
+  label: string,
+  about: string,
+  action: ClientFaultAction,
+): Choice => actionChoice(key, label, about, formatFaultCommand(action), action);
 
 function cutClient(client: string | null, nodes: readonly NodeId[]): ClientLinkFaultAction {
-  return { type: 'client-link', client, nodes, direction: 'requests', bothWays: true, delayMs: null, forMs: null };
+  return {
+    type: 'client-link',
+    client,
+    nodes,
+    direction: 'requests',
+    bothWays: true,
+    delayMs: null,
+    forMs: null,
+  };
 }
 
 function loseNextReply(client: string | null, nodes: readonly NodeId[], about: string): Choice {
-  return clientChoice('L', 'lose reply', about, { type: 'lose-reply', client, nodes, share: 1, count: 1, forMs: null });
+  return clientChoice('L', 'lose reply', about, {
+    type: 'lose-reply',
+    client,
+    nodes,
+    share: 1,
+    count: 1,
+    forMs: null,
+  });
 }
 
 function allClientsChoices(nodes: readonly NodeId[]): readonly Choice[] {
   return [
-    clientChoice('c', 'cut clients', 'blocks requests (your programs only)', cutClient(null, nodes)),
+    clientChoice(
+      'c',
+      'cut clients',
+      'blocks requests (your programs only)',
+      cutClient(null, nodes),
+    ),
     loseNextReply(null, nodes, 'drops one reply (your programs only)'),
   ];
 }
 
 /** A client may send its next call to any node, so only the cuts are limited to `nodes`. */
-function oneClientChoices({ status }: MenuState, nodes: readonly NodeId[], client: string): readonly Choice[] {
+function oneClientChoices(
+  { status }: MenuState,
+  nodes: readonly NodeId[],
+  client: string,
+): readonly Choice[] {
   const all = status.nodes.map(({ id }) => id);
   const cut = cutClient(client, nodes);
   return [
     loseNextReply(client, all, 'drops the reply to its next write'),
     clientChoice('c', 'cut', 'blocks its requests and their replies', cut),
     clientChoice('o', 'cut requests', 'blocks its requests', { ...cut, bothWays: false }),
-    clientChoice('r', 'cut replies', 'blocks the replies to its requests', { ...cut, bothWays: false, direction: 'replies' }),
-    ...(all.length > nodes.length ? [clientChoice('i', 'isolate', 'cuts it off from all nodes', { ...cut, nodes: all })] : []),
+    clientChoice('r', 'cut replies', 'blocks the replies to its requests', {
+      ...cut,
+      bothWays: false,
+      direction: 'replies',
+    }),
+    ...(all.length > nodes.length
+      ? [clientChoice('i', 'isolate', 'cuts it off from all nodes', { ...cut, nodes: all })]
+      : []),
     promptChoice(
       'l',
       'latency',
@@ -217,12 +316,24 @@ function partitionChoices({ status }: MenuState, node: NodeId): readonly Choice[
   const all = status.nodes.map(({ id }) => id);
   const voters = listVoters(status);
   const layout = (key: string, label: string, about: string, text: string): Choice => {
-    const groups = parsePartitionGroups(text, { status, marked: [], cursor: null, random: () => 0 });
-    return actionChoice(key, label, about, `partition ${text}`, { type: 'partition', groups, forMs: null });
+    const groups = parsePartitionGroups(text, {
+      status,
+      marked: [],
+      cursor: null,
+      random: () => 0,
+    });
+    return actionChoice(key, label, about, `partition ${text}`, {
+      type: 'partition',
+      groups,
+      forMs: null,
+    });
   };
   // The node, and as many followers as leave a majority on the other side.
   const followers = voters.filter((id) => id !== node && id !== status.leader).toReversed();
-  const joining = followers.slice(0, Math.floor((voters.length - 1) / 2) - (voters.includes(node) ? 1 : 0));
+  const joining = followers.slice(
+    0,
+    Math.floor((voters.length - 1) / 2) - (voters.includes(node) ? 1 : 0),
+  );
   const minority = all.filter((id) => id === node || joining.includes(id));
   const majority = all.filter((id) => !minority.includes(id));
   const split: ClusterAction = { type: 'partition', groups: [minority, majority], forMs: null };
@@ -238,49 +349,93 @@ function partitionChoices({ status }: MenuState, node: NodeId): readonly Choice[
           ),
         ]
       : []),
-    ...(all.length >= 3 ? [layout('b', 'bridge', 'only this node reaches both halves', `bridge ${node}`)] : []),
-    ...(all.length >= 4 ? [layout('n', 'ring', 'each node reaches only two neighbours', 'ring')] : []),
+    ...(all.length >= 3
+      ? [layout('b', 'bridge', 'only this node reaches both halves', `bridge ${node}`)]
+      : []),
+    ...(all.length >= 4
+      ? [layout('n', 'ring', 'each node reaches only two neighbours', 'ring')]
+      : []),
   ];
 }
 
-function raftChoices({ status, capabilities, transcript = [], now = 0 }: MenuState, node: NodeId): readonly Choice[] {
-  const mayHaveFault = status.faults.length > 0 || listUnsettledLines({ transcript, now }).length > 0;
-  const hasOtherData = status.nodes.some((each) => each.id === node && each.status?.divergence !== undefined);
+function raftChoices(
+  { status, capabilities, transcript = [], now = 0 }: MenuState,
+  node: NodeId,
+): readonly Choice[] {
+  const mayHaveFault =
+    status.faults.length > 0 || listUnsettledLines({ transcript, now }).length > 0;
+  const hasOtherData = status.nodes.some(
+    (each) => each.id === node && each.status?.divergence !== undefined,
+  );
   const isVoter = listVoters(status).includes(node);
-  const canTransfer = isVoter && capabilities.has('transfer-leadership') && status.leader !== node && status.leader !== null;
+  const canTransfer =
+    isVoter &&
+    capabilities.has('transfer-leadership') &&
+    status.leader !== node &&
+    status.leader !== null;
   return [
     ...(isVoter && capabilities.has('elections')
-      ? [actionChoice('e', 'election', 'lets this node try to get elected', `elect ${node}`, { type: 'campaign', node })]
+      ? [
+          actionChoice('e', 'election', 'lets this node try to get elected', `elect ${node}`, {
+            type: 'campaign',
+            node,
+          }),
+        ]
       : []),
     ...(canTransfer
-      ? [actionChoice('t', 'transfer', 'hands the leadership to this node', `transfer ${node}`, { type: 'transfer', to: node })]
+      ? [
+          actionChoice('t', 'transfer', 'hands the leadership to this node', `transfer ${node}`, {
+            type: 'transfer',
+            to: node,
+          }),
+        ]
       : []),
-    ...(hasOtherData ? [promptChoice('f', 'refill', 'copies its data again from the leader', `refill ${node}`)] : []),
-    ...(mayHaveFault ? [actionChoice('h', 'heal all', 'ends every fault', 'heal', { type: 'heal', fault: null })] : []),
+    ...(hasOtherData
+      ? [promptChoice('f', 'refill', 'copies its data again from the leader', `refill ${node}`)]
+      : []),
+    ...(mayHaveFault
+      ? [actionChoice('h', 'heal all', 'ends every fault', 'heal', { type: 'heal', fault: null })]
+      : []),
   ];
 }
 
 /** Frees storage on nodes with a database file, the most effective way first. */
 const databaseChoices = ({ status }: MenuState, nodes: readonly NodeId[]): readonly Choice[] => [
-  actionChoice('c', 'compact', 'discards old revisions', 'compact', { type: 'compact', revision: null }),
-  actionChoice('v', 'defragment', 'shrinks the database file', `defragment ${nodes.join(',')}`, { type: 'defragment', nodes }),
+  actionChoice('c', 'compact', 'discards old revisions', 'compact', {
+    type: 'compact',
+    revision: null,
+  }),
+  actionChoice('v', 'defragment', 'shrinks the database file', `defragment ${nodes.join(',')}`, {
+    type: 'defragment',
+    nodes,
+  }),
   ...(status.nodes.some(({ alarms = [] }) => alarms.length > 0)
     ? [actionChoice('a', 'disarm', 'clears the alarms', 'disarm', { type: 'disarm' })]
     : []),
 ];
 
-/** These open the prompt instead of acting immediately: a removed node cannot rejoin under its name. */
+/**
+ * These open the prompt instead of acting immediately: a removed node cannot rejoin under its name.
+ */
 function memberChoices({ capabilities, status }: MenuState, node: NodeId): readonly Choice[] {
   const leader = status.nodes.find(({ id }) => id === status.leader);
   const isLearner = leader?.status?.configuration.learners.includes(node) === true;
-  // A node on this machine moves to a free port, unless it is behind a proxy. For any other node the user types the address.
+  // A node on this machine moves to a free port, unless it is behind a proxy. For any other node
+  // the user types the address.
   const canMoveItself = capabilities.has('process-faults') && !capabilities.has('stream-links');
   const addressPrompt = canMoveItself ? '' : '=';
   const changes = [
     promptChoice('+', 'add node', 'adds a member', 'member add'),
     promptChoice('-', 'remove', 'removes this member', `member remove ${node}`),
-    ...(isLearner ? [promptChoice('^', 'promote', 'makes this learner a voter', `member promote ${node}`)] : []),
-    promptChoice('>', 'new address', 'changes the address of this member', `member update ${node}${addressPrompt}`),
+    ...(isLearner
+      ? [promptChoice('^', 'promote', 'makes this learner a voter', `member promote ${node}`)]
+      : []),
+    promptChoice(
+      '>',
+      'new address',
+      'changes the address of this member',
+      `member update ${node}${addressPrompt}`,
+    ),
   ];
   // They are not faults, so they share one row.
   const preview = changes.map(({ key, label }) => `${key} ${label}`).join(', ');
@@ -290,7 +445,13 @@ function memberChoices({ capabilities, status }: MenuState, node: NodeId): reado
   ];
 }
 
-const actionChoice = (key: string, label: string, about: string, line: string, action: ClusterAction): Choice => ({
+const actionChoice = (
+  key: string,
+  label: string,
+  about: string,
+  line: string,
+  action: ClusterAction,
+): Choice => ({
   key,
   label,
   about,

@@ -12,7 +12,10 @@ import type { PredictionOutcome } from '../../state/outcome.ts';
 import { outcomeOfFault } from '../../state/prediction-reports.ts';
 import type { State } from '../../state/state.ts';
 
-/** Draws in a few words whether the forecast of a fault was right; empty for a fault without a forecast. */
+/**
+ * Draws in a few words whether the forecast of a fault was right; empty for a fault without a
+ * forecast.
+ */
 export function renderVerdict(state: State, fault: Pick<ActiveFault, 'id'>, glyphs: Glyphs): Span {
   switch (outcomeOfFault(state, fault.id)?.verdict) {
     case undefined:
@@ -28,31 +31,58 @@ export function renderVerdict(state: State, fault: Pick<ActiveFault, 'id'>, glyp
   }
 }
 
-/** Draws the forecast of a fault and its observed effects, for the pane below the list of faults. */
-export function renderPrediction(state: State, fault: ActiveFault, width: number, glyphs: Glyphs): readonly Row[] {
+/**
+ * Draws the forecast of a fault and its observed effects, for the pane below the list of faults.
+ */
+export function renderPrediction(
+  state: State,
+  fault: ActiveFault,
+  width: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   const outcome = outcomeOfFault(state, fault.id);
-  const title = panelTitle(`FAULT ${fault.id}`, width, glyphs, [renderVerdict(state, fault, glyphs)]);
+  const title = panelTitle(`FAULT ${fault.id}`, width, glyphs, [
+    renderVerdict(state, fault, glyphs),
+  ]);
   if (outcome === null)
-    return [title, textRow(' No prediction: the fault is older than this console, or --only was in use.', 'dim')];
+    return [
+      title,
+      textRow(' No prediction: the fault is older than this console, or --only was in use.', 'dim'),
+    ];
   return [title, ...outcomeRows(outcome, width, glyphs)];
 }
 
-function outcomeRows({ predicted, observed, wrong }: PredictionOutcome, width: number, glyphs: Glyphs): readonly Row[] {
+function outcomeRows(
+  { predicted, observed, wrong }: PredictionOutcome,
+  width: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   const wrapped = (label: string, text: string, style: Span['style']): readonly Row[] =>
-    wrapTextByWord(sanitizeUntrustedText(text, width * 4), width - 13, glyphs.ellipsis).map((line, i) => [
-      dim(` ${(i === 0 ? label : '').padEnd(11)}`),
-      span(line, style),
-    ]);
+    wrapTextByWord(sanitizeUntrustedText(text, width * 4), width - 13, glyphs.ellipsis).map(
+      (line, i) => [dim(` ${(i === 0 ? label : '').padEnd(11)}`), span(line, style)],
+    );
   return [
     ...wrapped('predicted', predicted, 'plain'),
-    ...wrapped('observed', observed === '' ? 'not known yet' : observed, observed === '' ? 'dim' : 'plain'),
+    ...wrapped(
+      'observed',
+      observed === '' ? 'not known yet' : observed,
+      observed === '' ? 'dim' : 'plain',
+    ),
     ...(wrong.length === 0 ? [] : wrapped(`${glyphs.broken} but`, wrong.join(', '), 'bad')),
   ];
 }
 
-export function renderEndedFaults(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
+export function renderEndedFaults(
+  state: State,
+  width: number,
+  height: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   const active = new Set(state.status.faults.map(({ id }) => id));
-  const ended = [...state.predictions.list.map(({ fault }) => fault), ...listBriefFaults(state.status)]
+  const ended = [
+    ...state.predictions.list.map(({ fault }) => fault),
+    ...listBriefFaults(state.status),
+  ]
     .filter(({ id, since }) => !active.has(id) && since <= state.wall)
     .sort((a, b) => b.since - a.since);
   if (ended.length === 0 || height < 2) return [];

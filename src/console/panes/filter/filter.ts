@@ -1,4 +1,7 @@
-/** The prompt for the filter of a list. The list is filtered while the user types, and Esc restores the previous filter. */
+/**
+ * The prompt for the filter of a list. The list is filtered while the user types, and Esc restores
+ * the previous filter.
+ */
 import {
   applyLineEditorInput,
   EMPTY_LINE_EDITOR_STATE,
@@ -32,14 +35,19 @@ export const filterPrompt: Overlay<FilterPrompt> = {
       });
     },
   },
-  statusLine: (_, { filter, line }, width, glyphs) => renderPromptLine(` ${filter.label}: `, line, width, glyphs),
+  statusLine: (_, { filter, line }, width, glyphs) =>
+    renderPromptLine(` ${filter.label}: `, line, width, glyphs),
   hints: (_, { filter }) => [['Enter', 'apply'], ['Esc', 'cancel'], ...(filter.examples ?? [])],
   onKey: (state, own, key) => {
-    const filterBy = (text: string): State => (own.filter.get(state) === text ? state : own.filter.set(state, text));
+    const filterBy = (text: string): State =>
+      own.filter.get(state) === text ? state : own.filter.set(state, text);
     if (keyName(key) === 'escape') return closed(own.filter.stop?.(state) ?? filterBy(own.before));
     if (keyName(key) === 'down') return closed(state);
     // A filter is not a command, so a paste needs no quotes.
-    const typed = key.type === 'paste' ? ({ type: 'text', text: key.text.trim().replace(/\s/g, ' ') } as const) : key;
+    const typed =
+      key.type === 'paste'
+        ? ({ type: 'text', text: key.text.trim().replace(/\s/g, ' ') } as const)
+        : key;
     const { state: line, effect } = applyLineEditorInput(own.line, typed, []);
     if (effect !== null) return effect === 'submit' ? closed(state) : state;
     return withOverlay(filterBy(line.text), { ...own, line });

@@ -20,14 +20,18 @@ const COLON_PREFERENCE: HelpEntry = {
   run: (state) => notify(state, `Run ${COLON_COMMAND}, then open the console again.`),
 };
 
-/** In the `palette`, commands come first, the best match on top, and the letters of the filter may be scattered in the name. */
+/**
+ * In the `palette`, commands come first, the best match on top, and the letters of the filter may
+ * be scattered in the name.
+ */
 export function listHelp(state: State, filter: string, palette = false): readonly HelpEntry[] {
   const wanted = filter.trim().toLowerCase();
   const isSheet = !palette && wanted === '';
   const bindings = activeBindings(state).filter((each) => each.isAvailable?.(state) !== false);
   const keys = bindings.map((binding): HelpEntry => {
     const { views, keys: names, summary, action, group = 'in this view', inVirtualTime } = binding;
-    const label = (state.capabilities.has('virtual-time') ? inVirtualTime?.label : undefined) ?? binding.label;
+    const label =
+      (state.capabilities.has('virtual-time') ? inVirtualTime?.label : undefined) ?? binding.label;
     const left = names.map(keyLabel).join(' ');
     const scope = views === null ? 'everywhere' : 'in this view';
     return {
@@ -38,7 +42,8 @@ export function listHelp(state: State, filter: string, palette = false): readonl
       run: (next) => perform(next, action),
     };
   });
-  const placeOf = ({ group }: HelpEntry): number => (KEY_GROUPS as readonly string[]).indexOf(group);
+  const placeOf = ({ group }: HelpEntry): number =>
+    (KEY_GROUPS as readonly string[]).indexOf(group);
   if (isSheet) keys.sort((a, b) => placeOf(a) - placeOf(b));
   const commands = listAvailableCommands('console', state.capabilities).map(
     (spec): HelpEntry => ({
@@ -53,16 +58,23 @@ export function listHelp(state: State, filter: string, palette = false): readonl
     registry.get(state).all.flatMap((pane) => pane.help?.(state) ?? []),
     ({ place }) => place ?? 'between',
   );
-  const all = [own.first, keys, COLON_PREFERENCE, own.between, commands, own.last].flatMap((entries) => entries ?? []);
+  const all = [own.first, keys, COLON_PREFERENCE, own.between, commands, own.last].flatMap(
+    (entries) => entries ?? [],
+  );
   const textOf = ({ left, right, group, short }: HelpEntry): string =>
     `${left} ${right} ${group} ${short?.label ?? ''}`.toLowerCase();
-  const found = all.filter((entry) => wanted.split(/\s+/).every((word) => textOf(entry).includes(word)));
+  const found = all.filter((entry) =>
+    wanted.split(/\s+/).every((word) => textOf(entry).includes(word)),
+  );
   // Entries that contain the words side by side come first.
   const isPhrase = (entry: HelpEntry): number => Number(textOf(entry).includes(wanted));
   return found.toSorted((a, b) => isPhrase(b) - isPhrase(a));
 }
 
-/** Returns the entries that match the typed text, the best first. Matches in the name come before matches in the summary. */
+/**
+ * Returns the entries that match the typed text, the best first. Matches in the name come before
+ * matches in the summary.
+ */
 function rankEntries(entries: readonly HelpEntry[], filter: string): readonly HelpEntry[] {
   if (filter.trim() === '') return entries;
   const byName = fuzzysort.go(filter, entries, {
@@ -71,6 +83,8 @@ function rankEntries(entries: readonly HelpEntry[], filter: string): readonly He
     limit: entries.length,
   });
   // A summary must contain the text itself, since most sentences have any few letters in order.
-  const bySummary = entries.filter(({ right }) => right.toLowerCase().includes(filter.trim().toLowerCase()));
+  const bySummary = entries.filter(({ right }) =>
+    right.toLowerCase().includes(filter.trim().toLowerCase()),
+  );
   return [...new Set([...byName.map(({ obj }) => obj), ...bySummary])];
 }

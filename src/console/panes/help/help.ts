@@ -1,12 +1,29 @@
-/** The help is a cheat sheet of the keys, followed by a list of the commands. With a filter, and as the palette, it is one list. */
+/**
+ * The help is a cheat sheet of the keys, followed by a list of the commands. With a filter, and as
+ * the palette, it is one list.
+ */
 
-import { measureTextWidth, padEndToWidth, sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
+import {
+  measureTextWidth,
+  padEndToWidth,
+  sanitizeUntrustedText,
+  wrapTextByWord,
+} from '../../../base/text/cell-width.ts';
 import { editAtEnd } from '../../../ops/shell/line-editor.ts';
 import { bind } from '../../actions/keys.ts';
 import { moveHint, pageKey } from '../../actions/list.ts';
 import { type Area, scrollTop } from '../../drawing/layout.ts';
 import { panelTitle, paragraph } from '../../drawing/panel.ts';
-import { clickable, dim, fitRows, highlight, type Row, span, TEXT_CURSOR, textRow } from '../../drawing/rows.ts';
+import {
+  clickable,
+  dim,
+  fitRows,
+  highlight,
+  type Row,
+  span,
+  TEXT_CURSOR,
+  textRow,
+} from '../../drawing/rows.ts';
 import { type Glyphs, UTF8_GLYPHS } from '../../drawing/theme.ts';
 import { keyName } from '../../input/key-input.ts';
 import { keyFor } from '../../input/keymap.ts';
@@ -14,7 +31,16 @@ import { type HelpEntry, type List, type Overlay, viewArea } from '../../state/p
 import { closed, type State, withOverlay } from '../../state/state.ts';
 import { textBeforeCursor } from '../../widgets/prompt.ts';
 import { listHelp } from './entries.ts';
-import { drawPage, entriesOf, findNeighbour, GAP, heading, type Line, layOutSheet, type Page } from './sheet.ts';
+import {
+  drawPage,
+  entriesOf,
+  findNeighbour,
+  GAP,
+  heading,
+  type Line,
+  layOutSheet,
+  type Page,
+} from './sheet.ts';
 
 interface Help {
   readonly type: 'help';
@@ -46,7 +72,13 @@ export const helpPage: Overlay<Help> = {
   isFull: true,
   globalKeys: [
     {
-      ...bind('help', '?', 'this help', 'Show all keys and commands; Enter runs the chosen one.', open),
+      ...bind(
+        'help',
+        '?',
+        'this help',
+        'Show all keys and commands; Enter runs the chosen one.',
+        open,
+      ),
       group: 'basics',
       hint: 'help',
       chineseHint: '帮助',
@@ -54,8 +86,12 @@ export const helpPage: Overlay<Help> = {
       leavesPage: true,
     },
     {
-      ...bind('palette', 'ctrl-p', 'find a command', 'Find any command or key by a few of its letters; Enter runs it.', (state) =>
-        open(state, true),
+      ...bind(
+        'palette',
+        'ctrl-p',
+        'find a command',
+        'Find any command or key by a few of its letters; Enter runs it.',
+        (state) => open(state, true),
       ),
       group: 'console',
     },
@@ -64,12 +100,16 @@ export const helpPage: Overlay<Help> = {
   list,
   onKey: (state, own, key) => {
     const name = keyName(key);
-    if (name === 'enter') return listHelp(state, own.filter, own.palette)[own.cursor]?.run(closed(state)) ?? closed(state);
+    if (name === 'enter')
+      return (
+        listHelp(state, own.filter, own.palette)[own.cursor]?.run(closed(state)) ?? closed(state)
+      );
     if (name === 'escape' || (!own.filtering && (name === 'q' || name === '?')))
       return own.filter === '' || own.palette ? closed(state) : open(state);
     if (!own.filtering && name === '/') return withOverlay(state, { ...own, filtering: true });
     const filter = own.filtering ? editAtEnd(own.filter, key) : null;
-    if (filter === null) return moveInSheet(state, own, name ?? '') ?? pageKey(state, list(state, own), key);
+    if (filter === null)
+      return moveInSheet(state, own, name ?? '') ?? pageKey(state, list(state, own), key);
     return withOverlay(state, { ...own, filter, cursor: 0 });
   },
   hints: (state) => [['Enter', 'run'], ['/', 'filter'], moveHint(state), ['Esc', 'close']],
@@ -86,14 +126,18 @@ function planSheet(
     0,
     entries.findIndex(({ short }) => short === undefined),
   );
-  const room = height - 2 - Math.max(...keys.map(({ right }) => paragraph(right, width, 'plain', UTF8_GLYPHS).length));
+  const room =
+    height -
+    2 -
+    Math.max(...keys.map(({ right }) => paragraph(right, width, 'plain', UTF8_GLYPHS).length));
   return { pages: room < MIN_SHEET_ROWS ? [] : layOutSheet(keys, { width, height: room }), room };
 }
 
 /** Moves by a column or a page of the cheat sheet. Null for other keys, and in the list. */
 function moveInSheet(state: State, own: Help, name: string): State | null {
   const bound = state.keymap.filter(({ keys }) => keys.includes(name));
-  const binding = bound.find(({ isOwn }) => isOwn) ?? bound.find(({ action }) => SHEET_MOVES.includes(action));
+  const binding =
+    bound.find(({ isOwn }) => isOwn) ?? bound.find(({ action }) => SHEET_MOVES.includes(action));
   const move = binding?.action ?? (name === 'space' ? 'page-down' : name);
   if (!SHEET_MOVES.includes(move)) return null;
   const { pages } = planSheet(listHelp(state, own.filter, own.palette), own, viewArea(state));
@@ -109,7 +153,10 @@ function moveInSheet(state: State, own: Help, name: string): State | null {
 function helpRow(lead: string, name: string, nameWidth: number, summary: string): Row {
   return [
     span(lead, 'key'),
-    span(padEndToWidth(sanitizeUntrustedText(name, nameWidth).slice(0, nameWidth), nameWidth), 'key'),
+    span(
+      padEndToWidth(sanitizeUntrustedText(name, nameWidth).slice(0, nameWidth), nameWidth),
+      'key',
+    ),
     span(`  ${summary}`),
   ];
 }
@@ -123,19 +170,35 @@ function entryRows(
 ): readonly Row[] {
   const parts = wrapTextByWord(right, Math.max(1, width - nameWidth - 5), glyphs.ellipsis);
   return (parts.length === 0 ? [''] : parts).map((part, index) => {
-    const row = helpRow(isChosen && index === 0 ? ` ${glyphs.cursor} ` : '   ', index === 0 ? left : '', nameWidth, part);
+    const row = helpRow(
+      isChosen && index === 0 ? ` ${glyphs.cursor} ` : '   ',
+      index === 0 ? left : '',
+      nameWidth,
+      part,
+    );
     return isChosen ? highlight(row, width, glyphs.ellipsis) : row;
   });
 }
 
 /** The entries from position `first` on, each with its whole sentence. */
-function listLines(entries: readonly HelpEntry[], first: number, overlay: Help, width: number, glyphs: Glyphs): readonly Line[] {
-  // Each group has its own column, since keys are much shorter than commands. The palette shows no groups.
+function listLines(
+  entries: readonly HelpEntry[],
+  first: number,
+  overlay: Help,
+  width: number,
+  glyphs: Glyphs,
+): readonly Line[] {
+  // Each group has its own column, since keys are much shorter than commands. The palette shows no
+  // groups.
   const columnOf = ({ group }: HelpEntry): string => (overlay.palette ? '' : group);
   const widest = new Map<string, number>();
   for (const entry of entries)
-    widest.set(columnOf(entry), Math.max(widest.get(columnOf(entry)) ?? 10, measureTextWidth(entry.left)));
-  const nameWidthOf = (entry: HelpEntry): number => Math.min(34, Math.floor(width * 0.45), widest.get(columnOf(entry)) ?? 0);
+    widest.set(
+      columnOf(entry),
+      Math.max(widest.get(columnOf(entry)) ?? 10, measureTextWidth(entry.left)),
+    );
+  const nameWidthOf = (entry: HelpEntry): number =>
+    Math.min(34, Math.floor(width * 0.45), widest.get(columnOf(entry)) ?? 0);
   const lines: Line[] = [];
   let group = '';
   for (const [index, entry] of [...entries.entries()].slice(first)) {
@@ -150,7 +213,12 @@ function listLines(entries: readonly HelpEntry[], first: number, overlay: Help, 
   return lines;
 }
 
-function drawEntries(state: State, overlay: Help, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+function drawEntries(
+  state: State,
+  overlay: Help,
+  { width, height }: Area,
+  glyphs: Glyphs,
+): readonly Row[] {
   const entries = listHelp(state, overlay.filter, overlay.palette);
   const { cursor } = overlay;
   const selected = entries[cursor];
@@ -164,20 +232,37 @@ function drawEntries(state: State, overlay: Help, { width, height }: Area, glyph
     return rows.slice(cursor === 0 ? 0 : scrollTop(lines.length, at, Math.max(1, height - 1)));
   }
   const isLast = page === pages.at(-1);
-  const more = [span(keyFor(state.keymap, 'page-down'), 'key'), dim(isLast ? ' more commands' : ' more keys, and the commands')];
+  const more = [
+    span(keyFor(state.keymap, 'page-down'), 'key'),
+    dim(isLast ? ' more commands' : ' more keys, and the commands'),
+  ];
   const sheet = drawPage(page, cursor, width, glyphs);
   return [
     ...(pages.length === 1 ? sheet : fitRows(sheet, room)),
     panelTitle(selected.left, width, glyphs, more),
     ...fitRows(paragraph(selected.right, width, 'plain', glyphs), height - 2 - room),
-    ...(isLast && room - sheet.length >= MIN_SHEET_ROWS ? [panelTitle('COMMANDS', width, glyphs), ...rows] : []),
+    ...(isLast && room - sheet.length >= MIN_SHEET_ROWS
+      ? [panelTitle('COMMANDS', width, glyphs), ...rows]
+      : []),
   ];
 }
 
 function helpView(state: State, overlay: Help, area: Area, glyphs: Glyphs): readonly Row[] {
   const note: Row = overlay.filtering
-    ? [dim('filter '), span(textBeforeCursor(overlay.filter, 20, glyphs), 'key'), TEXT_CURSOR, span('_', 'key')]
-    : [span('/', 'key'), dim(' filter  '), span('Enter', 'key'), dim(' run  '), span('Esc', 'key'), dim(' close')];
+    ? [
+        dim('filter '),
+        span(textBeforeCursor(overlay.filter, 20, glyphs), 'key'),
+        TEXT_CURSOR,
+        span('_', 'key'),
+      ]
+    : [
+        span('/', 'key'),
+        dim(' filter  '),
+        span('Enter', 'key'),
+        dim(' run  '),
+        span('Esc', 'key'),
+        dim(' close'),
+      ];
   const title = panelTitle(overlay.palette ? 'PALETTE' : 'HELP', area.width, glyphs, note);
   return [title, ...drawEntries(state, overlay, area, glyphs)].slice(0, area.height);
 }

@@ -1,4 +1,7 @@
-/** The page with the journey of the last typed write. A slow follower's answer may still arrive while it is open. */
+/**
+ * The page with the journey of the last typed write. A slow follower's answer may still arrive
+ * while it is open.
+ */
 
 import { clamp } from '../../../base/numbers.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
@@ -24,7 +27,13 @@ interface JourneyPage {
 }
 
 const JOURNEY: Binding = {
-  ...bind('journey', 'J', 'follow a write', 'Show how the last typed write reached each node, and was committed.', open),
+  ...bind(
+    'journey',
+    'J',
+    'follow a write',
+    'Show how the last typed write reached each node, and was committed.',
+    open,
+  ),
   group: 'time',
   isAvailable: (state) => findLastingReason(state) === null,
   leavesPage: true,
@@ -37,7 +46,10 @@ export const journeyPage: Overlay<JourneyPage> = {
   update,
   render,
   list,
-  copy: (state) => ({ name: 'journey', text: drawBody(state, viewArea(state), UTF8_GLYPHS).map(plainText).join('\n') }),
+  copy: (state) => ({
+    name: 'journey',
+    text: drawBody(state, viewArea(state), UTF8_GLYPHS).map(plainText).join('\n'),
+  }),
   onKey: (state, own, key) => pageKey(state, list(state, own), key),
   hints: scrollHints,
 };
@@ -51,7 +63,8 @@ function findLastingReason({ replay, capabilities, status }: State): NoJourney |
 
 function open(state: State): State {
   const found = findLastingReason(state) ?? lastWrite.get(state).journey;
-  if (isJourney(found) || found === 'pending') return withOverlay<JourneyPage>(state, { type: 'journey', top: 0 });
+  if (isJourney(found) || found === 'pending')
+    return withOverlay<JourneyPage>(state, { type: 'journey', top: 0 });
   return notify(state, NO_JOURNEY_TEXTS[found]);
 }
 
@@ -61,20 +74,30 @@ function update(state: State, message: Message): State {
   return isJourney(lastWrite.get(state).journey) ? next : offerOnStatusLine(next);
 }
 
-/** For an answer that is not shown below the view: a long one, one of the editor, or any in a low terminal. */
+/**
+ * For an answer that is not shown below the view: a long one, one of the editor, or any in a low
+ * terminal.
+ */
 function offerOnStatusLine(state: State): State {
   const { id } = lastWrite.get(state);
   const key = findJourneyKey(state, id);
   if (key === null || isInField(state)) return state;
   const offer = `${key} shows its journey.`;
-  if (state.overlay?.type === 'output' && shownAnswer(state)?.id === id) return notify(state, `The write is committed. ${offer}`);
+  if (state.overlay?.type === 'output' && shownAnswer(state)?.id === id)
+    return notify(state, `The write is committed. ${offer}`);
   const isOnStatusLine = state.overlay === null && shownAnswer(state)?.id !== id;
-  return isOnStatusLine && state.flash?.severity === 'info' ? notify(state, `${state.flash.text}  ${offer}`) : state;
+  return isOnStatusLine && state.flash?.severity === 'info'
+    ? notify(state, `${state.flash.text}  ${offer}`)
+    : state;
 }
 
 function list(state: State, own: JourneyPage): List {
   const area = viewArea(state);
-  return scrolling(state, own, Math.max(0, drawBody(state, area, UTF8_GLYPHS).length - rowsBelowTitle(area)));
+  return scrolling(
+    state,
+    own,
+    Math.max(0, drawBody(state, area, UTF8_GLYPHS).length - rowsBelowTitle(area)),
+  );
 }
 
 const rowsBelowTitle = ({ height }: Area): number => height - 1;
@@ -85,7 +108,10 @@ function render(state: State, own: JourneyPage, area: Area, glyphs: Glyphs): rea
   const room = Math.min(body.length, rowsBelowTitle(area));
   const top = clamp(own.top, 0, body.length - room);
   const title = `JOURNEY of ${sanitizeUntrustedText(label, Math.floor(area.width / 3))}`;
-  const clock = isJourney(journey) && journey.legs.length > 0 ? `time until ${journey.leader} has each answer` : '';
+  const clock =
+    isJourney(journey) && journey.legs.length > 0
+      ? `time until ${journey.leader} has each answer`
+      : '';
   const remark = body.length > room ? `${top + 1}..${top + room} of ${body.length}` : clock;
   return [panelTitle(title, area.width, glyphs, [dim(remark)]), ...body.slice(top, top + room)];
 }
@@ -93,7 +119,9 @@ function render(state: State, own: JourneyPage, area: Area, glyphs: Glyphs): rea
 function drawBody(state: State, { width }: Area, glyphs: Glyphs): readonly Row[] {
   const { journey } = lastWrite.get(state);
   if (!isJourney(journey)) return paragraph(NO_JOURNEY_TEXTS[journey], width, 'plain', glyphs);
-  const sentences = describeJourney(journey).flatMap((text, i) => drawNumbered(i + 1, text, width, glyphs));
+  const sentences = describeJourney(journey).flatMap((text, i) =>
+    drawNumbered(i + 1, text, width, glyphs),
+  );
   return [...drawBars(journey, width, glyphs), EMPTY_ROW, ...sentences];
 }
 

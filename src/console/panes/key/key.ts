@@ -1,4 +1,7 @@
-/** The page of one key: its versions, the selected value with its changes, and its value on each node. */
+/**
+ * The page of one key: its versions, the selected value with its changes, and its value on each
+ * node.
+ */
 
 import { canChange, copiedValue } from '../../actions/keys.ts';
 import { moveByKey, moveHint, pageKey, scrolling } from '../../actions/list.ts';
@@ -15,7 +18,10 @@ export const keyPage: Overlay<OpenKey> = {
   type: 'value',
   kind: 'page',
   isFull: true,
-  opens: { key: (state, { key, kv }) => withOverlay<OpenKey>(state, { type: 'value', key, kv, version: 0, top: 0 }) },
+  opens: {
+    key: (state, { key, kv }) =>
+      withOverlay<OpenKey>(state, { type: 'value', key, kv, version: 0, top: 0 }),
+  },
   render: renderKeyDetailView,
   load: (state, { key }) => loadDetail(state, key),
   list: versionList,
@@ -29,11 +35,20 @@ export const keyPage: Overlay<OpenKey> = {
     const edit = state.keymap.find(({ action, keys }) => EDITS.has(action) && keys.includes(name));
     if (edit !== undefined) return editOpenKey(state, own, edit.action);
     const moved = PAGE_KEYS.includes(name) ? null : moveByKey(state, versionList(state, own), name);
-    return moved ?? pageKey(state, scrolling(state, own, maxValueScrollOffset(state, own, viewArea(state), UTF8_GLYPHS)), key);
+    return (
+      moved ??
+      pageKey(
+        state,
+        scrolling(state, own, maxValueScrollOffset(state, own, viewArea(state), UTF8_GLYPHS)),
+        key,
+      )
+    );
   },
   hints: (state) => [
     moveHint(state, 'versions'),
-    ...(canChange(state) ? [...EDITS].map(([action, text]): Hint => [keyFor(state.keymap, action), text]) : []),
+    ...(canChange(state)
+      ? [...EDITS].map(([action, text]): Hint => [keyFor(state.keymap, action), text])
+      : []),
     ['PgDn', 'scroll'],
     ['Esc', 'close'],
   ],
@@ -48,7 +63,8 @@ const PAGE_KEYS = ['page-down', 'page-up', 'ctrl-d', 'ctrl-u'];
 
 function versionList(state: State, own: OpenKey): List {
   const count = versionsOf(own, findDetail(state, own.key)).length;
-  const select = (version: number): State => (version === own.version ? state : withOverlay(state, { ...own, version, top: 0 }));
+  const select = (version: number): State =>
+    version === own.version ? state : withOverlay(state, { ...own, version, top: 0 });
   return { cursor: clampIndex(own.version, count), count, select };
 }
 
@@ -62,7 +78,8 @@ function editOpenKey(state: State, own: OpenKey, action: string): State {
     return current === null
       ? notify(state, 'This key is deleted.')
       : show(state, 'edit', { kv: current, inEditor: action === 'edit-in-editor' });
-  if (chosen.type === 'delete') return notify(state, 'This is a deletion. Select a version with a value.');
+  if (chosen.type === 'delete')
+    return notify(state, 'This is a deletion. Select a version with a value.');
   if (chosen === newest) return notify(state, 'This is the current version. Select an older one.');
   return show(state, 'restore', { current, old: chosen.kv });
 }

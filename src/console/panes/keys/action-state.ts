@@ -1,8 +1,14 @@
-/** The stages of an action on several keys: ask for a name, read a plan, show it, and apply it one transaction at a time. */
+/**
+ * The stages of an action on several keys: ask for a name, read a plan, show it, and apply it one
+ * transaction at a time.
+ */
 
 import type { Run } from '../../../ops/commands/keys/change/executor.ts';
 import type { Batch } from '../../../ops/commands/keys/change/plan.ts';
-import type { LastChange, RevertToRevision } from '../../../ops/commands/keys/change/revert-plan.ts';
+import type {
+  LastChange,
+  RevertToRevision,
+} from '../../../ops/commands/keys/change/revert-plan.ts';
 import type { KeySelection } from '../../../ops/commands/keys/change/selection.ts';
 import { hasExpiredLeases } from '../../../ops/commands/keys/change/wording.ts';
 import type { LineEditorState } from '../../../ops/shell/line-editor.ts';
@@ -23,7 +29,10 @@ export interface KeyAction {
   /** The revision of the first plan, once a part of it was applied. */
   readonly resumes: number | null;
   readonly run: Run;
-  /** What the verb `undo` takes back: the last change of this console, or what the command `revert` has named. */
+  /**
+   * What the verb `undo` takes back: the last change of this console, or what the command `revert`
+   * has named.
+   */
   readonly undo: LastChange | null;
   readonly target: RevertToRevision | null;
   /** Why the plan could not be undone. */
@@ -40,10 +49,17 @@ export interface KeyAction {
 export const soleSourceOf = ([only, second]: readonly KeySelection[]): string | null =>
   (second === undefined && only?.name) || null;
 
-/** One key or folder gets the typed name. Several move into the typed folder, as with `mv`, and so does a key if it names one. */
-export function newNameOf({ line: { text }, selections }: KeyAction, { name, isPrefix }: KeySelection): string {
+/**
+ * One key or folder gets the typed name. Several move into the typed folder, as with `mv`, and so
+ * does a key if it names one.
+ */
+export function newNameOf(
+  { line: { text }, selections }: KeyAction,
+  { name, isPrefix }: KeySelection,
+): string {
   const isFolder = /[/:]$/.test(text);
-  const asFolder = (separator: string): string => (isFolder || text === '' ? text : text + separator);
+  const asFolder = (separator: string): string =>
+    isFolder || text === '' ? text : text + separator;
   if (soleSourceOf(selections) !== null) {
     if (isPrefix) return asFolder(/[/:]$/.exec(name)?.[0] ?? '');
     if (!isFolder) return text;
@@ -51,14 +67,22 @@ export function newNameOf({ line: { text }, selections }: KeyAction, { name, isP
   return asFolder('/') + name.replace(text.endsWith(':') ? /^.*[/:](?=.)/s : /^.*\/(?=.)/s, '');
 }
 
-export const countOverwrites = ({ run }: KeyAction): number => run.plan.changes.filter(({ overwrites }) => overwrites).length;
+export const countOverwrites = ({ run }: KeyAction): number =>
+  run.plan.changes.filter(({ overwrites }) => overwrites).length;
 
 export const unseenChangesOf = ({ run }: KeyAction): Batch =>
   run.plan.changes.filter(({ unseenRevision }) => unseenRevision !== undefined);
 
-/** Enter is pressed from habit, so it does not accept a plan that is final, or touches what the user has not seen. */
+/**
+ * Enter is pressed from habit, so it does not accept a plan that is final, or touches what the user
+ * has not seen.
+ */
 export const needsOverride = (action: KeyAction): boolean =>
-  action.revertProblem !== null || countOverwrites(action) > 0 || unseenChangesOf(action).length > 0;
+  action.revertProblem !== null ||
+  countOverwrites(action) > 0 ||
+  unseenChangesOf(action).length > 0;
 
 export const canDropLeases = ({ verb, dropsLeases, run: { plan } }: KeyAction): boolean =>
-  dropsLeases || hasExpiredLeases(plan) || (verb === 'copy' && plan.changes.some(({ leases }) => leases.length > 0));
+  dropsLeases ||
+  hasExpiredLeases(plan) ||
+  (verb === 'copy' && plan.changes.some(({ leases }) => leases.length > 0));

@@ -4,7 +4,12 @@ import { escapeForTerminal } from '../../../base/safe.ts';
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import { countDone, revertsOf } from '../../../ops/commands/keys/change/executor.ts';
-import { countKeys, type KeptKey, type PastWrite, type PlannedChange } from '../../../ops/commands/keys/change/plan.ts';
+import {
+  countKeys,
+  type KeptKey,
+  type PastWrite,
+  type PlannedChange,
+} from '../../../ops/commands/keys/change/plan.ts';
 import type { KeySelection } from '../../../ops/commands/keys/change/selection.ts';
 import {
   describeKept,
@@ -23,7 +28,14 @@ import type { Hint } from '../../state/pane.ts';
 import type { State } from '../../state/state.ts';
 import { renderValueChange } from '../../widgets/key-parts.ts';
 import { renderPromptLine } from '../../widgets/prompt.ts';
-import { canDropLeases, countOverwrites, type KeyAction, needsOverride, soleSourceOf, unseenChangesOf } from './action-state.ts';
+import {
+  canDropLeases,
+  countOverwrites,
+  type KeyAction,
+  needsOverride,
+  soleSourceOf,
+  unseenChangesOf,
+} from './action-state.ts';
 
 type PlanItem = PlannedChange | PastWrite | KeptKey;
 
@@ -31,7 +43,8 @@ type PlanItem = PlannedChange | PastWrite | KeptKey;
 export function listPlanItems(action: KeyAction): readonly PlanItem[] {
   const { plan, kept } = action.run;
   if (action.verb === 'undo') return [...kept, ...revertsOf(plan.changes)];
-  const isUsual = ({ unseenRevision, overwrites }: PlannedChange): boolean => unseenRevision === undefined && !overwrites;
+  const isUsual = ({ unseenRevision, overwrites }: PlannedChange): boolean =>
+    unseenRevision === undefined && !overwrites;
   return [...plan.changes.filter((change) => !isUsual(change)), ...plan.changes.filter(isUsual)];
 }
 
@@ -39,7 +52,9 @@ function remarkRows(action: KeyAction, width: number): readonly Row[] {
   const { stage, notes, run, undo, revertProblem } = action;
   const rows = (style: Style, ...texts: readonly (string | false)[]): readonly Row[] =>
     texts
-      .flatMap((text) => (text === false ? [] : wrapTextByWord(escapeForTerminal(text), width - 2, '...')))
+      .flatMap((text) =>
+        text === false ? [] : wrapTextByWord(escapeForTerminal(text), width - 2, '...'),
+      )
       .map((line) => textRow(` ${line}`, style));
   if (stage !== 'review') return rows(run.stop === null ? 'warn' : 'bad', ...notes);
   const overwrites = countOverwrites(action);
@@ -51,7 +66,8 @@ function remarkRows(action: KeyAction, width: number): readonly Row[] {
     ...rows(
       'bad',
       revertProblem !== null && `${revertProblem} X exports the keys first.`,
-      unseen > 0 && `${formatCountWithNoun(unseen, 'key')} changed after being listed or marked. O continues anyway.`,
+      unseen > 0 &&
+        `${formatCountWithNoun(unseen, 'key')} changed after being listed or marked. O continues anyway.`,
       overwrites > 0 && `This would overwrite ${formatCountWithNoun(overwrites, 'existing key')}.`,
     ),
     ...rows('bold', ...(hasSeveral ? describeReverts(run.plan) : [])),
@@ -59,7 +75,8 @@ function remarkRows(action: KeyAction, width: number): readonly Row[] {
       'warn',
       ...(hasSeveral || run.plan.hasLostKeys ? describeKept(run) : []),
       ...describeLeases(run.plan, run.plan.changes),
-      transactions > 1 && `This takes ${formatWithCommas(transactions)} transactions, so other clients may see it half done.`,
+      transactions > 1 &&
+        `This takes ${formatWithCommas(transactions)} transactions, so other clients may see it half done.`,
     ),
   ];
 }
@@ -70,7 +87,12 @@ const roomBelow = ({ size }: State, remarks: readonly Row[]): number =>
 export const planRowCount = (state: State, action: KeyAction): number =>
   roomBelow(state, remarkRows(action, innerArea(state.size).width));
 
-export function renderActionPanel(state: State, action: KeyAction, { width }: Area, glyphs: Glyphs): readonly Row[] {
+export function renderActionPanel(
+  state: State,
+  action: KeyAction,
+  { width }: Area,
+  glyphs: Glyphs,
+): readonly Row[] {
   const { verb, stage, undo, target, run, selections, top } = action;
   const remarks = remarkRows(action, width);
   const room = roomBelow(state, remarks);
@@ -78,44 +100,89 @@ export function renderActionPanel(state: State, action: KeyAction, { width }: Ar
   const count = run.plan.changes.length;
   const change = target === null ? undo?.entry.label : `back to revision ${target.to}`;
   const subject = change ?? (count === 0 ? '' : formatCountWithNoun(count, 'key'));
-  const position = items.length > room ? [dim(`${top + 1} to ${top + room} of ${formatWithCommas(items.length)}`)] : [];
-  const title = panelTitle(`${verb.toUpperCase()} ${sanitizeUntrustedText(subject, width)}`.trim(), width, glyphs, position);
+  const position =
+    items.length > room
+      ? [dim(`${top + 1} to ${top + room} of ${formatWithCommas(items.length)}`)]
+      : [];
+  const title = panelTitle(
+    `${verb.toUpperCase()} ${sanitizeUntrustedText(subject, width)}`.trim(),
+    width,
+    glyphs,
+    position,
+  );
   if (stage === 'naming') {
-    const more = selections.length > room ? [textRow(` and ${formatWithCommas(selections.length - room)} more`, 'dim')] : [];
-    return [title, ...remarks, ...selections.slice(0, room).map((each) => selectionRow(each, width)), ...more];
+    const more =
+      selections.length > room
+        ? [textRow(` and ${formatWithCommas(selections.length - room)} more`, 'dim')]
+        : [];
+    return [
+      title,
+      ...remarks,
+      ...selections.slice(0, room).map((each) => selectionRow(each, width)),
+      ...more,
+    ];
   }
-  const difference = stage === 'review' ? renderRevertedValue(run.plan.changes, { width, height: room }) : null;
+  const difference =
+    stage === 'review' ? renderRevertedValue(run.plan.changes, { width, height: room }) : null;
   if (difference !== null) return [title, ...remarks, ...difference];
   return [
     title,
     ...remarks,
-    ...items.slice(top, top + room).map((item) => truncateRow(itemRow(item, width, glyphs), width, glyphs.ellipsis)),
+    ...items
+      .slice(top, top + room)
+      .map((item) => truncateRow(itemRow(item, width, glyphs), width, glyphs.ellipsis)),
   ];
 }
 
 /** Null unless the plan gives one key an earlier value. */
-function renderRevertedValue([only]: readonly PlannedChange[], { width, height }: Area): readonly Row[] | null {
+function renderRevertedValue(
+  [only]: readonly PlannedChange[],
+  { width, height }: Area,
+): readonly Row[] | null {
   const stored = only?.replacedValue;
   const restored = only?.reverts?.[0]?.before?.value;
   if (only === undefined || stored === undefined || restored === undefined) return null;
-  const name = [span(` ${sanitizeUntrustedText(only.key, width)}`), dim(`  ${REVERT_PHRASES.replace[0]}`)];
-  return [name, ...renderValueChange(stored, restored, 'after the undo', { width, height: height - 1 })];
+  const name = [
+    span(` ${sanitizeUntrustedText(only.key, width)}`),
+    dim(`  ${REVERT_PHRASES.replace[0]}`),
+  ];
+  return [
+    name,
+    ...renderValueChange(stored, restored, 'after the undo', { width, height: height - 1 }),
+  ];
 }
 
-function selectionRow({ name, isPrefix, search = '', except = [] }: KeySelection, width: number): Row {
+function selectionRow(
+  { name, isPrefix, search = '', except = [] }: KeySelection,
+  width: number,
+): Row {
   const shown = span(` ${sanitizeUntrustedText(name, width)}`);
   if (!isPrefix) return [shown];
-  const all = search === '' ? [dim(' all keys')] : [dim(' all matches of '), span(sanitizeUntrustedText(search, width))];
-  return [...all, ...(name === '' ? [] : [dim(' in'), shown]), dim(except.length === 0 ? '' : `, except for ${except.length}`)];
+  const all =
+    search === ''
+      ? [dim(' all keys')]
+      : [dim(' all matches of '), span(sanitizeUntrustedText(search, width))];
+  return [
+    ...all,
+    ...(name === '' ? [] : [dim(' in'), shown]),
+    dim(except.length === 0 ? '' : `, except for ${except.length}`),
+  ];
 }
 
 function itemRow(item: PlanItem, width: number, glyphs: Glyphs): Row {
   const name = span(` ${sanitizeUntrustedText(item.key, width)}`);
   if ('reason' in item) return [name, span(`  ${REVERT_PHRASES[item.reason][0]}`, 'warn')];
   if (!('steps' in item))
-    return [name, dim(`  ${REVERT_PHRASES[revertEffectOf(item)][0]}  `), span(summarizeValue(item.before?.value ?? '', width))];
+    return [
+      name,
+      dim(`  ${REVERT_PHRASES[revertEffectOf(item)][0]}  `),
+      span(summarizeValue(item.before?.value ?? '', width)),
+    ];
   const { target, overwrites, unseenRevision } = item;
-  const unseen = span(unseenRevision === undefined ? '' : `  changed at rev ${unseenRevision}`, 'bad');
+  const unseen = span(
+    unseenRevision === undefined ? '' : `  changed at rev ${unseenRevision}`,
+    'bad',
+  );
   if (target === undefined) return [name, unseen];
   return [
     name,
@@ -148,16 +215,33 @@ export function renderActionLine(action: KeyAction, width: number, glyphs: Glyph
 export function listActionHints(action: KeyAction): readonly Hint[] {
   const cancel: Hint = ['Esc', 'cancel'];
   const override = countOverwrites(action) > 0 ? 'and overwrite' : 'anyway';
-  const accept: Hint = needsOverride(action) ? ['O', `${action.verb} ${override}`] : ['Enter', action.verb];
+  const accept: Hint = needsOverride(action)
+    ? ['O', `${action.verb} ${override}`]
+    : ['Enter', action.verb];
   const leases: readonly Hint[] = canDropLeases(action)
-    ? [['L', `${action.verb === 'undo' ? 'restore' : 'copy'} ${action.dropsLeases ? 'with' : 'without'} leases`]]
+    ? [
+        [
+          'L',
+          `${action.verb === 'undo' ? 'restore' : 'copy'} ${action.dropsLeases ? 'with' : 'without'} leases`,
+        ],
+      ]
     : [];
   const exportFirst: readonly Hint[] = action.revertProblem === null ? [] : [['X', 'export first']];
   const finish: readonly Hint[] = action.run.stop === null ? [] : [['Enter', 'preview the rest']];
   const hints: Readonly<Record<KeyAction['stage'], readonly Hint[]>> = {
-    naming: [['Enter', action.verb === 'export' ? 'export' : 'preview'], ['Ctrl-U', 'clear'], cancel],
+    naming: [
+      ['Enter', action.verb === 'export' ? 'export' : 'preview'],
+      ['Ctrl-U', 'clear'],
+      cancel,
+    ],
     reading: [cancel],
-    review: [...(action.run.pending.length === 0 ? [] : [accept]), ...exportFirst, ...leases, cancel, ['Up Down', 'scroll']],
+    review: [
+      ...(action.run.pending.length === 0 ? [] : [accept]),
+      ...exportFirst,
+      ...leases,
+      cancel,
+      ['Up Down', 'scroll'],
+    ],
     running: [['Esc', 'stop']],
     stopping: [],
     report: [...finish, ['Esc', 'close']],

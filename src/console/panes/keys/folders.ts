@@ -1,4 +1,7 @@
-/** Folders in a sorted list of keys. A folder is a prefix that ends with `/` or `:`; the store knows nothing of it. */
+/**
+ * Folders in a sorted list of keys. A folder is a prefix that ends with `/` or `:`; the store knows
+ * nothing of it.
+ */
 
 import type { KeyValue } from '../../../store/kv/commands.ts';
 
@@ -27,7 +30,9 @@ export const SEPARATORS = '/:';
 /** Deeper levels stay a part of the name, so that the indentation leaves room for it. */
 const MAX_DEPTH = 8;
 
-/** The folders that contain `key`, the outermost first. A leading separator is no folder by itself. */
+/**
+ * The folders that contain `key`, the outermost first. A leading separator is no folder by itself.
+ */
 export function foldersOf(key: string, prefix: string): readonly string[] {
   const folders: string[] = [];
   for (let at = prefix.length || 1; at < key.length && folders.length < MAX_DEPTH; at += 1) {
@@ -36,14 +41,21 @@ export function foldersOf(key: string, prefix: string): readonly string[] {
   return folders;
 }
 
-/** Replaces the keys of each closed folder by one item. Once all keys are counted, `unfoldSingleKeys` follows. */
-export function foldKeys(kvs: readonly KeyValue[], { prefix, startsClosed, toggled }: Folding): ListItem[] {
+/**
+ * Replaces the keys of each closed folder by one item. Once all keys are counted,
+ * `unfoldSingleKeys` follows.
+ */
+export function foldKeys(
+  kvs: readonly KeyValue[],
+  { prefix, startsClosed, toggled }: Folding,
+): ListItem[] {
   const items: ListItem[] = [];
   for (const kv of kvs) {
     const folder = foldersOf(kv.key, prefix).find((each) => toggled.has(each) !== startsClosed);
     const last = items.at(-1);
     if (folder === undefined) items.push(kv);
-    else if (last?.key === folder && !isKey(last)) items[items.length - 1] = { key: folder, keyCount: last.keyCount + 1 };
+    else if (last?.key === folder && !isKey(last))
+      items[items.length - 1] = { key: folder, keyCount: last.keyCount + 1 };
     else items.push({ key: folder, keyCount: 1, first: kv });
   }
   return items;
@@ -64,12 +76,16 @@ export interface TreeRow {
   readonly parent: string;
 }
 
-/** Puts a row for each open folder before its first item, unless that is its only key. With `prefix` null, the list stays flat. */
+/**
+ * Puts a row for each open folder before its first item, unless that is its only key. With `prefix`
+ * null, the list stays flat.
+ */
 export function toTreeRows(items: readonly ListItem[], prefix: string | null): readonly TreeRow[] {
   let open: readonly string[] = [];
   return items.flatMap((item, index) => {
     const all = prefix === null ? [] : foldersOf(item.key, prefix);
-    const isShared = (folder: string): boolean => [index - 1, index + 1].some((at) => items[at]?.key.startsWith(folder));
+    const isShared = (folder: string): boolean =>
+      [index - 1, index + 1].some((at) => items[at]?.key.startsWith(folder));
     const folders = isKey(item) ? all.filter(isShared) : all.slice(0, -1);
     const rows = [...folders, item.key]
       .map(

@@ -48,9 +48,16 @@ import {
 import { loadUsage, measureAgain, showsUsage, toggleUsage } from './usage.ts';
 import { keysOfThePast, layoutOf, renderKeysView } from './view.ts';
 
-/** The mark on all matches ends with its search, or the next action would take keys that are out of sight. */
+/**
+ * The mark on all matches ends with its search, or the next action would take keys that are out of
+ * sight.
+ */
 const changeList = (state: State, change: Partial<KeyList>): State =>
-  restartList(isAllMarked(state) ? marks.reset(state) : state, { startsClosed: null, toggled: new Set(), ...change });
+  restartList(isAllMarked(state) ? marks.reset(state) : state, {
+    startsClosed: null,
+    toggled: new Set(),
+    ...change,
+  });
 
 /** For a user who may not read all keys. */
 const PREFIX: Filter = {
@@ -64,7 +71,9 @@ function stopIfScanning(state: State): State | null {
   return isScanned(keys) && isScanning(keys) ? stopScan(state) : null;
 }
 
-/** A pattern that is only a prefix, such as `user:*`, needs no scan, and lists any number of keys. */
+/**
+ * A pattern that is only a prefix, such as `user:*`, needs no scan, and lists any number of keys.
+ */
 const SEARCH: Filter = {
   label: 'search names and values',
   examples: [
@@ -75,11 +84,18 @@ const SEARCH: Filter = {
   stop: stopIfScanning,
   get: (state) => searchTextOf(keyList.get(state)),
   set: (state, text) =>
-    changeList(state, /^[^\s*?!]+\*$/.test(text) ? { prefix: text.slice(0, -1), search: '' } : { prefix: '', search: text }),
+    changeList(
+      state,
+      /^[^\s*?!]+\*$/.test(text)
+        ? { prefix: text.slice(0, -1), search: '' }
+        : { prefix: '', search: text },
+    ),
 };
 
 const openSearch = (state: State): State =>
-  show(state, 'filter', { filter: keyList.get(state).failure?.isDenied === true ? PREFIX : SEARCH });
+  show(state, 'filter', {
+    filter: keyList.get(state).failure?.isDenied === true ? PREFIX : SEARCH,
+  });
 
 function nextOrder(state: State): State {
   const order = nextOrderAfter(keyList.get(state).order);
@@ -97,7 +113,9 @@ function openRow(state: State): State {
   const keys = keyList.get(state);
   const words = hasNoMatch(keys) ? toValueSearch(searchTextOf(keys)) : null;
   if (words !== null) return SEARCH.set(state, words);
-  return row === undefined || keyUnderCursor(state) ? onKey(state, (kv) => openKey(state, kv)) : toggleFolder(state, row);
+  return row === undefined || keyUnderCursor(state)
+    ? onKey(state, (kv) => openKey(state, kv))
+    : toggleFolder(state, row);
 }
 
 /** After a search, marking all matches is the likely next step. */
@@ -105,7 +123,10 @@ function listHints(state: State, usual: readonly Hint[]): readonly Hint[] {
   const keys = keyList.get(state);
   const hints = usual.map(([key, text]): Hint => [key, text === FILTER.hint ? 'search' : text]);
   if (searchTextOf(keys) === '' || keys.rows.length === 0) return hints;
-  const markAll: Hint = [keyFor(state.keymap, 'mark-all-keys'), isAllMarked(state) ? 'unmark all' : 'mark all matches'];
+  const markAll: Hint = [
+    keyFor(state.keymap, 'mark-all-keys'),
+    isAllMarked(state) ? 'unmark all' : 'mark all matches',
+  ];
   return [markAll, ...hints.filter(([, text]) => text !== OPEN.hint && text !== 'mark')];
 }
 
@@ -123,7 +144,10 @@ const openKey = (state: State, kv: KeyValue): State => show(state, 'key', { key:
 
 function newKey(state: State): State {
   const { prefix } = keyList.get(state);
-  return refuseChange(state) ?? openCommandLine(state, `put ${prefix === '' ? '' : quoteWordIfNeeded(prefix)}`);
+  return (
+    refuseChange(state) ??
+    openCommandLine(state, `put ${prefix === '' ? '' : quoteWordIfNeeded(prefix)}`)
+  );
 }
 
 const OWN_KEYS: readonly Binding[] = [
@@ -132,10 +156,20 @@ const OWN_KEYS: readonly Binding[] = [
     keys: ['s'],
     label: 'search keys',
     hint: null,
-    summary: 'Search the names and values of all keys, as / does. user:* is a pattern, and !word excludes.',
+    summary:
+      'Search the names and values of all keys, as / does. user:* is a pattern, and !word excludes.',
     run: openSearch,
   },
-  { ...bind('mark-key', 'space', 'mark key', 'Mark or unmark the key or folder under the cursor.', toggleMark), hint: 'mark' },
+  {
+    ...bind(
+      'mark-key',
+      'space',
+      'mark key',
+      'Mark or unmark the key or folder under the cursor.',
+      toggleMark,
+    ),
+    hint: 'mark',
+  },
   {
     action: 'mark-all-keys',
     keys: ['a', 'ctrl-a'],
@@ -150,7 +184,8 @@ const OWN_KEYS: readonly Binding[] = [
     keys: ['e'],
     label: 'edit value',
     hint: 'edit',
-    summary: 'Edit the value under the cursor. It is saved only if no other client has changed the key.',
+    summary:
+      'Edit the value under the cursor. It is saved only if no other client has changed the key.',
     isOffered: canChange,
     run: changing((state, kv) => show(state, 'edit', { kv, inEditor: false })),
   },
@@ -168,22 +203,33 @@ const OWN_KEYS: readonly Binding[] = [
     label: 'restore version',
     hint: null,
     summary: 'In an open key: write the selected old version as a new one.',
-    run: changing((state, kv) => notify(openKey(state, kv), 'Select the version to restore, then press the key again.')),
+    run: changing((state, kv) =>
+      notify(openKey(state, kv), 'Select the version to restore, then press the key again.'),
+    ),
   },
   {
     action: 'delete-key',
     keys: ['x'],
     label: 'delete keys',
     hint: 'delete',
-    summary: 'Delete the marked keys, or the key or folder under the cursor. In the lease list: revoke the lease.',
+    summary:
+      'Delete the marked keys, or the key or folder under the cursor. In the lease list: revoke the lease.',
     isOffered: canChange,
     run: (state) => beginAction(state, 'delete'),
   },
-  bind('copy-keys', 'c', 'copy keys', 'Copy the marked keys, or the key or folder under the cursor.', (state) =>
-    beginAction(state, 'copy'),
+  bind(
+    'copy-keys',
+    'c',
+    'copy keys',
+    'Copy the marked keys, or the key or folder under the cursor.',
+    (state) => beginAction(state, 'copy'),
   ),
-  bind('rename-keys', 'R', 'rename keys', 'Rename or move the marked keys, or the key or folder under the cursor.', (state) =>
-    beginAction(state, 'rename'),
+  bind(
+    'rename-keys',
+    'R',
+    'rename keys',
+    'Rename or move the marked keys, or the key or folder under the cursor.',
+    (state) => beginAction(state, 'rename'),
   ),
   bind(
     'export-keys',
@@ -199,7 +245,13 @@ const OWN_KEYS: readonly Binding[] = [
     "Undo this console's last change to keys, except for those that were changed since.",
     (state) => beginAction(state, 'undo'),
   ),
-  bind('order-keys', 'o', 'change order', 'Order the keys by name, size or last change.', nextOrder),
+  bind(
+    'order-keys',
+    'o',
+    'change order',
+    'Order the keys by name, size or last change.',
+    nextOrder,
+  ),
   {
     ...bind('open-folder', 'l', 'open folder', 'Open the folder under the cursor.', openFolder),
     group: 'choose',
@@ -229,7 +281,8 @@ const OWN_KEYS: readonly Binding[] = [
 ];
 
 const hasLeases = (state: State): boolean =>
-  state.moment === null && keyList.get(state).rows.some((item) => isKey(item) && item.lease !== undefined);
+  state.moment === null &&
+  keyList.get(state).rows.some((item) => isKey(item) && item.lease !== undefined);
 
 export const keysView: View = {
   id: 'keys',
@@ -262,11 +315,14 @@ export const keysView: View = {
   open: openRow,
   copy: (state) => copiedValue(keyUnderCursor(state)?.value),
   render: (state, area, glyphs) =>
-    canReadKeys(state) ? renderKeysView(state, area, glyphs) : keysOfThePast(state, area.width, glyphs),
+    canReadKeys(state)
+      ? renderKeysView(state, area, glyphs)
+      : keysOfThePast(state, area.width, glyphs),
   load: (before) => {
     const loadRows = isScanned(keyList.get(before)) ? loadResults : loadPage;
     const state = loadUsage(loadRows(hasLeases(before) ? loadLeases(before, false) : before));
-    const kv = state.overlay === null && sizeClass(state.size) === 'L' ? keyUnderCursor(state) : undefined;
+    const kv =
+      state.overlay === null && sizeClass(state.size) === 'L' ? keyUnderCursor(state) : undefined;
     return kv === undefined ? state : loadDetail(state, kv.key);
   },
   dueInMs: (state) => {
@@ -275,8 +331,12 @@ export const keysView: View = {
   },
   update: (state, message, before) => {
     if (isRewound(state, before)) return restartList(keyJournal.reset(state));
-    const noted = message.type === 'finished' ? addToJournal(state, message.change ?? '', message.result) : state;
-    const hasChanged = keyJournal.get(noted) !== keyJournal.get(before) && keyList.get(noted).loadedAt !== null;
+    const noted =
+      message.type === 'finished'
+        ? addToJournal(state, message.change ?? '', message.result)
+        : state;
+    const hasChanged =
+      keyJournal.get(noted) !== keyJournal.get(before) && keyList.get(noted).loadedAt !== null;
     return hasChanged ? keyList.set(measureAgain(noted), { isOutdated: true }) : noted;
   },
 };

@@ -1,16 +1,32 @@
-/** Draws the list of keys and folders, with the progress of a search and the reason why each row matches. */
+/**
+ * Draws the list of keys and folders, with the progress of a search and the reason why each row
+ * matches.
+ */
 
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { storedByteLength } from '../../../base/text/stored-value.ts';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
-import { excerptAround, parseKeySearch, type TextRange, toValueSearch } from '../../../ops/commands/keys/key-search.ts';
+import {
+  excerptAround,
+  parseKeySearch,
+  type TextRange,
+  toValueSearch,
+} from '../../../ops/commands/keys/key-search.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { canChange } from '../../actions/keys.ts';
 import { drawOffer } from '../../actions/offers.ts';
 import { summarizeValue } from '../../drawing/json-rows.ts';
 import { panelTitle, paragraph } from '../../drawing/panel.ts';
-import { dim, fitRows, type Row, type Span, span, textRow, truncateRow } from '../../drawing/rows.ts';
+import {
+  dim,
+  fitRows,
+  type Row,
+  type Span,
+  span,
+  textRow,
+  truncateRow,
+} from '../../drawing/rows.ts';
 import { type Columns, column, DIM, listTable, rightColumn } from '../../drawing/table.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
@@ -29,17 +45,32 @@ const MIN_HEIGHT_FOR_HINTS = 8;
 /** A narrow list shows little text before a match, so that the match itself stays visible. */
 const unitsBeforeMatch = (width: number): number => (width < 100 ? 6 : 24);
 
-export function listRows(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
+export function listRows(
+  state: State,
+  width: number,
+  height: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   const keys = keyList.get(state);
   const title = panelTitle(titleOf(keys), width, glyphs, remarkOf(state));
   if (keys.failure !== null)
-    return [title, textRow(` ${keys.failure.problem}`, 'bad'), textRow(` ${adviceOn(keys.failure, state)}`, 'dim')];
-  const head = isScanned(keys) ? [title, truncateRow(progressRow(state, keys, glyphs), width, glyphs.ellipsis)] : [title];
+    return [
+      title,
+      textRow(` ${keys.failure.problem}`, 'bad'),
+      textRow(` ${adviceOn(keys.failure, state)}`, 'dim'),
+    ];
+  const head = isScanned(keys)
+    ? [title, truncateRow(progressRow(state, keys, glyphs), width, glyphs.ellipsis)]
+    : [title];
   const foot =
-    height < MIN_HEIGHT_FOR_HINTS || state.overlay !== null ? [] : [truncateRow(actionHints(state), width, glyphs.ellipsis)];
+    height < MIN_HEIGHT_FOR_HINTS || state.overlay !== null
+      ? []
+      : [truncateRow(actionHints(state), width, glyphs.ellipsis)];
   const area = { width, height: height - head.length - foot.length };
   if (keys.rows.length === 0) {
-    const reasons = explainEmptyList(state, keys).flatMap((text) => paragraph(text, width, 'dim', glyphs));
+    const reasons = explainEmptyList(state, keys).flatMap((text) =>
+      paragraph(text, width, 'dim', glyphs),
+    );
     return [...head, ...fitRows(reasons, area.height), ...foot];
   }
   const { rows, cursor } = treeOf(state);
@@ -64,11 +95,17 @@ function columnsOf(state: State, width: number, glyphs: Glyphs): Columns<TreeRow
   const { match } = parseKeySearch(keyList.get(state).search);
   const hasMarks = marks.get(state).selections.length > 0;
   // Beside folders, a key begins where their names do.
-  const margin = span(treeOf(state).rows.some(({ item }) => item === null || !isKey(item)) ? '  ' : '');
+  const margin = span(
+    treeOf(state).rows.some(({ item }) => item === null || !isKey(item)) ? '  ' : '',
+  );
   const name = (row: TreeRow, isSelected: boolean): Row => {
     const { item, depth } = row;
-    const lead = [span(hasMarks ? `${isMarked(state, row) ? glyphs.leader : ' '} ` : '', 'key'), span('  '.repeat(depth))];
-    if (item !== null && isKey(item)) return [...lead, margin, ...nameSpans(row, match(item)?.name ?? null, isSelected, width)];
+    const lead = [
+      span(hasMarks ? `${isMarked(state, row) ? glyphs.leader : ' '} ` : '', 'key'),
+      span('  '.repeat(depth)),
+    ];
+    if (item !== null && isKey(item))
+      return [...lead, margin, ...nameSpans(row, match(item)?.name ?? null, isSelected, width)];
     const count = item === null || showsUsage(state) ? '' : ` (${formatWithCommas(item.keyCount)})`;
     return [
       ...lead,
@@ -87,7 +124,12 @@ function valueColumns(state: State, width: number, glyphs: Glyphs): Columns<Tree
   const value = (kv: KeyValue): Row | string => {
     const range = match(kv)?.value ?? null;
     if (range === null) return summarizeValue(kv.value, width);
-    const { isCut, before, found, after } = excerptAround(kv.value, range, unitsBeforeMatch(width), width);
+    const { isCut, before, found, after } = excerptAround(
+      kv.value,
+      range,
+      unitsBeforeMatch(width),
+      width,
+    );
     return [dim(isCut ? glyphs.ellipsis : ''), span(before), matchSpan(found), span(after)];
   };
   return [
@@ -121,11 +163,21 @@ function valueColumns(state: State, width: number, glyphs: Glyphs): Columns<Tree
 }
 
 /** A key is shown without its folder, unless the match is in that part or nothing else is left. */
-function nameSpans({ key, parent }: TreeRow, range: TextRange | null, isSelected: boolean, width: number): Row {
+function nameSpans(
+  { key, parent }: TreeRow,
+  range: TextRange | null,
+  isSelected: boolean,
+  width: number,
+): Row {
   const from = key === parent || (range !== null && range[0] < parent.length) ? 0 : parent.length;
-  const plain = (text: string): Span => span(sanitizeUntrustedText(text, width), isSelected ? 'bold' : 'plain');
+  const plain = (text: string): Span =>
+    span(sanitizeUntrustedText(text, width), isSelected ? 'bold' : 'plain');
   if (range === null) return [plain(key.slice(from))];
-  return [plain(key.slice(from, range[0])), matchSpan(key.slice(...range)), plain(key.slice(range[1]))];
+  return [
+    plain(key.slice(from, range[0])),
+    matchSpan(key.slice(...range)),
+    plain(key.slice(range[1])),
+  ];
 }
 
 function progressRow(state: State, keys: KeyList, glyphs: Glyphs): Row {
@@ -135,14 +187,24 @@ function progressRow(state: State, keys: KeyList, glyphs: Glyphs): Row {
   const matches = formatCountWithNoun(matched, 'match', 'matches');
   const orderText = { name: '', size: 'largest first', 'last change': 'last changed first' }[order];
   const parts: string[] = [];
-  if (isScanning(keys)) parts.push(scan === null ? 'Reading' : `Read ${read}`, search === '' ? '' : matches, 'Esc stops');
+  if (isScanning(keys))
+    parts.push(
+      scan === null ? 'Reading' : `Read ${read}`,
+      search === '' ? '' : matches,
+      'Esc stops',
+    );
   else if (isStopped) parts.push(`Stopped after ${read}`, search === '' ? '' : matches);
   else {
     parts.push(`${search === '' ? '' : `${matches} in `}${formatCountWithNoun(total, 'key')}`);
     if (found.length < matched) parts.push(`${formatWithCommas(found.length)} shown`);
   }
-  const isBehind = scan !== null && !isScanning(keys) && keys.at === null && isStoreNewer(state, keys.revision);
-  const text = [...parts, orderText, isBehind ? `as of rev ${keys.revision}; the store is newer` : '']
+  const isBehind =
+    scan !== null && !isScanning(keys) && keys.at === null && isStoreNewer(state, keys.revision);
+  const text = [
+    ...parts,
+    orderText,
+    isBehind ? `as of rev ${keys.revision}; the store is newer` : '',
+  ]
     .filter((part) => part !== '')
     .join(` ${glyphs.dot} `);
   return textRow(` ${text}`, scan?.next === null ? 'dim' : 'warn');
@@ -161,7 +223,8 @@ function titleOf(keys: KeyList): string {
   return `KEYS ${formatWithCommas(keys.cursor + 1)} of ${formatWithCommas(keys.total)}`;
 }
 
-const joined = (parts: readonly Row[]): Row => parts.flatMap((part, i): Row => (i === 0 ? part : [span('  '), ...part]));
+const joined = (parts: readonly Row[]): Row =>
+  parts.flatMap((part, i): Row => (i === 0 ? part : [span('  '), ...part]));
 
 /** The footer has no room for these keys. */
 function actionHints(state: State): Row {
@@ -187,16 +250,30 @@ function remarkOf(state: State): Row {
   const parts: readonly Row[] = [
     ...(selections.length === 0
       ? []
-      : [[span(`${isAllMarked(state) ? 'all' : formatWithCommas(selections.length)} marked`, 'key')]]),
-    ...(keys.prefix === '' ? [] : [[dim('prefix '), span(sanitizeUntrustedText(keys.prefix, 24), 'key')]]),
-    ...(keys.search === '' ? [] : [[dim('search '), span(sanitizeUntrustedText(keys.search, 24), 'key')]]),
+      : [
+          [
+            span(
+              `${isAllMarked(state) ? 'all' : formatWithCommas(selections.length)} marked`,
+              'key',
+            ),
+          ],
+        ]),
+    ...(keys.prefix === ''
+      ? []
+      : [[dim('prefix '), span(sanitizeUntrustedText(keys.prefix, 24), 'key')]]),
+    ...(keys.search === ''
+      ? []
+      : [[dim('search '), span(sanitizeUntrustedText(keys.search, 24), 'key')]]),
     ...(keys.at === null ? [] : [[span(`as of rev ${keys.at}`, 'warn')]]),
     ...(keys.stale ? [[span('stale: read from one node, no majority', 'warn')]] : []),
   ];
   return joined(
     parts.length > 0
       ? parts
-      : [drawOffer(state, 'key-usage', showsUsage(state) ? 'values' : 'usage'), drawOffer(state, 'leases', 'leases')],
+      : [
+          drawOffer(state, 'key-usage', showsUsage(state) ? 'values' : 'usage'),
+          drawOffer(state, 'leases', 'leases'),
+        ],
   );
 }
 
@@ -205,14 +282,24 @@ function explainEmptyList(state: State, keys: KeyList): readonly string[] {
   const text = searchTextOf(keys);
   const { keymap } = state;
   if (text === '')
-    return [keys.at === null ? `The store is empty. Press ${keyFor(keymap, 'new-key')} to add a key.` : 'The store was empty.'];
+    return [
+      keys.at === null
+        ? `The store is empty. Press ${keyFor(keymap, 'new-key')} to add a key.`
+        : 'The store was empty.',
+    ];
   const words = toValueSearch(text);
-  const none = keys.prefix === '' ? `No ${text.includes('*') ? 'key' : 'name or value'} matches` : 'No key has this prefix';
+  const none =
+    keys.prefix === ''
+      ? `No ${text.includes('*') ? 'key' : 'name or value'} matches`
+      : 'No key has this prefix';
   return [
     `${none}. Esc clears the search.`,
     ...(words === null
       ? []
-      : ['A pattern with * matches only names.', `${keyFor(keymap, 'open')} searches the values too, for: ${words}`]),
+      : [
+          'A pattern with * matches only names.',
+          `${keyFor(keymap, 'open')} searches the values too, for: ${words}`,
+        ]),
     ...(words === null && canChange(state) ? ['A deleted key comes back with :revert KEY'] : []),
   ];
 }

@@ -12,8 +12,11 @@ import { isKey, type ListItem } from './folders.ts';
 import { nameAfter, type Page, type PageRequest, readPage } from './read-page.ts';
 import type { KeyOrder, Scan } from './scan.ts';
 
-/** The loaded part of the sorted list: `rows[0]` is at position `first` among all keys with the prefix. A closed
- * folder takes one position, so `first` and `total` are upper bounds until the folders outside of `rows` are read. */
+/**
+ * The loaded part of the sorted list: `rows[0]` is at position `first` among all keys with the
+ * prefix. A closed folder takes one position, so `first` and `total` are upper bounds until the
+ * folders outside of `rows` are read.
+ */
 export interface KeyList extends Loading {
   readonly prefix: string;
   readonly search: string;
@@ -37,7 +40,10 @@ export interface KeyList extends Loading {
   readonly cursor: number;
   /** Where the cursor moves once the keys there are loaded. */
   readonly pendingCursor: number | null;
-  /** The key that was deleted under the cursor. The cursor returns to it if it is created again before the user moves. */
+  /**
+   * The key that was deleted under the cursor. The cursor returns to it if it is created again
+   * before the user moves.
+   */
   readonly deletedKey: string | null;
   readonly revision: number;
   /** The past revision that is shown; null for the newest. */
@@ -78,7 +84,10 @@ const PAGE_ROWS = 100;
 
 const MAX_ROWS = 400;
 
-/** The console requests the next page of the key list when the cursor is within this many rows of the last loaded one. */
+/**
+ * The console requests the next page of the key list when the cursor is within this many rows of
+ * the last loaded one.
+ */
 const PREFETCH_ROWS = 40;
 
 /** Shorter pages limit the load on a cluster that is polled. */
@@ -92,7 +101,8 @@ const pageRows = (state: State): number => (isPolled(state) ? POLLED_ROWS : PAGE
 export const isScanned = ({ search, order }: KeyList): boolean => search !== '' || order !== 'name';
 
 /** The search as the user has typed it. */
-export const searchTextOf = ({ prefix, search }: KeyList): string => (prefix === '' ? search : `${prefix}*`);
+export const searchTextOf = ({ prefix, search }: KeyList): string =>
+  prefix === '' ? search : `${prefix}*`;
 
 /** Drops the loaded rows, so that the list is loaded from its start. */
 export function restartList(state: State, change: Partial<KeyList> = {}): State {
@@ -103,14 +113,26 @@ export function restartList(state: State, change: Partial<KeyList> = {}): State 
 export function moveToKey(state: State, to: number): State {
   const { first, rows, total, prefix, cursor: from } = keyList.get(state);
   const cursor = first + clampIndex(to - first, rows.length);
-  const moved = keyList.set(state, { cursor, pendingCursor: cursor === to ? null : to, deletedKey: null });
+  const moved = keyList.set(state, {
+    cursor,
+    pendingCursor: cursor === to ? null : to,
+    deletedKey: null,
+  });
   if (cursor === to || to === from) return moved;
   if (to === 0) return restartList(state, { total });
   if (to < total - 1) return moved;
-  return request(keyList.set(moved, { cursor: to, pendingCursor: null }), 'end', prefixRangeEnd(prefix) ?? '', pageRows(state));
+  return request(
+    keyList.set(moved, { cursor: to, pendingCursor: null }),
+    'end',
+    prefixRangeEnd(prefix) ?? '',
+    pageRows(state),
+  );
 }
 
-/** Requests what the list lacks: its first page, the next page near the cursor, or a reload after writes. */
+/**
+ * Requests what the list lacks: its first page, the next page near the cursor, or a reload after
+ * writes.
+ */
 export function loadPage(shown: State): State {
   if (!canReadKeys(shown)) return shown;
   const state = atMoment(shown);
@@ -124,16 +146,24 @@ export function loadPage(shown: State): State {
   const isDue = keys.isOutdated || state.now - keys.loadedAt >= reloadMs(state);
   const hasChanged = keys.isOutdated || (keys.at === null && isStoreNewer(state, keys.revision));
   if (keys.failure !== null || first === undefined || last === undefined)
-    return isDue && (keys.failure !== null || hasChanged) ? request(state, 'from', keys.prefix, pageRows(state)) : state;
+    return isDue && (keys.failure !== null || hasChanged)
+      ? request(state, 'from', keys.prefix, pageRows(state))
+      : state;
   const start = keys.first === 0 ? keys.prefix : first.key;
-  if (keys.isOutdated) return request(state, 'around', start, keys.cursor - keys.first + pageRows(state));
+  if (keys.isOutdated)
+    return request(state, 'around', start, keys.cursor - keys.first + pageRows(state));
   const end = keys.first + keys.rows.length;
   // If fast scrolling has moved the cursor far beyond the loaded rows, a larger page is requested.
   const limit = keys.pendingCursor === null ? pageRows(state) : MAX_ROWS / 2;
-  if (end < keys.total && keys.cursor >= end - PREFETCH_ROWS) return request(state, 'after', nameAfter(last), limit);
-  if (keys.first > 0 && keys.cursor < keys.first + PREFETCH_ROWS) return request(state, 'before', first.key, limit);
+  if (end < keys.total && keys.cursor >= end - PREFETCH_ROWS)
+    return request(state, 'after', nameAfter(last), limit);
+  if (keys.first > 0 && keys.cursor < keys.first + PREFETCH_ROWS)
+    return request(state, 'before', first.key, limit);
   if (!hasChanged || !isDue) return state;
-  const count = Math.max(pageRows(state), isPolled(state) ? keys.cursor - keys.first + POLLED_ROWS : keys.rows.length);
+  const count = Math.max(
+    pageRows(state),
+    isPolled(state) ? keys.cursor - keys.first + POLLED_ROWS : keys.rows.length,
+  );
   return request(state, 'around', start, count);
 }
 
@@ -141,36 +171,48 @@ export function loadPage(shown: State): State {
 export function atMoment(state: State): State {
   const at = shownRevisions(state)?.revision ?? null;
   const keys = keyList.get(state);
-  return keys.at === at ? state : restartList(state, { at, pendingCursor: (keys.pendingCursor ?? keys.cursor) || null });
+  return keys.at === at
+    ? state
+    : restartList(state, { at, pendingCursor: (keys.pendingCursor ?? keys.cursor) || null });
 }
 
 function request(state: State, kind: PageRequest['kind'], key: string, limit: number): State {
   const { prefix, startsClosed, toggled, at } = keyList.get(state);
   return load(keyList.set(state, { isOutdated: false }), keyList, {
     name: 'keys',
-    run: ({ driver, signal }) => readPage(driver.kv, { prefix, startsClosed, toggled, kind, key, limit, at }, signal),
+    run: ({ driver, signal }) =>
+      readPage(driver.kv, { prefix, startsClosed, toggled, kind, key, limit, at }, signal),
     done: (later, read) =>
       keyList.set(
         later,
-        'problem' in read ? { failure: read } : { ...applyPage(keyList.get(later), kind, read.result), stale: read.stale },
+        'problem' in read
+          ? { failure: read }
+          : { ...applyPage(keyList.get(later), kind, read.result), stale: read.stale },
       ),
   });
 }
 
 function applyPage(keys: KeyList, kind: PageRequest['kind'], page: Page): Partial<KeyList> {
   const { items, count, revision, startsClosed } = page;
-  // The keys before the loaded rows may have changed too. With closed folders among them, their number is only a bound.
+  // The keys before the loaded rows may have changed too. With closed folders among them, their
+  // number is only a bound.
   const { keysBefore = keys.first } = page;
   const first = keys.hasClosedFolders ? Math.min(keys.first, keysBefore) : keysBefore;
   const placed = positionPage({ ...keys, first }, kind, items, count);
-  const { found, deletedKey } = kind === 'around' ? followKey(keys, placed.rows) : { ...keys, found: -1 };
+  const { found, deletedKey } =
+    kind === 'around' ? followKey(keys, placed.rows) : { ...keys, found: -1 };
   // Rows before the loaded ones, or at the end, correct the positions that were estimated.
   let shift = kind === 'end' ? placed.total - keys.total : first - keys.first;
   if (kind === 'before') shift = placed.first + items.length - keys.first;
   const pending = keys.pendingCursor === null ? null : Math.max(0, keys.pendingCursor + shift);
   const wanted = found >= 0 ? placed.first + found : (pending ?? keys.cursor + shift);
-  const cursor = Math.max(0, placed.first, Math.min(wanted, placed.first + placed.rows.length - 1, placed.total - 1));
-  const isOnTheWay = pending !== null && pending !== cursor && pending < placed.total && items.length > 0;
+  const cursor = Math.max(
+    0,
+    placed.first,
+    Math.min(wanted, placed.first + placed.rows.length - 1, placed.total - 1),
+  );
+  const isOnTheWay =
+    pending !== null && pending !== cursor && pending < placed.total && items.length > 0;
   return {
     ...placed,
     revision,
@@ -198,8 +240,16 @@ function followKey(
 
 type Viewport = Pick<KeyList, 'rows' | 'first' | 'total'>;
 
-/** Computes the position of newly loaded rows in the whole key list. `count`: number of keys in the requested range. */
-function positionPage(keys: KeyList, kind: PageRequest['kind'], kvs: KeyList['rows'], count: number): Viewport {
+/**
+ * Computes the position of newly loaded rows in the whole key list. `count`: number of keys in the
+ * requested range.
+ */
+function positionPage(
+  keys: KeyList,
+  kind: PageRequest['kind'],
+  kvs: KeyList['rows'],
+  count: number,
+): Viewport {
   switch (kind) {
     case 'from':
       return { rows: kvs, first: 0, total: count };
@@ -210,11 +260,19 @@ function positionPage(keys: KeyList, kind: PageRequest['kind'], kvs: KeyList['ro
     case 'after': {
       const rows = [...keys.rows, ...kvs];
       const cut = Math.max(0, rows.length - MAX_ROWS);
-      return { rows: rows.slice(cut), first: keys.first + cut, total: keys.first + keys.rows.length + count };
+      return {
+        rows: rows.slice(cut),
+        first: keys.first + cut,
+        total: keys.first + keys.rows.length + count,
+      };
     }
     case 'before': {
       const first = Math.max(0, count - kvs.length);
-      return { rows: [...kvs.toReversed(), ...keys.rows].slice(0, MAX_ROWS), first, total: keys.total - keys.first + count };
+      return {
+        rows: [...kvs.toReversed(), ...keys.rows].slice(0, MAX_ROWS),
+        first,
+        total: keys.total - keys.first + count,
+      };
     }
   }
 }

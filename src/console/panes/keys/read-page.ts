@@ -11,7 +11,10 @@ export interface PageRequest {
   /** Null until the first page shows how many keys there are. */
   readonly startsClosed: boolean | null;
   readonly toggled: ReadonlySet<string>;
-  /** The rows relative to `key`. `from` includes it, `end` is the end of the list, and `around` reloads the shown rows. */
+  /**
+   * The rows relative to `key`. `from` includes it, `end` is the end of the list, and `around`
+   * reloads the shown rows.
+   */
   readonly kind: 'from' | 'after' | 'before' | 'end' | 'around';
   readonly key: string;
   readonly limit: number;
@@ -21,7 +24,10 @@ export interface PageRequest {
 
 export interface Page {
   readonly items: readonly ListItem[];
-  /** The items, and the keys beyond them. Closed folders among those make the list shorter once they are read. */
+  /**
+   * The items, and the keys beyond them. Closed folders among those make the list shorter once they
+   * are read.
+   */
   readonly count: number;
   /** All keys with the prefix. A page that only extends the list does not count them. */
   readonly keyCount?: number;
@@ -89,7 +95,11 @@ async function readItems(kv: KvClient, request: PageRequest, options: ReadOption
     if (isKey(last) && (wanted <= 0 || items.every(isKey))) return withKeysLeft(left);
     const rest = isReverse ? { ...all, end: last.key } : { ...all, start: nameAfter(last) };
     page = await read(rest, isKey(last) ? wanted : KEYS_AFTER_FOLDER);
-    if (!isKey(last)) items[items.length - 1] = { ...last, keyCount: last.keyCount + Math.max(0, left - page.count) };
+    if (!isKey(last))
+      items[items.length - 1] = {
+        ...last,
+        keyCount: last.keyCount + Math.max(0, left - page.count),
+      };
     if (wanted <= 0) return withKeysLeft(page.count);
   }
 }
@@ -99,5 +109,7 @@ export function readPage(
   request: PageRequest,
   signal: AbortSignal,
 ): Promise<{ readonly result: Page; readonly stale: boolean } | ReadFailure> {
-  return readOrStale(kv, request.at, (from, options) => readItems(from, request, { ...options, signal }));
+  return readOrStale(kv, request.at, (from, options) =>
+    readItems(from, request, { ...options, signal }),
+  );
 }

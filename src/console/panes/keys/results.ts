@@ -24,12 +24,15 @@ export function loadResults(shown: State): State {
   const state = atMoment(shown);
   const keys = keyList.get(state);
   if (keys.loading !== null) return state;
-  if (keys.isOutdated) return step(keyList.set(state, { isOutdated: false, isStopped: false }), NEW_SCAN);
+  if (keys.isOutdated)
+    return step(keyList.set(state, { isOutdated: false, isStopped: false }), NEW_SCAN);
   if (isScanning(keys)) return step(state, keys.scan ?? NEW_SCAN);
   // A scan is repeated less often the more keys it reads.
   const isDue = state.now - (keys.loadedAt ?? 0) >= reloadMs(state) + (keys.scan?.scanned ?? 0) / 2;
   const hasChanged = keys.at === null && isStoreNewer(state, keys.revision);
-  return isDue && !keys.isStopped && (hasChanged || keys.failure !== null) ? step(state, NEW_SCAN) : state;
+  return isDue && !keys.isStopped && (hasChanged || keys.failure !== null)
+    ? step(state, NEW_SCAN)
+    : state;
 }
 
 function step(state: State, scan: Scan): State {
@@ -38,12 +41,21 @@ function step(state: State, scan: Scan): State {
     name: 'keys',
     run: ({ driver, signal }) =>
       readOrStale(driver.kv, scan.revision ?? keys.at, (kv, options) =>
-        continueScan(kv, keys, scan, { ...options, signal, ...(scan.revision !== null && { deadlineMs: PAGE_DEADLINE_MS }) }),
+        continueScan(kv, keys, scan, {
+          ...options,
+          signal,
+          ...(scan.revision !== null && { deadlineMs: PAGE_DEADLINE_MS }),
+        }),
       ),
     done: (later, read) => {
       if ('problem' in read) return keyList.set(later, { failure: read });
       const stale = scan.revision === null ? read.stale : keys.stale;
-      const next = keyList.set(later, { scan: read.result, revision: read.result.revision ?? 0, stale, failure: null });
+      const next = keyList.set(later, {
+        scan: read.result,
+        revision: read.result.revision ?? 0,
+        stale,
+        failure: null,
+      });
       // A repeated scan replaces the rows only at its end, so that they do not jump.
       if (keys.hasAllResults && read.result.next !== null) return next;
       const found = read.result.found.map(({ kv }) => kv);
@@ -55,17 +67,29 @@ function step(state: State, scan: Scan): State {
 /** The cursor stays on its key, or at the top while the first results arrive. */
 export function showResults(state: State): State {
   const { found, order, prefix, toggled, rows: before, cursor } = keyList.get(state);
-  const rows = order === 'name' ? unfoldSingleKeys(foldKeys(found, { prefix, toggled, startsClosed: false })) : found;
+  const rows =
+    order === 'name'
+      ? unfoldSingleKeys(foldKeys(found, { prefix, toggled, startsClosed: false }))
+      : found;
   const kept = cursor === 0 ? 0 : rows.findIndex(({ key }) => key === before[cursor]?.key);
   const position = kept >= 0 ? kept : Math.max(0, Math.min(cursor, rows.length - 1));
-  return keyList.set(state, { rows, first: 0, total: rows.length, cursor: position, pendingCursor: null });
+  return keyList.set(state, {
+    rows,
+    first: 0,
+    total: rows.length,
+    cursor: position,
+    pendingCursor: null,
+  });
 }
 
 /** Deleted keys leave the results at once, since the next scan may take seconds. */
 export function dropResults(state: State, deleted: ReadonlySet<string>): State {
   const keys = keyList.get(state);
   if (!isScanned(keys)) return state;
-  return showResults(keyList.set(state, { found: keys.found.filter(({ key }) => !deleted.has(key)), loading: null }));
+  return showResults(
+    keyList.set(state, { found: keys.found.filter(({ key }) => !deleted.has(key)), loading: null }),
+  );
 }
 
-export const stopScan = (state: State): State => keyList.set(state, { isStopped: true, loading: null, loadedAt: state.now });
+export const stopScan = (state: State): State =>
+  keyList.set(state, { isStopped: true, loading: null, loadedAt: state.now });

@@ -1,6 +1,7 @@
 /**
- * Reads all keys of one revision, for a search or for an order that the store does not have. Each step reads a few pages and
- * keeps only the first matches, so the console stays responsive and its memory does not grow with the store.
+ * Reads all keys of one revision, for a search or for an order that the store does not have. Each
+ * step reads a few pages and keeps only the first matches, so the console stays responsive and its
+ * memory does not grow with the store.
  */
 
 import { storedByteLength } from '../../../base/text/stored-value.ts';
@@ -12,7 +13,8 @@ import { smallestKeyAfter } from '../../../store/kv/key-order.ts';
 const KEY_ORDERS = ['name', 'size', 'last change'] as const;
 export type KeyOrder = (typeof KEY_ORDERS)[number];
 
-export const nextOrderAfter = (order: KeyOrder): KeyOrder => KEY_ORDERS[KEY_ORDERS.indexOf(order) + 1] ?? 'name';
+export const nextOrderAfter = (order: KeyOrder): KeyOrder =>
+  KEY_ORDERS[KEY_ORDERS.indexOf(order) + 1] ?? 'name';
 
 interface Found {
   readonly kv: KeyValue;
@@ -31,7 +33,14 @@ export interface Scan {
   readonly found: readonly Found[];
 }
 
-export const NEW_SCAN: Scan = { next: '', revision: null, total: 0, scanned: 0, matched: 0, found: [] };
+export const NEW_SCAN: Scan = {
+  next: '',
+  revision: null,
+  total: 0,
+  scanned: 0,
+  matched: 0,
+  found: [],
+};
 
 export const MAX_FOUND = 1_000;
 export const MAX_FOUND_UNITS = 32 * 1_024 * 1_024;
@@ -44,18 +53,34 @@ const RANKS: Readonly<Record<KeyOrder, (kv: KeyValue) => number>> = {
   'last change': ({ modRevision }) => modRevision,
 };
 
-/** The first step reads one page, which gives the revision. The caller must read later steps at that revision. */
+/**
+ * The first step reads one page, which gives the revision. The caller must read later steps at that
+ * revision.
+ */
 export async function continueScan(
   kv: KvClient,
-  { prefix, search, order }: { readonly prefix: string; readonly search: string; readonly order: KeyOrder },
+  {
+    prefix,
+    search,
+    order,
+  }: { readonly prefix: string; readonly search: string; readonly order: KeyOrder },
   before: Scan,
   options: ReadOptions,
 ): Promise<Scan> {
   const { match, prefix: searchPrefix } = parseKeySearch(search);
   let scan = before;
-  for (let pages = before.revision === null ? 1 : PAGES_PER_STEP; pages > 0 && scan.next !== null; pages -= 1) {
-    const page = await kv.range({ prefix: prefix || searchPrefix, start: scan.next, limit: PAGE_KEYS }, options);
-    const matches = page.kvs.filter((each) => match(each) !== null).map((each) => ({ kv: each, rank: RANKS[order](each) }));
+  for (
+    let pages = before.revision === null ? 1 : PAGES_PER_STEP;
+    pages > 0 && scan.next !== null;
+    pages -= 1
+  ) {
+    const page = await kv.range(
+      { prefix: prefix || searchPrefix, start: scan.next, limit: PAGE_KEYS },
+      options,
+    );
+    const matches = page.kvs
+      .filter((each) => match(each) !== null)
+      .map((each) => ({ kv: each, rank: RANKS[order](each) }));
     // Once a match was dropped, nothing that ranks after it may be kept.
     const least = scan.found.length < scan.matched ? (scan.found.at(-1)?.rank ?? 0) : -1;
     const last = page.kvs.at(-1);

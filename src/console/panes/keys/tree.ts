@@ -1,4 +1,7 @@
-/** The rows of the key list as the user sees them: the cursor, folders that open and close, and marks. */
+/**
+ * The rows of the key list as the user sees them: the cursor, folders that open and close, and
+ * marks.
+ */
 
 import { quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
@@ -22,8 +25,16 @@ export interface Tree {
 export function treeOf(state: State): Tree {
   const { rows: items, prefix, order, cursor, first, openFolder } = keyList.get(state);
   const rows = toTreeRows(items, order === 'name' ? prefix : null);
-  const folder = rows.findIndex(({ item, key, index }) => item === null && key === openFolder && index === cursor - first);
-  return { rows, cursor: folder >= 0 ? folder : rows.findIndex(({ item, index }) => item !== null && index === cursor - first) };
+  const folder = rows.findIndex(
+    ({ item, key, index }) => item === null && key === openFolder && index === cursor - first,
+  );
+  return {
+    rows,
+    cursor:
+      folder >= 0
+        ? folder
+        : rows.findIndex(({ item, index }) => item !== null && index === cursor - first),
+  };
 }
 
 export function rowUnderCursor(state: State): TreeRow | undefined {
@@ -31,12 +42,15 @@ export function rowUnderCursor(state: State): TreeRow | undefined {
   return rows[cursor];
 }
 
-const keyOf = (row: TreeRow | undefined): KeyValue | undefined => (row?.item && isKey(row.item) ? row.item : undefined);
+const keyOf = (row: TreeRow | undefined): KeyValue | undefined =>
+  row?.item && isKey(row.item) ? row.item : undefined;
 
 export const keyUnderCursor = (state: State): KeyValue | undefined => keyOf(rowUnderCursor(state));
 
 const moveToRow = (state: State, { index, item, key }: TreeRow): State =>
-  keyList.set(moveToKey(state, keyList.get(state).first + index), { openFolder: item === null ? key : null });
+  keyList.set(moveToKey(state, keyList.get(state).first + index), {
+    openFolder: item === null ? key : null,
+  });
 
 /** Positions count the loaded open folders too, which the loader does not know. */
 export function treeList(state: State): Omit<List, 'page'> {
@@ -44,7 +58,10 @@ export function treeList(state: State): Omit<List, 'page'> {
   const { rows, cursor } = treeOf(state);
   const folders = rows.length - items.length;
   return {
-    cursor: pendingCursor === null ? first + Math.max(0, cursor) : pendingCursor + (pendingCursor < first ? 0 : folders),
+    cursor:
+      pendingCursor === null
+        ? first + Math.max(0, cursor)
+        : pendingCursor + (pendingCursor < first ? 0 : folders),
     count: total + folders,
     select: (to) => {
       const row = rows[to - first];
@@ -69,20 +86,28 @@ export function toggleFolder(state: State, { key, item, index }: TreeRow): State
 
 export function openFolder(state: State): State {
   const row = rowUnderCursor(state);
-  return row?.item && !isKey(row.item) ? toggleFolder(state, row) : notify(state, 'No closed folder under the cursor.');
+  return row?.item && !isKey(row.item)
+    ? toggleFolder(state, row)
+    : notify(state, 'No closed folder under the cursor.');
 }
 
 /** Closes the open folder under the cursor, or else the one around it. */
 export function closeFolder(state: State): State {
   const { rows, cursor } = treeOf(state);
   const row = rows[cursor];
-  const folder = row?.item === null ? row : rows.find(({ key, item }) => item === null && key === row?.parent);
-  return folder === undefined ? notify(state, 'No open folder at the cursor.') : toggleFolder(moveToRow(state, folder), folder);
+  const folder =
+    row?.item === null ? row : rows.find(({ key, item }) => item === null && key === row?.parent);
+  return folder === undefined
+    ? notify(state, 'No open folder at the cursor.')
+    : toggleFolder(moveToRow(state, folder), folder);
 }
 
 export const marks = slot<{ readonly selections: readonly KeySelection[] }>({ selections: [] });
 
-/** During a search, a prefix stands for all of its matches, even those that the list has no room for. */
+/**
+ * During a search, a prefix stands for all of its matches, even those that the list has no room
+ * for.
+ */
 function selectPrefix(state: State, name: string): KeySelection {
   const { search, revision } = keyList.get(state);
   return { name, isPrefix: true, search, seenRevision: revision };
@@ -90,21 +115,34 @@ function selectPrefix(state: State, name: string): KeySelection {
 
 function selectRow(state: State, row: TreeRow): KeySelection {
   const kv = keyOf(row);
-  return kv === undefined ? selectPrefix(state, row.key) : { name: kv.key, isPrefix: false, seenRevision: kv.modRevision };
+  return kv === undefined
+    ? selectPrefix(state, row.key)
+    : { name: kv.key, isPrefix: false, seenRevision: kv.modRevision };
 }
 
 const isSame = (a: KeySelection, b: KeySelection): boolean =>
   a.name === b.name && a.isPrefix === b.isPrefix && a.search === b.search;
 
-function covers(state: State, { name, isPrefix, search = '' }: KeySelection, row: TreeRow): boolean {
+function covers(
+  state: State,
+  { name, isPrefix, search = '' }: KeySelection,
+  row: TreeRow,
+): boolean {
   const kv = keyOf(row);
   if (!isPrefix) return name === kv?.key;
   if (!row.key.startsWith(name)) return false;
-  return search === '' || (kv === undefined ? search === keyList.get(state).search : parseKeySearch(search).match(kv) !== null);
+  return (
+    search === '' ||
+    (kv === undefined
+      ? search === keyList.get(state).search
+      : parseKeySearch(search).match(kv) !== null)
+  );
 }
 
 export const isMarked = (state: State, row: TreeRow): boolean =>
-  marks.get(state).selections.some((each) => covers(state, each, row) && !each.except?.includes(row.key));
+  marks
+    .get(state)
+    .selections.some((each) => covers(state, each, row) && !each.except?.includes(row.key));
 
 export function toggleMark(state: State): State {
   const row = rowUnderCursor(state);
@@ -121,11 +159,16 @@ export function toggleMark(state: State): State {
   const selections = others.map((each) => {
     const { except = [] } = each;
     return around.includes(each)
-      ? { ...each, except: wasMarked ? [...except, row.key] : except.filter((key) => key !== row.key) }
+      ? {
+          ...each,
+          except: wasMarked ? [...except, row.key] : except.filter((key) => key !== row.key),
+        }
       : each;
   });
   const { cursor, count, select } = treeList(
-    marks.set(state, { selections: wasMarked || around.length > 0 ? selections : [...selections, own] }),
+    marks.set(state, {
+      selections: wasMarked || around.length > 0 ? selections : [...selections, own],
+    }),
   );
   return select(Math.min(cursor + 1, count - 1), false);
 }
@@ -160,7 +203,13 @@ export function selectedKeys(state: State): readonly KeySelection[] {
 export function describeUnselected(state: State): readonly string[] {
   const { prefix, search, scan, keyCount } = keyList.get(state);
   const matches = scan?.matched ?? keyCount;
-  if (prefix + search === '' || matches < 2 || marks.get(state).selections.length > 0 || !keyUnderCursor(state)) return [];
+  if (
+    prefix + search === '' ||
+    matches < 2 ||
+    marks.get(state).selections.length > 0 ||
+    !keyUnderCursor(state)
+  )
+    return [];
   return [
     `This takes 1 of ${formatWithCommas(matches)} matches. To mark them all, press Esc and ${keyFor(state.keymap, 'mark-all-keys')}.`,
   ];

@@ -1,4 +1,7 @@
-/** The list's columns of usage: the keys, bytes and writers of each row. The store measures one level of folders at a time. */
+/**
+ * The list's columns of usage: the keys, bytes and writers of each row. The store measures one
+ * level of folders at a time.
+ */
 
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
@@ -16,7 +19,10 @@ type Level = KeyStorageUsageByPrefix;
 type RowUsage = Level['rows'][number];
 
 /** `levels` is null while the list shows values. */
-const usage = slot<Loading & { readonly levels: ReadonlyMap<string, Level> | null }>({ ...NOT_LOADED, levels: null });
+const usage = slot<Loading & { readonly levels: ReadonlyMap<string, Level> | null }>({
+  ...NOT_LOADED,
+  levels: null,
+});
 
 const SHOWN_WRITERS = 3;
 const ONLY_LIVE = 'The usage is only available for a live cluster.';
@@ -24,7 +30,9 @@ const ONLY_LIVE = 'The usage is only available for a live cluster.';
 /** The numbers would not describe the results of a search, or a past moment. */
 export function showsUsage(state: State): boolean {
   const { search, order } = keyList.get(state);
-  return usage.get(state).levels !== null && state.moment === null && search === '' && order === 'name';
+  return (
+    usage.get(state).levels !== null && state.moment === null && search === '' && order === 'name'
+  );
 }
 
 export function toggleUsage(state: State): State {
@@ -54,7 +62,9 @@ export function loadUsage(state: State): State {
   if (prefix === undefined) return state;
   return load(state, usage, {
     name: 'usage',
-    run: async ({ driver }) => (await driver.usage?.(prefix, { separators: SEPARATORS }).catch(describeReadError)) ?? ONLY_LIVE,
+    run: async ({ driver }) =>
+      (await driver.usage?.(prefix, { separators: SEPARATORS }).catch(describeReadError)) ??
+      ONLY_LIVE,
     done: (later, level) =>
       typeof level === 'string'
         ? notify(usage.reset(later), level, 'warn')
@@ -69,7 +79,8 @@ function writersOf({ writers }: RowUsage): string {
   return sanitizeUntrustedText([...new Set(named)].join(', '), 200);
 }
 
-const share = (part: number, whole: number): string => `${Math.round((100 * part) / Math.max(1, whole))} %`;
+const share = (part: number, whole: number): string =>
+  `${Math.round((100 * part) / Math.max(1, whole))} %`;
 const bytesOf = ({ rows }: Level): number => rows.reduce((sum, { bytes }) => sum + (bytes ?? 0), 0);
 
 export function usageColumns(state: State): Columns<TreeRow> {
@@ -79,7 +90,10 @@ export function usageColumns(state: State): Columns<TreeRow> {
     (row: TreeRow): string => {
       const level = levels.get(levelOf(state, row));
       // A single key stands in the place of its folder.
-      const name = foldersOf(row.key, keyList.get(state).prefix).find(({ length }) => length > row.parent.length) ?? row.key;
+      const name =
+        foldersOf(row.key, keyList.get(state).prefix).find(
+          ({ length }) => length > row.parent.length,
+        ) ?? row.key;
       const found = level?.rows.find(({ prefix }) => prefix === name);
       return level === undefined || found === undefined ? '' : text(found, level);
     };

@@ -1,4 +1,6 @@
-/** The console's keys view: the loaded part of the sorted key list, and the value under the cursor. */
+/**
+ * The console's keys view: the loaded part of the sorted key list, and the value under the cursor.
+ */
 
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
@@ -25,7 +27,10 @@ import { keyUnderCursor, rowUnderCursor } from './tree.ts';
 interface Layout {
   readonly list: number;
   readonly value: number;
-  /** Width in cells of the pane with the selected key's value if it is beside the key list; 0 if it is below. */
+  /**
+   * Width in cells of the pane with the selected key's value if it is beside the key list; 0 if it
+   * is below.
+   */
   readonly beside: number;
 }
 
@@ -34,15 +39,25 @@ const MIN_LIST_ROWS = 4;
 export function layoutOf(size: Size): Layout {
   const body = innerArea(size).height;
   const kind = sizeClass(size);
-  if (kind === 'M' || kind === 'L') return { list: body, value: body, beside: Math.floor(size.columns * 0.42) };
+  if (kind === 'M' || kind === 'L')
+    return { list: body, value: body, beside: Math.floor(size.columns * 0.42) };
   const value = body >= 16 ? Math.min(8, Math.floor(body * 0.35)) : 0;
   return { list: body - value, value, beside: 0 };
 }
 
-export function renderKeysView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+export function renderKeysView(
+  state: State,
+  { width, height }: Area,
+  glyphs: Glyphs,
+): readonly Row[] {
   const plan = layoutOf(state.size);
   const editor =
-    state.overlay && overlayOf(state)?.renderValuePane?.(state.overlay, { width: plan.beside || width, height }, glyphs);
+    state.overlay &&
+    overlayOf(state)?.renderValuePane?.(
+      state.overlay,
+      { width: plan.beside || width, height },
+      glyphs,
+    );
   if (plan.beside > 0) {
     const left = width - plan.beside - 3;
     return sideBySide(
@@ -56,17 +71,28 @@ export function renderKeysView(state: State, { width, height }: Area, glyphs: Gl
   if (editor) {
     // The pane grows with the text, until the list has no room for a key.
     const rest = height - Math.max(plan.value, editor.length);
-    return rest < MIN_LIST_ROWS ? editor : [...fitRows(listRows(state, width, rest, glyphs), rest), ...editor];
+    return rest < MIN_LIST_ROWS
+      ? editor
+      : [...fitRows(listRows(state, width, rest, glyphs), rest), ...editor];
   }
   const list = fitRows(listRows(state, width, plan.list, glyphs), plan.list);
   return plan.value === 0 ? list : [...list, ...valuePane(state, width, plan.value, glyphs)];
 }
 
 /** Draws the value of the selected key and, on large screens, also the key's state on each node. */
-function valueAndNodes(state: State, width: number, height: number, glyphs: Glyphs): readonly Row[] {
+function valueAndNodes(
+  state: State,
+  width: number,
+  height: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   const kv = keyUnderCursor(state);
-  if (kv === undefined || sizeClass(state.size) !== 'L') return valuePane(state, width, height, glyphs);
-  const nodes = fitRows(renderReplicas(findDetail(state, kv.key), width, glyphs, true), state.status.nodes.length + 1);
+  if (kv === undefined || sizeClass(state.size) !== 'L')
+    return valuePane(state, width, height, glyphs);
+  const nodes = fitRows(
+    renderReplicas(findDetail(state, kv.key), width, glyphs, true),
+    state.status.nodes.length + 1,
+  );
   const value = height - nodes.length;
   return [...fitRows(valuePane(state, width, value, glyphs), value), ...nodes];
 }
@@ -90,13 +116,21 @@ function valuePane(state: State, width: number, height: number, glyphs: Glyphs):
   const shown = rows.slice(0, room).map((line): Row => [span(' '), ...line]);
   const more = rows.length > room || cut;
   if (!more || shown.length === 0) return [title, ...about, ...shown];
-  return [title, ...about, ...shown.slice(0, -1), [dim(` ${glyphs.ellipsis} `), span('Enter', 'key'), dim(' shows more')]];
+  return [
+    title,
+    ...about,
+    ...shown.slice(0, -1),
+    [dim(` ${glyphs.ellipsis} `), span('Enter', 'key'), dim(' shows more')],
+  ];
 }
 
 function folderPane(state: State, width: number, glyphs: Glyphs): readonly Row[] {
   const row = rowUnderCursor(state);
   if (row === undefined) return [panelTitle('VALUE', width, glyphs)];
-  const count = row.item === null || isKey(row.item) ? [] : [dim(formatCountWithNoun(row.item.keyCount, 'key'))];
+  const count =
+    row.item === null || isKey(row.item)
+      ? []
+      : [dim(formatCountWithNoun(row.item.keyCount, 'key'))];
   const subject = keyList.get(state).search === '' ? 'all keys in it' : 'the matches in it';
   const hint = (action: string, text: string): Row => {
     const key = findOfferedKey(state, action);
@@ -117,6 +151,8 @@ function folderPane(state: State, width: number, glyphs: Glyphs): readonly Row[]
 }
 
 export function keysOfThePast({ replay }: State, width: number, glyphs: Glyphs): readonly Row[] {
-  const why = replay ? 'only a running cluster has them.' : 'and no node had reported its revision by then.';
+  const why = replay
+    ? 'only a running cluster has them.'
+    : 'and no node had reported its revision by then.';
   return [panelTitle('KEYS', width, glyphs), [dim(` Keys and values are not recorded: ${why}`)]];
 }

@@ -1,9 +1,16 @@
-/** The leases with their remaining times, and the locks and elections that use them. They share the tab and the keys of the key list. */
+/**
+ * The leases with their remaining times, and the locks and elections that use them. They share the
+ * tab and the keys of the key list.
+ */
 
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { formatDuration } from '../../../base/text/duration.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
-import type { LeaseList, ListedLease, LockOrElectionClaims } from '../../../ops/commands/keys/read-leases.ts';
+import type {
+  LeaseList,
+  ListedLease,
+  LockOrElectionClaims,
+} from '../../../ops/commands/keys/read-leases.ts';
 import { runLine } from '../../actions/commands.ts';
 import { canChange } from '../../actions/keys.ts';
 import { moveHint } from '../../actions/list.ts';
@@ -24,7 +31,12 @@ import { renderTimeLeft } from '../../widgets/key-parts.ts';
 const selection = slot<{ readonly id: number | string | null }>({ id: null });
 
 const filterLeases = (state: State): readonly ListedLease[] =>
-  filtered(state, 'leases', leaseData.get(state).overview?.leases ?? [], ({ id, keys = [] }) => `${id} ${keys.join(' ')}`);
+  filtered(
+    state,
+    'leases',
+    leaseData.get(state).overview?.leases ?? [],
+    ({ id, keys = [] }) => `${id} ${keys.join(' ')}`,
+  );
 
 const leaseCursor = (state: State): number =>
   Math.max(
@@ -69,7 +81,11 @@ export const leasesView: View = {
   isLong: true,
   list: (state) => {
     const all = filterLeases(state);
-    return { cursor: leaseCursor(state), count: all.length, select: (to) => selection.set(state, { id: all[to]?.id ?? null }) };
+    return {
+      cursor: leaseCursor(state),
+      count: all.length,
+      select: (to) => selection.set(state, { id: all[to]?.id ?? null }),
+    };
   },
   open: (state) => runOnLease(state, (id) => `lease ttl ${id} --keys`),
   copy: (state) => ({ name: 'lease id', text: selectedLease(state)?.id.toString() }),
@@ -77,12 +93,20 @@ export const leasesView: View = {
     if (action === 'leases' || (action === 'back' && filterOf(state, 'leases') === ''))
       return { ...state, view: tabOf(state).id };
     if (action === 'delete-key') return runOnLease(state, (id) => `lease revoke ${id}`);
-    return FOR_KEYS.includes(action) ? notify(state, 'This works in the list of keys. Esc returns to it.') : run(state);
+    return FOR_KEYS.includes(action)
+      ? notify(state, 'This works in the list of keys. Esc returns to it.')
+      : run(state);
   },
   hints: (state) => {
     const key = (action: string): string => keyFor(state.keymap, action);
     const revoke: readonly Hint[] = canChange(state) ? [[key('delete-key'), 'revoke']] : [];
-    return [[key('open'), 'keys'], [key('filter'), 'filter'], ...revoke, ['Esc', 'close'], moveHint(state)];
+    return [
+      [key('open'), 'keys'],
+      [key('filter'), 'filter'],
+      ...revoke,
+      ['Esc', 'close'],
+      moveHint(state),
+    ];
   },
   render: renderLeasesView,
   load: (state) => loadLeases(state, true),
@@ -93,35 +117,65 @@ function renderLeasesView(state: State, { width, height }: Area, glyphs: Glyphs)
   const { overview, problem } = leaseData.get(state);
   const title = panelTitle('LEASES', width, glyphs);
   if (state.moment !== null) return [title, textRow(' Past leases are not recorded.', 'dim')];
-  if (problem !== null) return [title, textRow(` ${problem}`, 'bad'), textRow(' Trying again every second.', 'dim')];
+  if (problem !== null)
+    return [title, textRow(` ${problem}`, 'bad'), textRow(' Trying again every second.', 'dim')];
   if (overview === null) return [title, textRow(' Loading the leases', 'dim')];
   const names = (overview.names ?? []).filter(({ name, claims }) =>
-    matchesWords(`${name} ${claims.map(({ lease }) => lease).join(' ')}`, filterOf(state, 'leases')),
+    matchesWords(
+      `${name} ${claims.map(({ lease }) => lease).join(' ')}`,
+      filterOf(state, 'leases'),
+    ),
   );
   const locks = names.length === 0 ? [] : nameRows(state, names, width, glyphs);
   const max = Math.floor(height / 2);
-  const more = textRow(`  ${glyphs.ellipsis} and ${locks.length - max + 1} more: the command locks lists all`, 'dim');
+  const more = textRow(
+    `  ${glyphs.ellipsis} and ${locks.length - max + 1} more: the command locks lists all`,
+    'dim',
+  );
   const upper = locks.length <= max ? locks : [...locks.slice(0, max - 1), more];
-  return [...upper, ...leaseRows(state, overview, { width, height: height - upper.length }, glyphs)];
+  return [
+    ...upper,
+    ...leaseRows(state, overview, { width, height: height - upper.length }, glyphs),
+  ];
 }
 
-function nameRows(state: State, names: readonly LockOrElectionClaims[], width: number, glyphs: Glyphs): readonly Row[] {
+function nameRows(
+  state: State,
+  names: readonly LockOrElectionClaims[],
+  width: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   const waiting = ({ claims }: LockOrElectionClaims): Row => {
     const [, ...others] = claims;
     const text = others.map(({ value }) => summarizeValue(value, width)).join(', ');
-    return others.length === 0 ? textRow('none', 'dim') : textRow(`${others.length}: ${text}`, 'warn');
+    return others.length === 0
+      ? textRow('none', 'dim')
+      : textRow(`${others.length}: ${text}`, 'warn');
   };
   const columns: Columns<LockOrElectionClaims> = [
-    column('  NAME', 100, ({ name }) => `  ${sanitizeUntrustedText(name, width)}`, { style: 'bold', shrinkTo: 12 }),
-    column('OWNER', 95, ({ claims }) => summarizeValue(claims[0]?.value ?? '', width), { shrinkTo: 12 }),
+    column('  NAME', 100, ({ name }) => `  ${sanitizeUntrustedText(name, width)}`, {
+      style: 'bold',
+      shrinkTo: 12,
+    }),
+    column('OWNER', 95, ({ claims }) => summarizeValue(claims[0]?.value ?? '', width), {
+      shrinkTo: 12,
+    }),
     rightColumn('TOKEN', 50, ({ claims }) => String(claims[0]?.createRevision ?? ''), DIM),
     rightColumn('LEFT', 80, ({ claims }) => renderTimeLeft(state, claims[0]?.lease)),
     column('WAITING', 90, waiting, { shrinkTo: 8 }),
   ];
-  return [panelTitle(`LOCKS AND ELECTIONS ${names.length}`, width, glyphs), ...table(names, columns, width, glyphs)];
+  return [
+    panelTitle(`LOCKS AND ELECTIONS ${names.length}`, width, glyphs),
+    ...table(names, columns, width, glyphs),
+  ];
 }
 
-function leaseRows(state: State, { leases: loaded, count }: LeaseList, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+function leaseRows(
+  state: State,
+  { leases: loaded, count }: LeaseList,
+  { width, height }: Area,
+  glyphs: Glyphs,
+): readonly Row[] {
   const leases = filterLeases(state);
   const cursor = leaseCursor(state);
   const title = panelTitle(
@@ -130,17 +184,28 @@ function leaseRows(state: State, { leases: loaded, count }: LeaseList, { width, 
     glyphs,
     [
       ...filterRemark(filterOf(state, 'leases')),
-      dim(count > loaded.length ? `the first of ${formatWithCommas(count)}; all: lease ls --limit 0` : ''),
+      dim(
+        count > loaded.length
+          ? `the first of ${formatWithCommas(count)}; all: lease ls --limit 0`
+          : '',
+      ),
     ],
   );
-  if (loaded.length === 0) return [title, textRow(' There are no leases. put KEY VALUE --ttl 30s creates one.', 'dim')];
-  if (leases.length === 0) return [title, textRow(' No lease matches. Esc clears the filter.', 'dim')];
+  if (loaded.length === 0)
+    return [title, textRow(' There are no leases. put KEY VALUE --ttl 30s creates one.', 'dim')];
+  if (leases.length === 0)
+    return [title, textRow(' No lease matches. Esc clears the filter.', 'dim')];
   const columns: Columns<ListedLease> = [
     column('LEASE', 100, ({ id }) => String(id), { style: 'bold' }),
     rightColumn('LEFT', 95, ({ id }) => renderTimeLeft(state, id)),
     rightColumn('TTL', 70, ({ ttlMs }) => formatDuration(ttlMs), DIM),
     rightColumn('KEYS', 80, ({ keyCount }) => formatWithCommas(keyCount)),
-    column('', 60, ({ keys = [] }) => sanitizeUntrustedText(keys.slice(0, width).join('  '), width), { shrinkTo: 10 }),
+    column(
+      '',
+      60,
+      ({ keys = [] }) => sanitizeUntrustedText(keys.slice(0, width).join('  '), width),
+      { shrinkTo: 10 },
+    ),
   ];
   return [title, ...listTable(leases, columns, { cursor }, { width, height: height - 1 }, glyphs)];
 }

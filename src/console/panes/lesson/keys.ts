@@ -1,4 +1,7 @@
-/** Key bindings of lessons. They work in addition to the keys of the view, except while text is being typed. */
+/**
+ * Key bindings of lessons. They work in addition to the keys of the view, except while text is
+ * being typed.
+ */
 
 import type { LessonPageKind } from '../../../lab/lesson/shown.ts';
 import { type BilingualText, bilingual } from '../../../lab/lesson/text.ts';
@@ -26,14 +29,24 @@ const LESSON_KEY_BINDINGS: readonly LessonKeyBinding[] = [
     summary: 'Predict a number; Tab goes to other views meanwhile.',
     on: ['guess'],
   },
-  { key: 'Enter', hint: bilingual('run', '执行'), summary: 'Run the step on the cluster.', on: ['ready'] },
+  {
+    key: 'Enter',
+    hint: bilingual('run', '执行'),
+    summary: 'Run the step on the cluster.',
+    on: ['ready'],
+  },
   {
     key: 'Enter',
     hint: bilingual('continue', '继续'),
     summary: 'Continue; in an animation, go to its end.',
     on: ['explain', 'done', 'outcome', 'end'],
   },
-  { key: 'Enter', hint: bilingual('skip', '跳过'), summary: 'Continue without a prediction.', on: ['ask'] },
+  {
+    key: 'Enter',
+    hint: bilingual('skip', '跳过'),
+    summary: 'Continue without a prediction.',
+    on: ['ask'],
+  },
   {
     key: 'r',
     hint: bilingual('repeat', '重做'),
@@ -47,7 +60,12 @@ const LESSON_KEY_BINDINGS: readonly LessonKeyBinding[] = [
     summary: 'Leave the lesson, and open its exercise in the debugger.',
     on: null,
   },
-  { key: 'z', hint: bilingual('hide', '折叠'), summary: 'Hide the lesson, or show it again.', on: null },
+  {
+    key: 'z',
+    hint: bilingual('hide', '折叠'),
+    summary: 'Hide the lesson, or show it again.',
+    on: null,
+  },
   {
     key: 'Q',
     hint: bilingual('leave', '退出本课'),
@@ -56,7 +74,10 @@ const LESSON_KEY_BINDINGS: readonly LessonKeyBinding[] = [
   },
 ];
 
-/** A letter that the user has bound to an action keeps that action, and the lesson takes it with Alt. */
+/**
+ * A letter that the user has bound to an action keeps that action, and the lesson takes it with
+ * Alt.
+ */
 export const lessonKey = (state: State, letter: string): string =>
   ownActionOf(state, letter) === undefined ? letter : `alt-${letter.toLowerCase()}`;
 
@@ -72,12 +93,14 @@ export function lessonKeys(
 ): readonly LessonKeyBinding[] {
   const shown: LessonPageKind = past ? 'explain' : kind;
   const answers = LESSON_LETTERS.slice(0, choices).map(labelOf);
-  const range = answers.every(({ length }) => length === 1) ? `a-${answers.at(-1) ?? 'd'}` : answers.join(' ');
+  const range = answers.every(({ length }) => length === 1)
+    ? `a-${answers.at(-1) ?? 'd'}`
+    : answers.join(' ');
   const labelFor = (key: string): string => (key.length === 1 ? labelOf(key) : key);
-  return LESSON_KEY_BINDINGS.filter(({ key, on }) => (key !== 'X' || hasExercise) && (on === null || on.includes(shown))).map(
-    ({ key, ...binding }) => ({
-      ...binding,
-      key: key === 'a-d' ? range : labelFor(key),
-    }),
-  );
+  return LESSON_KEY_BINDINGS.filter(
+    ({ key, on }) => (key !== 'X' || hasExercise) && (on === null || on.includes(shown)),
+  ).map(({ key, ...binding }) => ({
+    ...binding,
+    key: key === 'a-d' ? range : labelFor(key),
+  }));
 }

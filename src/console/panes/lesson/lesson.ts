@@ -26,7 +26,13 @@ const isCovered = ({ moment }: State): boolean => moment?.election !== undefined
 export const lessonDock: Dock = {
   render: (state, glyphs) => {
     if (state.lesson === null || isCovered(state)) return [];
-    const rows = renderLessonPane(state.lesson, state.size.columns, bodyRows(state.size), glyphs, labelsOf(state));
+    const rows = renderLessonPane(
+      state.lesson,
+      state.size.columns,
+      bodyRows(state.size),
+      glyphs,
+      labelsOf(state),
+    );
     const takesGuess = state.overlay === null && !isInField(state) && !state.lesson.shown.past;
     return takesGuess ? rows : rows.map(withoutTextCursor);
   },
@@ -34,25 +40,35 @@ export const lessonDock: Dock = {
   hints: (state) => {
     if (state.lesson === null || isCovered(state)) return [];
     const { kind, past, language, choices, exercise } = state.lesson.shown;
-    return lessonKeys(kind, past || isQuestionHidden(state.lesson), choices.length, labelsOf(state), exercise !== undefined).map(
-      ({ key, hint }) => [key, hint[language]],
-    );
+    return lessonKeys(
+      kind,
+      past || isQuestionHidden(state.lesson),
+      choices.length,
+      labelsOf(state),
+      exercise !== undefined,
+    ).map(({ key, hint }) => [key, hint[language]]);
   },
   isChinese: (state) => state.lesson?.shown.language === 'zh' && !isCovered(state),
   help: (state) => [...keyEntries(state), ...questionEntries(state)],
   update: (state, message) => (message.type === 'lesson' ? showPage(state, message.shown) : state),
 };
 
-/** Shows a lesson page. A new page switches once to the view that it describes; the learner may then leave that view. */
+/**
+ * Shows a lesson page. A new page switches once to the view that it describes; the learner may then
+ * leave that view.
+ */
 function showPage(state: State, shown: LessonPage | null): State {
   const before = state.lesson;
   if (shown === null) return over({ ...state, lesson: null }, before);
   if (before?.shown.page === shown.page) return { ...state, lesson: { ...before, shown } };
   const lesson: LessonState = { shown, typed: '', folded: false };
-  const opens = shown.scene !== null && !shown.past && state.overlay === null && state.moment === null;
+  const opens =
+    shown.scene !== null && !shown.past && state.overlay === null && state.moment === null;
   // The narration may still say that the previous lesson has ended.
   const next = { ...state, lesson, narration: null };
-  return opens && shown.scene !== null ? goTo(next, shown.scene === 'log' ? 'messages' : shown.scene) : next;
+  return opens && shown.scene !== null
+    ? goTo(next, shown.scene === 'log' ? 'messages' : shown.scene)
+    : next;
 }
 
 /** After a lesson's last page, shows a notice that says how to continue. */
@@ -61,11 +77,16 @@ function over(state: State, before: LessonState | null): State {
   return notify(state, LESSON_PANE_TEXTS.over[before.shown.language]);
 }
 
-const isQuestionHidden = ({ folded, shown: { kind } }: LessonState): boolean => folded && (kind === 'ask' || kind === 'guess');
+const isQuestionHidden = ({ folded, shown: { kind } }: LessonState): boolean =>
+  folded && (kind === 'ask' || kind === 'guess');
 
-const send = (state: State, input: LessonUserInput | null): State => emit(state, { type: 'lesson', input });
+const send = (state: State, input: LessonUserInput | null): State =>
+  emit(state, { type: 'lesson', input });
 
-const withTyped = (state: State, lesson: LessonState, typed: string): State => ({ ...state, lesson: { ...lesson, typed } });
+const withTyped = (state: State, lesson: LessonState, typed: string): State => ({
+  ...state,
+  lesson: { ...lesson, typed },
+});
 
 function onKey(state: State, pressed: string): State | null {
   const { lesson } = state;
@@ -85,9 +106,13 @@ function onControlKey(state: State, lesson: LessonState, name: string): State | 
     case 'Q':
       return send(state, null);
     case 'X':
-      return shown.exercise === undefined ? null : emit(send(state, { type: 'exercise' }), { type: 'quit', detach: false });
+      return shown.exercise === undefined
+        ? null
+        : emit(send(state, { type: 'exercise' }), { type: 'quit', detach: false });
     case 'backspace':
-      return typed === '' ? send(state, { type: 'back' }) : withTyped(state, lesson, typed.slice(0, -1));
+      return typed === ''
+        ? send(state, { type: 'back' })
+        : withTyped(state, lesson, typed.slice(0, -1));
     case 'ctrl-u':
       return typed === '' ? null : withTyped(state, lesson, '');
     case 'enter':
@@ -105,7 +130,9 @@ function onAnswerKey(state: State, lesson: LessonState, name: string): State | n
   if (shown.past || isQuestionHidden(lesson)) return null;
   if (shown.kind === 'ask') {
     const choice = ['a', 'b', 'c', 'd'].indexOf(name);
-    return choice < 0 || choice >= shown.choices.length ? null : send(state, { type: 'choose', choice });
+    return choice < 0 || choice >= shown.choices.length
+      ? null
+      : send(state, { type: 'choose', choice });
   }
   if (shown.kind !== 'guess' || !/^[0-9]$/.test(name)) return null;
   return withTyped(state, lesson, `${typed}${name}`.slice(0, MAX_DIGITS));
@@ -114,16 +141,20 @@ function onAnswerKey(state: State, lesson: LessonState, name: string): State | n
 function keyEntries(current: State): readonly HelpEntry[] {
   const { lesson } = current;
   if (lesson === null) return [];
-  return lessonKeys(lesson.shown.kind, lesson.shown.past, 4, labelsOf(current), lesson.shown.exercise !== undefined).map(
-    ({ key, summary, hint }) => ({
-      group: 'in this lesson',
-      left: key,
-      right: summary,
-      short: { keys: key, label: hint.en },
-      place: 'first',
-      run: (state) => onKey(state, key.length === 1 ? key : key.toLowerCase()) ?? state,
-    }),
-  );
+  return lessonKeys(
+    lesson.shown.kind,
+    lesson.shown.past,
+    4,
+    labelsOf(current),
+    lesson.shown.exercise !== undefined,
+  ).map(({ key, summary, hint }) => ({
+    group: 'in this lesson',
+    left: key,
+    right: summary,
+    short: { keys: key, label: hint.en },
+    place: 'first',
+    run: (state) => onKey(state, key.length === 1 ? key : key.toLowerCase()) ?? state,
+  }));
 }
 
 function questionEntries({ replay, torture }: State): readonly HelpEntry[] {

@@ -1,6 +1,6 @@
 /**
- * Draws the current page of a lesson under the view that it describes. The pane grows with its text and leaves the
- * remaining rows to the view.
+ * Draws the current page of a lesson under the view that it describes. The pane grows with its text
+ * and leaves the remaining rows to the view.
  */
 
 import { sanitizeUntrustedText, wrapMultilingualText } from '../../../base/text/cell-width.ts';
@@ -15,7 +15,9 @@ import { drawBox } from '../../widgets/box.ts';
 
 /** Maximum width of a lesson's text lines in cells: longer lines are hard to read. */
 const MAX_CELLS = 100;
-/** Minimum number of rows that a lesson leaves to the view above it, if the lesson's text permits. */
+/**
+ * Minimum number of rows that a lesson leaves to the view above it, if the lesson's text permits.
+ */
 const MIN_VIEW = 6;
 /** A narrower screen gives the cells of the frame to the text and to the view. */
 const FRAME_FROM = 100;
@@ -51,9 +53,16 @@ export function renderLessonPane(
     Math.min(rows.length, shown.figure === null ? body - MIN_VIEW - border : body - 1),
   );
   const height = Math.max(1, room);
-  const cut = rows.length > height ? [...rows.slice(0, height - 1), [dim(` ${glyphs.ellipsis}`)]] : rows;
+  const cut =
+    rows.length > height ? [...rows.slice(0, height - 1), [dim(` ${glyphs.ellipsis}`)]] : rows;
   if (border === 0) return [title, ...fitRows(cut, height)];
-  const box = { width, height: height + 2, title: [span(headline(shown), 'title')], remark: [page], style: 'key' } as const;
+  const box = {
+    width,
+    height: height + 2,
+    title: [span(headline(shown), 'title')],
+    remark: [page],
+    style: 'key',
+  } as const;
   return drawBox(box, cut, glyphs);
 }
 
@@ -62,24 +71,38 @@ function headline({ title, part, past, language }: LessonPage): string {
   return `${lead} ${title}${language === 'zh' ? '：' : ': '}${part}`;
 }
 
-function pageRows(shown: LessonPage, typed: string, width: number, glyphs: Glyphs, labelOf: LabelOf): readonly Row[] {
+function pageRows(
+  shown: LessonPage,
+  typed: string,
+  width: number,
+  glyphs: Glyphs,
+  labelOf: LabelOf,
+): readonly Row[] {
   const { kind, text, because, caption, language, remember } = shown;
   const prose = (words: string, style: Style): readonly Row[] =>
     paragraph(words.replace(/(?<=Press |按 )r(?= )/, labelOf('r')), width + 2, style, glyphs);
   return [
     ...verdictRows(shown, prose, glyphs),
     ...(because === null ? [] : prose(because, 'dim')),
-    ...(remember === null ? [] : prose(`${LESSON_PANE_TEXTS.remember[language]}${remember}`, 'bold')),
+    ...(remember === null
+      ? []
+      : prose(`${LESSON_PANE_TEXTS.remember[language]}${remember}`, 'bold')),
     ...prose(text, 'plain'),
     ...choiceRows(shown, width, glyphs, labelOf),
     ...(shown.kind === 'guess' ? [guessRow(shown, typed)] : []),
     ...figureRows(shown, width),
     ...(caption === '' ? [] : prose(caption, 'bold')),
-    ...(kind === 'ready' || kind === 'busy' || kind === 'done' ? prose(LESSON_PANE_TEXTS[kind][language], 'key') : []),
+    ...(kind === 'ready' || kind === 'busy' || kind === 'done'
+      ? prose(LESSON_PANE_TEXTS[kind][language], 'key')
+      : []),
   ];
 }
 
-function verdictRows(shown: LessonPage, prose: (text: string, style: Style) => readonly Row[], glyphs: Glyphs): readonly Row[] {
+function verdictRows(
+  shown: LessonPage,
+  prose: (text: string, style: Style) => readonly Row[],
+  glyphs: Glyphs,
+): readonly Row[] {
   const { verdict } = shown;
   const line = describeVerdict(shown);
   if (line === null) return [];
@@ -89,12 +112,21 @@ function verdictRows(shown: LessonPage, prose: (text: string, style: Style) => r
   return prose(`${glyph} ${line}`, isGood ? 'good' : 'warn');
 }
 
-function choiceRows({ choices, chosen, kind }: LessonPage, width: number, glyphs: Glyphs, labelOf: LabelOf): readonly Row[] {
+function choiceRows(
+  { choices, chosen, kind }: LessonPage,
+  width: number,
+  glyphs: Glyphs,
+  labelOf: LabelOf,
+): readonly Row[] {
   if (kind !== 'ask') return [];
   const labels = choices.map((_, i) => labelOf('abcd'.charAt(i)));
   const cells = Math.max(1, ...labels.map(({ length }) => length));
   return choices.flatMap(({ id, text }, i) =>
-    wrapMultilingualText(sanitizeUntrustedText(text, width * 4), width - 3 - cells, glyphs.ellipsis).map((line, row): Row => {
+    wrapMultilingualText(
+      sanitizeUntrustedText(text, width * 4),
+      width - 3 - cells,
+      glyphs.ellipsis,
+    ).map((line, row): Row => {
       const letter = (row === 0 ? (labels[i] ?? '') : '').padEnd(cells);
       return [span(`  ${letter}  `, 'key'), span(line, id === chosen ? 'good' : 'plain')];
     }),
@@ -114,6 +146,9 @@ function guessRow({ unit, chosen }: LessonPage, typed: string): Row {
 function figureRows({ figure }: LessonPage, width: number): readonly Row[] {
   if (figure === null) return [];
   return figure.rows.map(
-    (pieces): Row => [span(' '), ...pieces.map(({ text, mark }) => span(sanitizeUntrustedText(text, width), MARKS[mark]))],
+    (pieces): Row => [
+      span(' '),
+      ...pieces.map(({ text, mark }) => span(sanitizeUntrustedText(text, width), MARKS[mark])),
+    ],
   );
 }

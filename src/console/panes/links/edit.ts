@@ -1,6 +1,6 @@
 /**
- * Edits the fault of the network link under the cursor in place. Several quick key presses are one change, so that one undo
- * reverts all of them.
+ * Edits the fault of the network link under the cursor in place. Several quick key presses are one
+ * change, so that one undo reverts all of them.
  */
 
 import type { NodeId } from '../../../base/brand.ts';
@@ -22,7 +22,9 @@ const MAX_DELAY_MS = 10_000;
 
 const MAX_LOSS = 0.9;
 
-/** The status reports a new fault late, so a submitted edit counts as the current one for this long. */
+/**
+ * The status reports a new fault late, so a submitted edit counts as the current one for this long.
+ */
 const SEEN_LATE_MS = 2_000;
 
 /** A key within this time belongs to the same edit. */
@@ -41,13 +43,19 @@ interface LinkEdit extends Link {
   readonly sentAt: number | null;
 }
 
-export const linkCursor = slot<{ readonly to: NodeId | null; readonly edit: LinkEdit | null }>({ to: null, edit: null });
+export const linkCursor = slot<{ readonly to: NodeId | null; readonly edit: LinkEdit | null }>({
+  to: null,
+  edit: null,
+});
 
 /** The selected column: until the user moves, the second one, or the first in the second row. */
 export function columnOf(state: State): NodeId | null {
   const { nodes } = state.status;
   return (
-    (nodes.find(({ id }) => id === linkCursor.get(state).to) ?? nodes[nodes[1]?.id === state.nodeCursor ? 0 : 1])?.id ?? null
+    (
+      nodes.find(({ id }) => id === linkCursor.get(state).to) ??
+      nodes[nodes[1]?.id === state.nodeCursor ? 0 : 1]
+    )?.id ?? null
   );
 }
 
@@ -56,14 +64,19 @@ export function draftOf(state: State): LinkEdit | null {
   return edit?.sentAt === null ? edit : null;
 }
 
-export const dropDraft = (state: State): State => (draftOf(state) === null ? state : linkCursor.set(state, { edit: null }));
+export const dropDraft = (state: State): State =>
+  draftOf(state) === null ? state : linkCursor.set(state, { edit: null });
 
 /** The faults of a link, including an edit that the status does not show yet. */
 function editedRule(state: State, { from, to }: Link): LinkImpairment {
   const { edit } = linkCursor.get(state);
   const fault = findNewestLinkFault(state.status, from, to);
   const isHere = edit?.from === from && edit.to === to;
-  if (isHere && (edit.sentAt === null || (state.now - edit.sentAt < SEEN_LATE_MS && fault?.id === edit.fault?.id)))
+  if (
+    isHere &&
+    (edit.sentAt === null ||
+      (state.now - edit.sentAt < SEEN_LATE_MS && fault?.id === edit.fault?.id))
+  )
     return edit.rule;
   return fault?.action ?? NO_LINK_IMPAIRMENT;
 }
@@ -71,15 +84,21 @@ function editedRule(state: State, { from, to }: Link): LinkImpairment {
 export function onLink(state: State, run: (state: State, link: Link) => State): State {
   const from = state.nodeCursor;
   const to = columnOf(state);
-  if (from === null || to === null || from === to) return notify(state, 'A node has no link to itself.');
+  if (from === null || to === null || from === to)
+    return notify(state, 'A node has no link to itself.');
   return refuseChange(state) ?? run(state, { from, to });
 }
 
-export function editLink(before: State, change: (rule: LinkImpairment) => Partial<LinkImpairment>): State {
+export function editLink(
+  before: State,
+  change: (rule: LinkImpairment) => Partial<LinkImpairment>,
+): State {
   return onLink(before, (state, link) => {
     const draft = draftOf(state);
-    if (draft !== null && (draft.from !== link.from || draft.to !== link.to)) return editLink(sendDraft(state), change);
-    const fault = draft === null ? findNewestLinkFault(state.status, link.from, link.to) : draft.fault;
+    if (draft !== null && (draft.from !== link.from || draft.to !== link.to))
+      return editLink(sendDraft(state), change);
+    const fault =
+      draft === null ? findNewestLinkFault(state.status, link.from, link.to) : draft.fault;
     const rule = editedRule(state, link);
     const edit = { ...link, rule: { ...rule, ...change(rule) }, fault, sentAt: null };
     return startTask(linkCursor.set({ ...state, flash: null }, { edit }), {
@@ -95,8 +114,13 @@ export const moreLoss = ({ drop }: LinkImpairment): Partial<LinkImpairment> => (
   drop: drop >= MAX_LOSS ? 0 : Math.round(drop * 10 + 1) / 10,
 });
 
-/** Increases or decreases the injected delay of a network link, in steps that grow with its value. */
-export function shifted([min, max]: LinkImpairment['delayMs'], direction: 1 | -1): LinkImpairment['delayMs'] {
+/**
+ * Increases or decreases the injected delay of a network link, in steps that grow with its value.
+ */
+export function shifted(
+  [min, max]: LinkImpairment['delayMs'],
+  direction: 1 | -1,
+): LinkImpairment['delayMs'] {
   const at = direction > 0 ? max : max - 1;
   let step = 500;
   if (at < 100) step = 10;
@@ -115,8 +139,12 @@ export function sendDraft(state: State): State {
   if (text === (fault === null ? '' : formatLinkImpairment(fault.action))) return dropDraft(state);
   if (text === '' && fault !== null) return healFault(sent, fault.id);
   // A fault in both directions keeps the order in which its command names the nodes.
-  const ends: Link = rule.bothWays && fault?.action.from === to ? { from: to, to: from } : { from, to };
-  const forMs = fault?.until == null ? null : Math.max(1_000, Math.round((fault.until - state.wall) / 1_000) * 1_000);
+  const ends: Link =
+    rule.bothWays && fault?.action.from === to ? { from: to, to: from } : { from, to };
+  const forMs =
+    fault?.until == null
+      ? null
+      : Math.max(1_000, Math.round((fault.until - state.wall) / 1_000) * 1_000);
   const durationFlag = forMs === null ? '' : ` --for ${formatDuration(forMs)}`;
   return actBehindOverlay(sent, `link ${ends.from} ${ends.to} ${text} --instead${durationFlag}`, {
     ...rule,
@@ -133,17 +161,28 @@ function actBehindOverlay(state: State, line: string, action: ClusterAction): St
   return state.overlay === null ? next : withOverlay(next, state.overlay);
 }
 
-const healFault = (state: State, fault: number): State => actBehindOverlay(state, `heal ${fault}`, { type: 'heal', fault });
+const healFault = (state: State, fault: number): State =>
+  actBehindOverlay(state, `heal ${fault}`, { type: 'heal', fault });
 
 export function resetLink(state: State, { from, to }: Link): State {
   const fault = findNewestLinkFault(state.status, from, to);
-  return fault === null ? notify(state, `The link from ${from} to ${to} has no faults.`) : healFault(state, fault.id);
+  return fault === null
+    ? notify(state, `The link from ${from} to ${to} has no faults.`)
+    : healFault(state, fault.id);
 }
 
 export function toggleCut(state: State, link: Link): State {
   const fault = findNewestLinkFault(state.status, link.from, link.to);
   if (fault !== null) return healFault(state, fault.id);
-  const cut: ClusterAction = { type: 'link', ...link, bothWays: false, drop: 1, delayMs: [0, 0], duplicate: 0, forMs: null };
+  const cut: ClusterAction = {
+    type: 'link',
+    ...link,
+    bothWays: false,
+    drop: 1,
+    delayMs: [0, 0],
+    duplicate: 0,
+    forMs: null,
+  };
   return act(state, `cut ${link.from} ${link.to}`, cut);
 }
 

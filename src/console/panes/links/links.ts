@@ -3,8 +3,21 @@
 import type { NodeId } from '../../../base/brand.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
-import { describeLinkFaultAfterUndo, findNewestLinkFault, formatLinkImpairment } from '../../../ops/explain/link-rule.ts';
-import { bind, COPY, canChange, copiedAddress, FILTER, HEAL_KEYS, QUIET_FAULT_MENU, WHY } from '../../actions/keys.ts';
+import {
+  describeLinkFaultAfterUndo,
+  findNewestLinkFault,
+  formatLinkImpairment,
+} from '../../../ops/explain/link-rule.ts';
+import {
+  bind,
+  COPY,
+  canChange,
+  copiedAddress,
+  FILTER,
+  HEAL_KEYS,
+  QUIET_FAULT_MENU,
+  WHY,
+} from '../../actions/keys.ts';
 import { jumps, sideways, UP_DOWN } from '../../actions/list.ts';
 import { drawOffer } from '../../actions/offers.ts';
 import { TRAFFIC_KEYS } from '../../actions/traffic.ts';
@@ -15,7 +28,13 @@ import { dim, type Row, rowWidth, span } from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { filterOf, NODE_FILTER, nodeList } from '../../state/filter.ts';
-import { describeLinkState, describeRoundTrip, hasMeanRoundTrips, linksOf, nameLinkState } from '../../state/link-state.ts';
+import {
+  describeLinkState,
+  describeRoundTrip,
+  hasMeanRoundTrips,
+  linksOf,
+  nameLinkState,
+} from '../../state/link-state.ts';
 import type { Binding, List, View } from '../../state/pane.ts';
 import { notify, type State } from '../../state/state.ts';
 import {
@@ -34,7 +53,10 @@ import {
 } from './edit.ts';
 import { linkMatrix } from './matrix.ts';
 
-const linkKey = (...args: Parameters<typeof bind>): Binding => ({ ...bind(...args), needs: 'link-faults' });
+const linkKey = (...args: Parameters<typeof bind>): Binding => ({
+  ...bind(...args),
+  needs: 'link-faults',
+});
 
 const columnList = (state: State): List => ({
   cursor: state.status.nodes.findIndex(({ id }) => id === columnOf(state)),
@@ -61,8 +83,12 @@ export const linksView: View = {
   keys: [
     ...TRAFFIC_KEYS,
     {
-      ...linkKey('cut-link', 'space', 'cut or heal', 'Cut the link under the cursor in one direction, or heal it.', (state) =>
-        onLink(state, toggleCut),
+      ...linkKey(
+        'cut-link',
+        'space',
+        'cut or heal',
+        'Cut the link under the cursor in one direction, or heal it.',
+        (state) => onLink(state, toggleCut),
       ),
       hint: 'cut/heal',
       isOffered: canChange,
@@ -74,13 +100,20 @@ export const linksView: View = {
       'Increase the delay of the link under the cursor by 10 ms (from 100 ms by 50, from 1 s by 500).',
       delayBy(1),
     ),
-    linkKey('link-quicker', '-', 'less delay', 'Decrease the delay of the link by the same step.', delayBy(-1)),
+    linkKey(
+      'link-quicker',
+      '-',
+      'less delay',
+      'Decrease the delay of the link by the same step.',
+      delayBy(-1),
+    ),
     linkKey(
       'link-loss',
       '%',
       'more loss',
       'Drop 10 % more of the messages on the link under the cursor; after 90 % none.',
-      (state) => (state.capabilities.has('stream-links') ? notify(state, NO_LOSS) : editLink(state, moreLoss)),
+      (state) =>
+        state.capabilities.has('stream-links') ? notify(state, NO_LOSS) : editLink(state, moreLoss),
     ),
     {
       ...linkKey(
@@ -92,8 +125,12 @@ export const linksView: View = {
       ),
       keys: ['=', 's'],
     },
-    linkKey('link-reset', '0', 'heal the link', 'Remove all faults from the link under the cursor.', (state) =>
-      onLink(dropDraft(state), resetLink),
+    linkKey(
+      'link-reset',
+      '0',
+      'heal the link',
+      'Remove all faults from the link under the cursor.',
+      (state) => onLink(dropDraft(state), resetLink),
     ),
     FILTER,
     COPY,
@@ -115,7 +152,9 @@ export const linksView: View = {
   // An unfinished edit is submitted before anything else happens.
   intercept: (state, action, run) => {
     if (draftOf(state) === null || EDITS.includes(action)) return run(state);
-    return action === 'undo' || action === 'back' ? notify(dropDraft(state), 'The link is unchanged.') : run(sendDraft(state));
+    return action === 'undo' || action === 'back'
+      ? notify(dropDraft(state), 'The link is unchanged.')
+      : run(sendDraft(state));
   },
   render: renderLinksView,
 };
@@ -148,7 +187,9 @@ function renderLinksView(state: State, { width, height }: Area, glyphs: Glyphs):
   return rows.length + below.length <= height ? [...rows, ...below] : rows.slice(0, height);
 }
 
-/** Draws hints for keys that change the selected network link and do not fit into a small footer. */
+/**
+ * Draws hints for keys that change the selected network link and do not fit into a small footer.
+ */
 function editKeys(state: State): Row {
   const { capabilities } = state;
   if (!capabilities.has('link-faults')) return [];
@@ -181,19 +222,29 @@ function selectedLink(state: State, width: number, glyphs: Glyphs): readonly Row
   const back = linksOf(state).get(`${to}>${from}`);
   const details = [
     link?.rttMs == null ? '' : describeRoundTrip(state.status, link.rttMs),
-    link === undefined || link.queuedBytes === 0 ? '' : `${formatByteSize(link.queuedBytes)} queued`,
+    link === undefined || link.queuedBytes === 0
+      ? ''
+      : `${formatByteSize(link.queuedBytes)} queued`,
     back === undefined ? '' : `the other direction ${nameLinkState(back.state)}`,
   ].filter((part) => part !== '');
-  const said = [span(` ${from} ${glyphs.arrow} ${to} `, 'bold'), span(describeLinkState(link?.state ?? 'unknown'))];
+  const said = [
+    span(` ${from} ${glyphs.arrow} ${to} `, 'bold'),
+    span(describeLinkState(link?.state ?? 'unknown')),
+  ];
   const full = [...said, dim(`   ${details.join(', ')}`)];
   return [
     ...(rowWidth(full) <= width ? [full] : [said, [dim(` ${details.join(', ')}`)]]),
-    ...(link?.state === 'lost' && link.failure !== null ? [[span(` ${sanitizeUntrustedText(link.failure, 200)}`, 'warn')]] : []),
+    ...(link?.state === 'lost' && link.failure !== null
+      ? [[span(` ${sanitizeUntrustedText(link.failure, 200)}`, 'warn')]]
+      : []),
     ...setOnLink(state, from, to, glyphs),
   ];
 }
 
-/** Describes the faults that are set on a network link, or that will be set when the current edit is submitted. */
+/**
+ * Describes the faults that are set on a network link, or that will be set when the current edit is
+ * submitted.
+ */
 function setOnLink(state: State, from: NodeId, to: NodeId, glyphs: Glyphs): readonly Row[] {
   const { status, keymap } = state;
   const fault = findNewestLinkFault(status, from, to);
@@ -207,5 +258,10 @@ function setOnLink(state: State, from: NodeId, to: NodeId, glyphs: Glyphs): read
   const back = fault === status.faults.at(-1) ? describeLinkFaultAfterUndo(fault) : null;
   const undoes = back === null ? '' : `, ${keyFor(keymap, 'undo')} goes back to ${back}`;
   const heals = `   ${keyFor(keymap, 'cut-link')} heals it${undoes}`;
-  return [[span(` fault ${fault.id}: ${fault.label.slice(0, 120)}`, 'warn'), dim(state.overlay === null ? heals : '')]];
+  return [
+    [
+      span(` fault ${fault.id}: ${fault.label.slice(0, 120)}`, 'warn'),
+      dim(state.overlay === null ? heals : ''),
+    ],
+  ];
 }

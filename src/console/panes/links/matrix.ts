@@ -4,7 +4,15 @@ import type { NodeId } from '../../../base/brand.ts';
 import { clamp } from '../../../base/numbers.ts';
 import { padEndToWidth, padStartToWidth } from '../../../base/text/cell-width.ts';
 import { formatCompactTime } from '../../../base/text/measured-time.ts';
-import { clickable, dim, highlight, type Row, type Span, type Style, span } from '../../drawing/rows.ts';
+import {
+  clickable,
+  dim,
+  highlight,
+  type Row,
+  type Span,
+  type Style,
+  span,
+} from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import { visibleNodes } from '../../state/filter.ts';
 import { type LinkSummary, linksOf } from '../../state/link-state.ts';
@@ -13,12 +21,21 @@ import { cursorAndMark, nodeLabel, roleGlyph, roleStyle } from '../../widgets/no
 
 const CELL_WIDTH = 7;
 
-export function linkMatrix(state: State, width: number, glyphs: Glyphs, column: NodeId | null): readonly Row[] {
+export function linkMatrix(
+  state: State,
+  width: number,
+  glyphs: Glyphs,
+  column: NodeId | null,
+): readonly Row[] {
   const { nodes } = state.status;
   const links = linksOf(state);
   const room = Math.max(4, Math.floor((width - 6 - nodes.length) / (nodes.length + 1)));
   const ids = Math.min(8, room, Math.max(2, ...nodes.map(({ id }) => id.length)));
-  const cellWidth = clamp(Math.floor((width - ids - 6) / Math.max(1, nodes.length)), ids + 1, CELL_WIDTH);
+  const cellWidth = clamp(
+    Math.floor((width - ids - 6) / Math.max(1, nodes.length)),
+    ids + 1,
+    CELL_WIDTH,
+  );
   const label = (id: string): string => nodeLabel(state, id, glyphs, ids);
   const header: Row = [
     dim(padEndToWidth('  FROM', ids + 6)),
@@ -44,15 +61,28 @@ export function linkMatrix(state: State, width: number, glyphs: Glyphs, column: 
   return [header, ...rows];
 }
 
-function linkCell(link: LinkSummary | undefined, width: number, glyphs: Glyphs, here: boolean): readonly Span[] {
+function linkCell(
+  link: LinkSummary | undefined,
+  width: number,
+  glyphs: Glyphs,
+  here: boolean,
+): readonly Span[] {
   const [text, style] = linkText(link, glyphs, width - 1);
   const shown = span(text, style);
-  return [span(' '.repeat(Math.max(1, width - text.length))), here ? { ...shown, inverse: true } : shown];
+  return [
+    span(' '.repeat(Math.max(1, width - text.length))),
+    here ? { ...shown, inverse: true } : shown,
+  ];
 }
 
-function linkText(link: LinkSummary | undefined, glyphs: Glyphs, width: number): readonly [string, Style] {
+function linkText(
+  link: LinkSummary | undefined,
+  glyphs: Glyphs,
+  width: number,
+): readonly [string, Style] {
   const rtt = link?.rttMs == null ? '' : formatCompactTime(link.rttMs);
-  const timed = (glyph: string): string => (rtt === '' || rtt.length + 1 > width ? glyph : `${rtt}${glyph}`);
+  const timed = (glyph: string): string =>
+    rtt === '' || rtt.length + 1 > width ? glyph : `${rtt}${glyph}`;
   switch (link?.state) {
     case 'self':
       return [glyphs.self, 'dim'];

@@ -1,7 +1,12 @@
 /** The cursor on the log's entries, and the entries around it. */
 
 import { clamp } from '../../../base/numbers.ts';
-import { findLeaderNode, listLogBorders, logMatrixCellAt, newestVisibleLogIndex } from '../../../ops/explain/log-cells.ts';
+import {
+  findLeaderNode,
+  listLogBorders,
+  logMatrixCellAt,
+  newestVisibleLogIndex,
+} from '../../../ops/explain/log-cells.ts';
 import { bodyRows } from '../../drawing/layout.ts';
 import { type LogRange, logsOf, rangesOf } from '../../state/logs.ts';
 import { slot } from '../../state/slot.ts';
@@ -10,10 +15,13 @@ import { notify, type State } from '../../state/state.ts';
 /** Null follows the newest entry. */
 export const logCursor = slot<{ readonly index: number | null }>({ index: null });
 
-export const cursorIndex = (state: State): number => logCursor.get(state).index ?? newestVisibleLogIndex(state.status);
+export const cursorIndex = (state: State): number =>
+  logCursor.get(state).index ?? newestVisibleLogIndex(state.status);
 
 export function moveToEntry(state: State, to: number): State {
-  return logCursor.set(state, { index: to >= newestVisibleLogIndex(state.status) ? null : Math.max(1, to) });
+  return logCursor.set(state, {
+    index: to >= newestVisibleLogIndex(state.status) ? null : Math.max(1, to),
+  });
 }
 
 export interface LogWindow {
@@ -27,21 +35,34 @@ export function windowOf(state: State): LogWindow {
   return { first: clamp(cursorIndex(state) - Math.floor(count / 2), 1, newest - count + 1), count };
 }
 
-/** Finds the next log index, forwards or backwards, whose term differs from the entry before. The keys `{` and `}` move there. */
+/**
+ * Finds the next log index, forwards or backwards, whose term differs from the entry before. The
+ * keys `{` and `}` move there.
+ */
 function nextTermChange(state: State, from: number, step: 1 | -1): number | null {
   const { status } = state;
   const judge = findLeaderNode(status) ?? status.nodes[0] ?? null;
   if (judge?.status == null) return null;
   const termOf = (index: number): number => logMatrixCellAt(judge, index, logsOf(state)).term;
-  const starts = listLogBorders(logsOf(state)).filter((index) => termOf(index - 1) > 0 && termOf(index) > termOf(index - 1));
-  return (step === 1 ? starts.find((index) => index > from) : starts.findLast((index) => index < from)) ?? null;
+  const starts = listLogBorders(logsOf(state)).filter(
+    (index) => termOf(index - 1) > 0 && termOf(index) > termOf(index - 1),
+  );
+  return (
+    (step === 1
+      ? starts.find((index) => index > from)
+      : starts.findLast((index) => index < from)) ?? null
+  );
 }
 
 export function moveToTerm(state: State, step: 1 | -1): State {
   const found = nextTermChange(state, cursorIndex(state), step);
   if (found !== null) return moveToEntry(state, found);
-  if (step === 1 && logCursor.get(state).index !== null) return moveToEntry(state, newestVisibleLogIndex(state.status));
-  return notify(state, `No ${step === 1 ? 'later' : 'earlier'} change of term in the loaded entries.`);
+  if (step === 1 && logCursor.get(state).index !== null)
+    return moveToEntry(state, newestVisibleLogIndex(state.status));
+  return notify(
+    state,
+    `No ${step === 1 ? 'later' : 'earlier'} change of term in the loaded entries.`,
+  );
 }
 
 export function windowRanges(state: State): readonly LogRange[] {

@@ -56,17 +56,26 @@ export const logView: View = {
     RESTART,
     ...UP_DOWN_NODES,
     ...sideways(entryList, 'older entry', 'newer entry'),
-    bind('term-before', '{', 'previous term', 'Go to the previous change of term.', (state) => moveToTerm(state, -1)),
-    bind('term-after', '}', 'next term', 'Go to the next change of term.', (state) => moveToTerm(state, 1)),
+    bind('term-before', '{', 'previous term', 'Go to the previous change of term.', (state) =>
+      moveToTerm(state, -1),
+    ),
+    bind('term-after', '}', 'next term', 'Go to the next change of term.', (state) =>
+      moveToTerm(state, 1),
+    ),
     ...jumps(entryList),
-    followKey((state) => logCursor.set(state, { index: isFollowing(state) ? cursorIndex(state) : null })),
+    followKey((state) =>
+      logCursor.set(state, { index: isFollowing(state) ? cursorIndex(state) : null }),
+    ),
     ...TRAVEL_KEYS,
     LAST_VIEW,
   ],
   filters: [NODE_FILTER],
   list: nodeList,
   open: openNode,
-  copy: (state) => ({ name: 'entry', text: findLoadedEntry(logsOf(state), selectedEntry(state, cursorIndex(state)))?.text }),
+  copy: (state) => ({
+    name: 'entry',
+    text: findLoadedEntry(logsOf(state), selectedEntry(state, cursorIndex(state)))?.text,
+  }),
   click: (state, target) => (target.type === 'row' ? moveToEntry(state, target.index) : null),
   render: renderLogView,
   load: (state) => loadLogs(state, windowRanges(state)),
@@ -78,7 +87,8 @@ export const logView: View = {
   ],
   update: (state, _, before) => {
     const isGone =
-      state.moment !== before.moment && (state.moment === null || cursorIndex(state) > newestVisibleLogIndex(state.status));
+      state.moment !== before.moment &&
+      (state.moment === null || cursorIndex(state) > newestVisibleLogIndex(state.status));
     return isGone || isRewound(state, before) ? logCursor.reset(state) : state;
   },
 };

@@ -1,4 +1,7 @@
-/** Draws the replication progress of each node, which replaces the log view for clusters that do not report log entries. */
+/**
+ * Draws the replication progress of each node, which replaces the log view for clusters that do not
+ * report log entries.
+ */
 
 import { sanitizeUntrustedText, wrapTextByWord } from '../../../base/text/cell-width.ts';
 import { formatCompactTime } from '../../../base/text/measured-time.ts';
@@ -14,23 +17,37 @@ import type { Glyphs } from '../../drawing/theme.ts';
 import type { State } from '../../state/state.ts';
 import { nodeLabel } from '../../widgets/nodes.ts';
 
-export function renderReplicationView(state: State, { height, width }: Area, glyphs: Glyphs): readonly Row[] {
+export function renderReplicationView(
+  state: State,
+  { height, width }: Area,
+  glyphs: Glyphs,
+): readonly Row[] {
   const { status } = state;
   const leader = findLeaderNode(status);
   if (leader?.status == null)
     return [
       panelTitle('REPLICATION', width, glyphs),
       textRow(
-        leader === null ? ' There is no leader, so nothing is replicated.' : ` The leader ${leader.id} cannot be asked.`,
+        leader === null
+          ? ' There is no leader, so nothing is replicated.'
+          : ` The leader ${leader.id} cannot be asked.`,
         'warn',
       ),
     ];
   const { commitIndex, lastIndex, peers, term } = leader.status;
   const columns: Columns<(typeof peers)[number]> = [
-    column('  FOLLOWER', 100, ({ id }) => `${id === state.nodeCursor ? glyphs.cursor : ' '} ${nodeLabel(state, id, glyphs)}`, {
-      style: 'bold',
-    }),
-    column('STATE', 80, (peer) => textRow(peer.state, peer.state === 'replicate' ? 'plain' : 'warn')),
+    column(
+      '  FOLLOWER',
+      100,
+      ({ id }) =>
+        `${id === state.nodeCursor ? glyphs.cursor : ' '} ${nodeLabel(state, id, glyphs)}`,
+      {
+        style: 'bold',
+      },
+    ),
+    column('STATE', 80, (peer) =>
+      textRow(peer.state, peer.state === 'replicate' ? 'plain' : 'warn'),
+    ),
     rightColumn('MATCH', 95, ({ matchIndex }) => String(matchIndex)),
     rightColumn('NEXT', 90, ({ nextIndex }) => String(nextIndex)),
     rightColumn('LAG', 92, ({ matchIndex }) => lagCell(commitIndex - matchIndex)),
@@ -38,7 +55,9 @@ export function renderReplicationView(state: State, { height, width }: Area, gly
     rightColumn('ROUND TRIP', 70, ({ id }) => roundTripCell(leader, id)),
   ];
   const [header = [], ...rows] = table(peers, columns, width, glyphs);
-  const lines = rows.map((line, i) => (peers[i]?.id === state.nodeCursor ? highlight(line, width, glyphs.ellipsis) : line));
+  const lines = rows.map((line, i) =>
+    peers[i]?.id === state.nodeCursor ? highlight(line, width, glyphs.ellipsis) : line,
+  );
   const title = panelTitle(`REPLICATION from ${leader.id}, term ${term}`, width, glyphs, [
     dim(`commit ${commitIndex}  last ${lastIndex}`),
   ]);
@@ -49,16 +68,26 @@ export function renderReplicationView(state: State, { height, width }: Area, gly
   return [title, ...body, [], ...explanation(state, width, glyphs)].slice(0, height);
 }
 
-const lagCell = (lag: number): Row => textRow(formatWithCommas(Math.max(0, lag)), lag > 0 ? 'warn' : 'plain');
+const lagCell = (lag: number): Row =>
+  textRow(formatWithCommas(Math.max(0, lag)), lag > 0 ? 'warn' : 'plain');
 
 function roundTripCell({ status }: ObservedNode, id: string): Row {
   const rttMs = status?.links.find(({ peer }) => peer === id)?.rttMs ?? null;
   return rttMs === null ? textRow('-', 'dim') : textRow(formatCompactTime(rttMs));
 }
 
-function explanation({ events, nodeCursor, status, wall }: State, width: number, glyphs: Glyphs): readonly Row[] {
+function explanation(
+  { events, nodeCursor, status, wall }: State,
+  width: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   if (nodeCursor === null) return [];
   const lines = explainNodeState({ status, events: events.items, wall, failure: null }, nodeCursor);
-  const wrapped = lines.flatMap((line) => wrapTextByWord(sanitizeUntrustedText(line, 6 * width), width - 2, glyphs.ellipsis));
-  return [panelTitle(`WHY ${nodeCursor}`, width, glyphs), ...wrapped.map((line) => textRow(` ${line}`))];
+  const wrapped = lines.flatMap((line) =>
+    wrapTextByWord(sanitizeUntrustedText(line, 6 * width), width - 2, glyphs.ellipsis),
+  );
+  return [
+    panelTitle(`WHY ${nodeCursor}`, width, glyphs),
+    ...wrapped.map((line) => textRow(` ${line}`)),
+  ];
 }

@@ -5,7 +5,16 @@ import { formatElectionReason } from '../../../base/text/election-reason.ts';
 import type { MessageRow, TraceRow } from '../../../ops/cluster/trace/message-log.ts';
 import { outcomeOf, summarizeMessage } from '../../../ops/explain/why-message.ts';
 import type { Area } from '../../drawing/layout.ts';
-import { clickable, dim, fitRow, highlight, type Row, type Span, span, textRow } from '../../drawing/rows.ts';
+import {
+  clickable,
+  dim,
+  fitRow,
+  highlight,
+  type Row,
+  type Span,
+  span,
+  textRow,
+} from '../../drawing/rows.ts';
 import type { Glyphs } from '../../drawing/theme.ts';
 import type { State } from '../../state/state.ts';
 import { drawBox, firstFitting } from '../../widgets/box.ts';
@@ -49,12 +58,29 @@ export function drawDiagram(
     const lanes = drawLanes(line, layout);
     const text = describeLine(line, layout);
     // Beside a date, the column has no room for seconds, and beside a year none for the time.
-    const time = left === TIME_CELLS ? formatTraceTime(state, line.time).replace(/^(\w{3} \d\d \d\d:?\d\d).*/, '$1') : '';
-    const row = [span(top + i === cursor ? glyphs.cursor : ' ', 'key'), dim(`${time} `.padStart(left - 1)), ...lanes, ...text];
-    return clickable(top + i === cursor ? highlight(row, width, glyphs.ellipsis) : row, { type: 'row', index: top + i });
+    const time =
+      left === TIME_CELLS
+        ? formatTraceTime(state, line.time).replace(/^(\w{3} \d\d \d\d:?\d\d).*/, '$1')
+        : '';
+    const row = [
+      span(top + i === cursor ? glyphs.cursor : ' ', 'key'),
+      dim(`${time} `.padStart(left - 1)),
+      ...lanes,
+      ...text,
+    ];
+    return clickable(top + i === cursor ? highlight(row, width, glyphs.ellipsis) : row, {
+      type: 'row',
+      index: top + i,
+    });
   });
-  const heads = ids.map((id) => span(id.slice(1 - pitch).padEnd(pitch), id === state.nodeCursor ? 'key' : 'bold'));
-  const title = [dim((left === TIME_CELLS ? 'time' : '').padEnd(left - 2)), ...heads, span('WHAT HAPPENED', 'title')];
+  const heads = ids.map((id) =>
+    span(id.slice(1 - pitch).padEnd(pitch), id === state.nodeCursor ? 'key' : 'bold'),
+  );
+  const title = [
+    dim((left === TIME_CELLS ? 'time' : '').padEnd(left - 2)),
+    ...heads,
+    span('WHAT HAPPENED', 'title'),
+  ];
   return drawBox(
     { ...box, title },
     rows.length === 0 && state.lesson !== null ? [textRow(' Nothing yet.', 'dim')] : rows,
@@ -70,7 +96,16 @@ function drawLanes(line: TraceLine, layout: Layout): Row {
   if (row.type === 'role') drawMark(lanes, row.node, markOf(row, layout.glyphs), layout);
   if (row.type === 'message') {
     const { from, to, fields } = row.message;
-    drawArrow(lanes, { from, to, style: termStyle(Number(fields['term']) || 0), fate: row.end?.type ?? 'in flight' }, layout);
+    drawArrow(
+      lanes,
+      {
+        from,
+        to,
+        style: termStyle(Number(fields['term']) || 0),
+        fate: row.end?.type ?? 'in flight',
+      },
+      layout,
+    );
   }
   return lanes;
 }
@@ -110,7 +145,10 @@ function describeMessage(row: MessageRow, layout: Layout): Row {
   const cells = Math.max(8, Math.min(usual, textCells - Math.max(12, word.length) - 1));
   const texts = summarizeMessage(message);
   const text = textRow(ends + (firstFitting(texts, cells - ends.length) || texts.at(-1)));
-  return [...fitRow(text, cells, glyphs.ellipsis), span(` ${word}`, tone === 'plain' ? 'dim' : tone)];
+  return [
+    ...fitRow(text, cells, glyphs.ellipsis),
+    span(` ${word}`, tone === 'plain' ? 'dim' : tone),
+  ];
 }
 
 /** Drops a trailing duration or clause from a text that does not fit. */

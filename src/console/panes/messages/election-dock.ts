@@ -1,4 +1,6 @@
-/** Draws the sentence of the current step of an election, and says what the cluster does meanwhile. */
+/**
+ * Draws the sentence of the current step of an election, and says what the cluster does meanwhile.
+ */
 
 import { sanitizeUntrustedText } from '../../../base/text/cell-width.ts';
 import { drawOffer } from '../../actions/offers.ts';
@@ -14,12 +16,28 @@ import { drawBox, solid } from '../../widgets/box.ts';
 /** From this width on, every sentence fits into one row. */
 const ONE_ROW_COLUMNS = 140;
 
-export function drawElectionDock(state: State, { steps, of }: NonNullable<Moment['election']>, glyphs: Glyphs): readonly Row[] {
+export function drawElectionDock(
+  state: State,
+  { steps, of }: NonNullable<Moment['election']>,
+  glyphs: Glyphs,
+): readonly Row[] {
   const { columns, rows } = state.size;
   const text = paragraph(steps.at(-1)?.text ?? '', columns - 2, 'bold', glyphs);
-  const height = Math.min(Math.max(columns < ONE_ROW_COLUMNS ? 2 : 1, text.length), Math.floor(rows / 4));
-  const title = [solid(' PAST ', 'warn'), span(` ELECTION, STEP ${steps.length} OF ${of}`, 'title')];
-  const box = { width: columns, height: height + 2, title, remark: describeKeys(state), note: describePresent(state) };
+  const height = Math.min(
+    Math.max(columns < ONE_ROW_COLUMNS ? 2 : 1, text.length),
+    Math.floor(rows / 4),
+  );
+  const title = [
+    solid(' PAST ', 'warn'),
+    span(` ELECTION, STEP ${steps.length} OF ${of}`, 'title'),
+  ];
+  const box = {
+    width: columns,
+    height: height + 2,
+    title,
+    remark: describeKeys(state),
+    note: describePresent(state),
+  };
   return drawBox(box, fitRows(text, height), glyphs);
 }
 
@@ -38,5 +56,8 @@ function describePresent({ live, replay, metrics, size }: State): Row {
   if (replay || live === null) return [];
   const outage = findOpenOutage(metrics.phases);
   if (outage === null) return [dim('in the present, writes work')];
-  return textRow(`in the present, WRITES ARE STOPPED: ${sanitizeUntrustedText(outage.reason, size.columns)}`, 'bad');
+  return textRow(
+    `in the present, WRITES ARE STOPPED: ${sanitizeUntrustedText(outage.reason, size.columns)}`,
+    'bad',
+  );
 }

@@ -1,4 +1,7 @@
-/** Forwards the message trace, and the state of virtual time, from the driver to the console and its recording. */
+/**
+ * Forwards the message trace, and the state of virtual time, from the driver to the console and its
+ * recording.
+ */
 
 import type { ClusterDriver, ClusterEvent } from '../../../ops/cluster/driver.ts';
 import type { ClusterRecording } from '../../../ops/cluster/recording/recording.ts';
@@ -8,7 +11,12 @@ import { traceView } from './lines.ts';
 const FRAME_MS = 250;
 
 /** Returns a function that stops it. */
-export function startTraceFeed(driver: ClusterDriver, store: Sink, timers: Timers, recording: ClusterRecording): () => void {
+export function startTraceFeed(
+  driver: ClusterDriver,
+  store: Sink,
+  timers: Timers,
+  recording: ClusterRecording,
+): () => void {
   let cancel: (() => void) | null = null;
   let readAt = 0;
   const soon = (): void => {
@@ -33,9 +41,20 @@ export function startTraceFeed(driver: ClusterDriver, store: Sink, timers: Timer
       const events: ClusterEvent[] = [];
       driver.onEvent((event) => events.push(event))();
       const checks = driver.checks?.status() ?? null;
-      const data = { status: driver.status(), checks, ownsNodes: false, events: [], dropped: 0, ...stamp };
-      store.dispatch({ type: 'trace', trace, debug: { status, events } }, { type: 'data', ...data });
-    } else if (store.state.view === 'messages') store.dispatch({ type: 'trace', trace }, { type: 'clock', ...stamp });
+      const data = {
+        status: driver.status(),
+        checks,
+        ownsNodes: false,
+        events: [],
+        dropped: 0,
+        ...stamp,
+      };
+      store.dispatch(
+        { type: 'trace', trace, debug: { status, events } },
+        { type: 'data', ...data },
+      );
+    } else if (store.state.view === 'messages')
+      store.dispatch({ type: 'trace', trace }, { type: 'clock', ...stamp });
     else store.take({ type: 'trace', trace });
   };
   const unsubscribe = store.subscribe(() => {

@@ -1,4 +1,7 @@
-/** Builds the filtered lines of the Messages view, and folds heartbeats. In virtual time, messages in flight come last. */
+/**
+ * Builds the filtered lines of the Messages view, and folds heartbeats. In virtual time, messages
+ * in flight come last.
+ */
 
 import { type InFlightMessage, isAuxiliary } from '../../../ops/cluster/trace/debugger.ts';
 import {
@@ -31,7 +34,8 @@ export const traceView = slot<TraceViewState>({
   hasFocus: false,
 });
 
-export const hasMessageFocus = (state: State): boolean => state.debug === null || traceView.get(state).hasFocus;
+export const hasMessageFocus = (state: State): boolean =>
+  state.debug === null || traceView.get(state).hasFocus;
 
 export type TraceLine = { readonly key: string; readonly time: number } & (
   | { readonly type: 'row'; readonly row: TraceRow }
@@ -41,7 +45,12 @@ export type TraceLine = { readonly key: string; readonly time: number } & (
 
 const buildLines = memoize(
   ['moment', 'debug'],
-  ({ moment, debug }, all: readonly TraceRow[], filter: string, showsHeartbeats: boolean): readonly TraceLine[] => {
+  (
+    { moment, debug },
+    all: readonly TraceRow[],
+    filter: string,
+    showsHeartbeats: boolean,
+  ): readonly TraceLine[] => {
     const flights = debug?.flights ?? [];
     const flying = new Set<number | undefined>(flights.map(({ id }) => id));
     const lines: TraceLine[] = [];
@@ -58,10 +67,18 @@ const buildLines = memoize(
         lines.push({ ...line, type: 'fold', rows: fold });
       } else {
         fold.push(row);
-        lines[lines.length - 1] = { key: `row ${fold[0]?.id}`, time: row.time, type: 'fold', rows: fold };
+        lines[lines.length - 1] = {
+          key: `row ${fold[0]?.id}`,
+          time: row.time,
+          type: 'fold',
+          rows: fold,
+        };
       }
     }
-    for (const flight of [...flights.filter(({ isHeld }) => !isHeld), ...flights.filter(({ isHeld }) => isHeld)]) {
+    for (const flight of [
+      ...flights.filter(({ isHeld }) => !isHeld),
+      ...flights.filter(({ isHeld }) => isHeld),
+    ]) {
       const { from, to, kind } = flight.message;
       if (
         (showsHeartbeats || !isAuxiliary(flight.message)) &&
@@ -73,18 +90,32 @@ const buildLines = memoize(
   },
 );
 
-/** In virtual time a lost vote or append is worth a line. On real nodes a partition would flood the view with them. */
+/**
+ * In virtual time a lost vote or append is worth a line. On real nodes a partition would flood the
+ * view with them.
+ */
 function isFolded({ message, isRoutine, end }: MessageRow, isVirtual: boolean): boolean {
-  return isAuxiliary(message) || (isRoutine && !(isVirtual && end?.type === 'dropped' && /vote|^append$/.test(message.kind)));
+  return (
+    isAuxiliary(message) ||
+    (isRoutine && !(isVirtual && end?.type === 'dropped' && /vote|^append$/.test(message.kind)))
+  );
 }
 
-/** The faults of a lesson cause a stream of retries. It would bury the messages that changed a log or decided an election. */
-const listDecisiveRows = memoize([], (_, rows: readonly TraceRow[], since: number): readonly TraceRow[] =>
-  rows.filter((row) => {
-    if (row.time < since) return false;
-    if (row.type !== 'message') return row.type === 'role' && (row.role === 'leader' || row.role === 'down');
-    return row.end?.type === 'received' && (row.message.kind === 'vote' || changesLog(row.end.verdict));
-  }),
+/**
+ * The faults of a lesson cause a stream of retries. It would bury the messages that changed a log
+ * or decided an election.
+ */
+const listDecisiveRows = memoize(
+  [],
+  (_, rows: readonly TraceRow[], since: number): readonly TraceRow[] =>
+    rows.filter((row) => {
+      if (row.time < since) return false;
+      if (row.type !== 'message')
+        return row.type === 'role' && (row.role === 'leader' || row.role === 'down');
+      return (
+        row.end?.type === 'received' && (row.message.kind === 'vote' || changesLog(row.end.verdict))
+      );
+    }),
 );
 
 const NO_ROWS: readonly TraceRow[] = [];
@@ -110,7 +141,10 @@ function searchText(row: TraceRow): string {
   return `${from}>${to} ${kind} ${rpcNameOf(row.message)}${row.isRoutine ? ' heartbeat' : ''} ${outcomeOf(row).word}${stage}${election}`;
 }
 
-/** The position of the selected line. It defaults to the oldest message in flight, or to the last line. */
+/**
+ * The position of the selected line. It defaults to the oldest message in flight, or to the last
+ * line.
+ */
 export function cursorOf(state: State, lines: readonly TraceLine[]): number {
   const { cursor } = traceView.get(state);
   const selected = cursor === null ? -1 : lines.findIndex(({ key }) => key === cursor);

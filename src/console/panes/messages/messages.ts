@@ -1,8 +1,20 @@
-/** The Messages view: a sequence diagram of Raft's messages, and in virtual time the keys that decide their fate. */
+/**
+ * The Messages view: a sequence diagram of Raft's messages, and in virtual time the keys that
+ * decide their fate.
+ */
 
 import { DEBUG_SPEEDS, type DebuggerRequest } from '../../../ops/cluster/trace/debugger.ts';
 import { openCommandLine, runLine } from '../../actions/commands.ts';
-import { bind, FAULT_MENU, FILTER, HEAL_KEYS, LAST_VIEW, OPEN, RESTART, WHY } from '../../actions/keys.ts';
+import {
+  bind,
+  FAULT_MENU,
+  FILTER,
+  HEAL_KEYS,
+  LAST_VIEW,
+  OPEN,
+  RESTART,
+  WHY,
+} from '../../actions/keys.ts';
 import { jumps, sideways, UP_DOWN } from '../../actions/list.ts';
 import { RATE_KEYS } from '../../actions/traffic.ts';
 import { sendToDebugger, TRAVEL_KEYS } from '../../actions/travel.ts';
@@ -10,7 +22,14 @@ import { bodyRows } from '../../drawing/layout.ts';
 import { keyFor } from '../../input/keymap.ts';
 import { nodeList, wordFilter } from '../../state/filter.ts';
 import { loadLogs, newestRanges } from '../../state/logs.ts';
-import { type Binding, type HelpEntry, type Hint, type List, show, type View } from '../../state/pane.ts';
+import {
+  type Binding,
+  type HelpEntry,
+  type Hint,
+  type List,
+  show,
+  type View,
+} from '../../state/pane.ts';
 import { isUnderSteadyLoad } from '../../state/rate.ts';
 import { recentKeysDueInMs, requestRecentKeys } from '../../state/recent-keys.ts';
 import { notify, readOnlyReason, type State } from '../../state/state.ts';
@@ -20,11 +39,16 @@ import { toggleHint } from './narration-dock.ts';
 import { describeLine, explainLowerLine } from './text.ts';
 import { renderTraceView } from './view.ts';
 
-const virtual = (...args: Parameters<typeof bind>): Binding => ({ ...bind(...args), needs: 'virtual-time' });
+const virtual = (...args: Parameters<typeof bind>): Binding => ({
+  ...bind(...args),
+  needs: 'virtual-time',
+});
 
 function change(state: State, request: DebuggerRequest | null, missing: string): State {
   const refusal = readOnlyReason(state);
-  return request === null || refusal !== null ? notify(state, refusal ?? missing) : sendToDebugger(state, request);
+  return request === null || refusal !== null
+    ? notify(state, refusal ?? missing)
+    : sendToDebugger(state, request);
 }
 
 const onFlight =
@@ -41,7 +65,11 @@ const onFlight =
 const onNode =
   (type: 'timeout' | 'nominate' | 'replicate' | 'kill-or-restart' | 'propose') =>
   (state: State): State =>
-    change(state, state.nodeCursor === null ? null : { type, node: state.nodeCursor }, 'No node is chosen.');
+    change(
+      state,
+      state.nodeCursor === null ? null : { type, node: state.nodeCursor },
+      'No node is chosen.',
+    );
 
 /** The nodes as a list that continues at its other end. */
 function nodeRing(state: State): List {
@@ -53,12 +81,21 @@ function nodeRing(state: State): List {
 function lineList(state: State): List {
   const lines = listTraceLines(state);
   const select = (to: number, isPastEnd: boolean): State =>
-    traceView.set(state, { hasFocus: true, cursor: isPastEnd && state.debug === null ? null : (lines[to]?.key ?? null) });
-  return { cursor: cursorOf(state, lines), count: lines.length, page: Math.floor(bodyRows(state.size) / 3), select };
+    traceView.set(state, {
+      hasFocus: true,
+      cursor: isPastEnd && state.debug === null ? null : (lines[to]?.key ?? null),
+    });
+  return {
+    cursor: cursorOf(state, lines),
+    count: lines.length,
+    page: Math.floor(bodyRows(state.size) / 3),
+    select,
+  };
 }
 
 function debugHints(state: State): readonly Hint[] {
-  const key = (...actions: readonly string[]): string => actions.map((action) => keyFor(state.keymap, action)).join(' ');
+  const key = (...actions: readonly string[]): string =>
+    actions.map((action) => keyFor(state.keymap, action)).join(' ');
   if (hasMessageFocus(state))
     return [
       [key('down', 'up'), 'message'],
@@ -78,7 +115,9 @@ function debugHints(state: State): readonly Hint[] {
 
 function changeSpeed(state: State, isFaster: boolean): State {
   const now = state.debug?.speed ?? 1;
-  const speed = isFaster ? DEBUG_SPEEDS.find((each) => each > now) : DEBUG_SPEEDS.findLast((each) => each < now);
+  const speed = isFaster
+    ? DEBUG_SPEEDS.find((each) => each > now)
+    : DEBUG_SPEEDS.findLast((each) => each < now);
   return sendToDebugger(state, { type: 'speed', speed: speed ?? now });
 }
 
@@ -92,7 +131,9 @@ function explainSelectedAnswer(state: State): string | null {
 
 function explainSelection(state: State): State {
   const text = explainSelectedAnswer(state);
-  return text === null ? WHY.run(state) : show(state, 'output', { title: 'why this index is lower', lines: [text], prose: true });
+  return text === null
+    ? WHY.run(state)
+    : show(state, 'output', { title: 'why this index is lower', lines: [text], prose: true });
 }
 
 const STEPS =
@@ -107,20 +148,58 @@ export const messagesView: View = {
   hasFrames: true,
   note: 'raftkv-tui debug steps through them',
   keys: [
-    virtual('nominate', 'e', 'run an election', 'Let the node try to win an election.', onNode('nominate')),
-    virtual('propose', 'w', 'write a value', 'Write x=1, x=2 and so on at the leader.', onNode('propose')),
-    virtual('replicate', 'r', 'replicate log', "Replicate the leader's log to the node.", onNode('replicate')),
-    virtual('kill-or-restart', 'K', 'kill or restart', 'Kill the chosen node, or restart it.', onNode('kill-or-restart')),
+    virtual(
+      'nominate',
+      'e',
+      'run an election',
+      'Let the node try to win an election.',
+      onNode('nominate'),
+    ),
+    virtual(
+      'propose',
+      'w',
+      'write a value',
+      'Write x=1, x=2 and so on at the leader.',
+      onNode('propose'),
+    ),
+    virtual(
+      'replicate',
+      'r',
+      'replicate log',
+      "Replicate the leader's log to the node.",
+      onNode('replicate'),
+    ),
+    virtual(
+      'kill-or-restart',
+      'K',
+      'kill or restart',
+      'Kill the chosen node, or restart it.',
+      onNode('kill-or-restart'),
+    ),
     virtual('time-out', 't', 'time out now', 'Let the node time out now.', onNode('timeout')),
     virtual('next-change', 'n', 'next change', 'Run until role, term or commit changes.', (state) =>
       sendToDebugger(state, { type: 'next-change' }),
     ),
-    virtual('take-back', 'z', 'take back', 'Undo the last key or command.', (state) => sendToDebugger(state, { type: 'undo' })),
+    virtual('take-back', 'z', 'take back', 'Undo the last key or command.', (state) =>
+      sendToDebugger(state, { type: 'undo' }),
+    ),
     virtual('hint', 'i', 'show a hint', 'Show or hide the hint of an exercise.', toggleHint),
     virtual('drop', 'x', 'drop message', 'Drop the marked message in flight.', onFlight('drop')),
-    virtual('deliver', 'D', 'deliver message', 'Deliver the marked message now.', onFlight('deliver')),
+    virtual(
+      'deliver',
+      'D',
+      'deliver message',
+      'Deliver the marked message now.',
+      onFlight('deliver'),
+    ),
     virtual('hold', 'o', 'hold message', 'Hold the marked message back.', onFlight('hold')),
-    virtual('duplicate', 'c', 'duplicate it', 'Duplicate the marked message.', onFlight('duplicate')),
+    virtual(
+      'duplicate',
+      'c',
+      'duplicate it',
+      'Duplicate the marked message.',
+      onFlight('duplicate'),
+    ),
     virtual('until', 'U', 'run until', 'Run until a condition holds: opens the prompt.', (state) =>
       openCommandLine(state, 'until '),
     ),
@@ -142,7 +221,8 @@ export const messagesView: View = {
     {
       ...WHY,
       run: explainSelection,
-      isOffered: (state) => traceView.get(state).cursor !== null && explainSelectedAnswer(state) !== null,
+      isOffered: (state) =>
+        traceView.get(state).cursor !== null && explainSelectedAnswer(state) !== null,
     },
     FILTER,
     ...HEAL_KEYS,
@@ -157,18 +237,21 @@ export const messagesView: View = {
   isLong: true,
   isStart: ({ capabilities }) => capabilities.has('virtual-time'),
   list: (state) => (hasMessageFocus(state) ? lineList(state) : nodeRing(state)),
-  click: (state, target) => (target.type === 'row' ? lineList(state).select(target.index, false) : null),
+  click: (state, target) =>
+    target.type === 'row' ? lineList(state).select(target.index, false) : null,
   hints: (state, usual) => (state.debug === null ? usual : debugHints(state)),
   open: (state) => {
     if (!hasMessageFocus(state)) return traceView.set(state, { hasFocus: true });
     const line = selectedLine(state);
     if (line === null) return notify(state, 'No message under the cursor.');
-    if (line.type === 'fold') return traceView.set(state, { showsHeartbeats: true, cursor: line.key });
+    if (line.type === 'fold')
+      return traceView.set(state, { showsHeartbeats: true, cursor: line.key });
     return show(state, 'output', { ...describeLine(state, line), prose: true });
   },
   intercept: (state, action, run) => {
     if (state.debug === null) return run(state);
-    if (action === 'back' && hasMessageFocus(state)) return traceView.set(state, { hasFocus: false, cursor: null });
+    if (action === 'back' && hasMessageFocus(state))
+      return traceView.set(state, { hasFocus: false, cursor: null });
     // After a step, the cursor returns to the next message in flight.
     return STEPS.test(action) ? traceView.set(run(state), { cursor: null }) : run(state);
   },
@@ -182,7 +265,8 @@ export const messagesView: View = {
   },
   dueInMs: (state) => (state.lesson?.shown.showsKeys ? recentKeysDueInMs(state) : null),
   feed: startTraceFeed,
-  update: (state, message) => (message.type === 'trace' ? traceView.set(state, { trace: message.trace }) : state),
+  update: (state, message) =>
+    message.type === 'trace' ? traceView.set(state, { trace: message.trace }) : state,
   help: ({ debug, view }) => {
     const entry: HelpEntry = {
       group: 'in another terminal',
@@ -192,6 +276,10 @@ export const messagesView: View = {
     };
     return debug !== null
       ? []
-      : [view === messagesView.id ? { ...entry, place: 'first', short: { keys: entry.left, label: '' } } : entry];
+      : [
+          view === messagesView.id
+            ? { ...entry, place: 'first', short: { keys: entry.left, label: '' } }
+            : entry,
+        ];
   },
 };

@@ -2,15 +2,27 @@
 
 import { alignTextColumns } from '../../../base/text/columns.ts';
 import { formatElectionReason } from '../../../base/text/election-reason.ts';
-import { formatCountWithNoun, formatPastTime, formatWithCommas } from '../../../base/text/wording.ts';
+import {
+  formatCountWithNoun,
+  formatPastTime,
+  formatWithCommas,
+} from '../../../base/text/wording.ts';
 import type { MessageRow } from '../../../ops/cluster/trace/message-log.ts';
-import { explainLowerAnswer, explainOutcome, listMessageFields, rpcNameOf } from '../../../ops/explain/why-message.ts';
+import {
+  explainLowerAnswer,
+  explainOutcome,
+  listMessageFields,
+  rpcNameOf,
+} from '../../../ops/explain/why-message.ts';
 import type { TracedMessage } from '../../../store/replica/trace.ts';
 import { keyFor } from '../../input/keymap.ts';
 import type { State } from '../../state/state.ts';
 import { type TraceLine, traceView } from './lines.ts';
 
-export function formatTraceTime({ debug, wall }: Pick<State, 'debug' | 'wall'>, time: number): string {
+export function formatTraceTime(
+  { debug, wall }: Pick<State, 'debug' | 'wall'>,
+  time: number,
+): string {
   return debug === null ? formatPastTime(Math.floor(time), wall) : `${time.toFixed(1)} ms`;
 }
 
@@ -22,7 +34,10 @@ function messageOf(line: TraceLine): TracedMessage | null {
 export function describeFold(rows: readonly MessageRow[]): string {
   const beats = rows.filter(({ message }) => message.kind === 'heartbeat').length;
   const dropped = rows.filter(({ end }) => end?.type === 'dropped').length;
-  const counted = beats === 0 ? formatCountWithNoun(rows.length, 'routine message') : formatCountWithNoun(beats, 'heartbeat');
+  const counted =
+    beats === 0
+      ? formatCountWithNoun(rows.length, 'routine message')
+      : formatCountWithNoun(beats, 'heartbeat');
   return dropped === 0 ? counted : `${counted}, ${formatWithCommas(dropped)} dropped`;
 }
 
@@ -53,11 +68,15 @@ export function explainLowerLine(state: State, line: TraceLine): string | null {
 }
 
 /** The page that Enter opens. */
-export function describeLine(state: State, line: TraceLine): { readonly title: string; readonly lines: readonly string[] } {
+export function describeLine(
+  state: State,
+  line: TraceLine,
+): { readonly title: string; readonly lines: readonly string[] } {
   const message = messageOf(line);
   const why = explainLine(state, line);
   if (message === null) return { title: formatTraceTime(state, line.time), lines: [why] };
-  const table = (rows: readonly (readonly string[])[]): readonly string[] => alignTextColumns(rows).map((text) => `  ${text}`);
+  const table = (rows: readonly (readonly string[])[]): readonly string[] =>
+    alignTextColumns(rows).map((text) => `  ${text}`);
   const lower = explainLowerLine(state, line);
   const lines = [why, ...(lower === null ? [] : [lower]), '', ...table(listMessageFields(message))];
   if (line.type === 'row' && line.row.type === 'message') {
@@ -67,7 +86,10 @@ export function describeLine(state: State, line: TraceLine): { readonly title: s
     );
     if (end?.type === 'received') {
       const { role, term, votedFor, lastIndex, lastTerm, commitIndex } = end.receiver;
-      lines.push('', `${message.to} before: ${role}, currentTerm ${term}, votedFor ${votedFor ?? 'none'}`);
+      lines.push(
+        '',
+        `${message.to} before: ${role}, currentTerm ${term}, votedFor ${votedFor ?? 'none'}`,
+      );
       lines.push(`  last entry ${lastIndex}/T${lastTerm}, commitIndex ${commitIndex}`);
     }
     lines.push(...(end?.type === 'received' ? [] : ['']), times.join(', '));

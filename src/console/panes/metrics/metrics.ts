@@ -11,7 +11,13 @@ import type { View } from '../../state/pane.ts';
 import type { State } from '../../state/state.ts';
 import { firstFitting } from '../../widgets/box.ts';
 import { drawMarksLegend } from '../../widgets/plot-axes.ts';
-import { listClusterPlots, NODE_PLOTS, type Plot, REACTION_TIME, UNCOMMITTED } from '../../widgets/plot-list.ts';
+import {
+  listClusterPlots,
+  NODE_PLOTS,
+  type Plot,
+  REACTION_TIME,
+  UNCOMMITTED,
+} from '../../widgets/plot-list.ts';
 import { MIN_PLOT_CELLS, partOf, renderPlot } from '../../widgets/plots.ts';
 import { NODE_PLOT_EXTRA_ROWS, renderNodePlot } from './node-plot.ts';
 
@@ -31,13 +37,19 @@ export const metricsView: View = {
   render: renderMetricsView,
 };
 
-export function renderMetricsView(state: State, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+export function renderMetricsView(
+  state: State,
+  { width, height }: Area,
+  glyphs: Glyphs,
+): readonly Row[] {
   const fitting = Math.max(1, Math.floor(width / MIN_PLOT_CELLS));
   const columns = Math.min(2, fitting);
   const room = height - 1;
   const bands = clamp(Math.floor(room / MIN_PLOT_ROWS) - 1, 0, NODE_PLOTS.length / columns);
-  // The plots of the nodes get one row for each node if they can, and more while the first band keeps a fifth of the height.
-  const rowsWithin = (total: number): number => Math.floor(total / Math.max(1, bands)) - NODE_PLOT_EXTRA_ROWS;
+  // The plots of the nodes get one row for each node if they can, and more while the first band
+  // keeps a fifth of the height.
+  const rowsWithin = (total: number): number =>
+    Math.floor(total / Math.max(1, bands)) - NODE_PLOT_EXTRA_ROWS;
   const nodes = Math.max(1, state.status.nodes.length);
   const perNode = clamp(Math.floor(rowsWithin(0.8 * room) / nodes), 1, MAX_ROWS_PER_NODE);
   const tall = Math.min(nodes * perNode, rowsWithin(room - MIN_PLOT_ROWS)) + NODE_PLOT_EXTRA_ROWS;
@@ -54,8 +66,13 @@ export function renderMetricsView(state: State, { width, height }: Area, glyphs:
   };
   const main = listClusterPlots(state.metrics);
   return [
-    ...drawBand(main.length > fitting ? main.slice(-fitting) : [...main, UNCOMMITTED].slice(0, fitting), room - bands * tall),
-    ...Array.from({ length: bands }, (_, y) => drawBand(NODE_PLOTS.slice(y * columns, (y + 1) * columns), tall)).flat(),
+    ...drawBand(
+      main.length > fitting ? main.slice(-fitting) : [...main, UNCOMMITTED].slice(0, fitting),
+      room - bands * tall,
+    ),
+    ...Array.from({ length: bands }, (_, y) =>
+      drawBand(NODE_PLOTS.slice(y * columns, (y + 1) * columns), tall),
+    ).flat(),
     truncateRow(drawLegend(width, glyphs), width, glyphs.ellipsis),
   ];
 }

@@ -11,7 +11,13 @@ import type { Glyphs } from '../../drawing/theme.ts';
 import { isCurrent, type Reading } from '../../state/node-readings.ts';
 import type { State } from '../../state/state.ts';
 import { blanks, centre, firstFitting, solid } from '../../widgets/box.ts';
-import { CURRENT_SECONDS, drawBars, drawTimeAxis, type PlotAxes, planAxes } from '../../widgets/plot-axes.ts';
+import {
+  CURRENT_SECONDS,
+  drawBars,
+  drawTimeAxis,
+  type PlotAxes,
+  planAxes,
+} from '../../widgets/plot-axes.ts';
 import { formatPoint, isHigh, isUnreported, type NodePlot } from '../../widgets/plot-list.ts';
 import { TITLE_MARGIN_CELLS } from '../../widgets/plots.ts';
 
@@ -28,11 +34,21 @@ interface Series {
   readonly current: Reading | { readonly value: null; readonly note: string };
 }
 
-export function renderNodePlot(state: State, plot: NodePlot, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+export function renderNodePlot(
+  state: State,
+  plot: NodePlot,
+  { width, height }: Area,
+  glyphs: Glyphs,
+): readonly Row[] {
   if (isUnreported(plot, state.metrics))
-    return [panelTitle(plot.title, width, glyphs), [], [dim(centre('These nodes do not report it.', width, glyphs))]];
+    return [
+      panelTitle(plot.title, width, glyphs),
+      [],
+      [dim(centre('These nodes do not report it.', width, glyphs))],
+    ];
   const ids = state.status.nodes.map(({ id }) => id);
-  const nameOf = (id: string): string => shortenName(id, ids, clamp(Math.floor(width / 5), 4, 20), glyphs.ellipsis);
+  const nameOf = (id: string): string =>
+    shortenName(id, ids, clamp(Math.floor(width / 5), 4, 20), glyphs.ellipsis);
   const nameCells = Math.max(0, ...ids.map((id) => measureTextWidth(nameOf(id))));
   const labelCells = nameCells + VALUE_CELLS + 3;
   const axes = planAxes(state, plot, Math.max(1, width - labelCells - 1));
@@ -41,29 +57,47 @@ export function renderNodePlot(state: State, plot: NodePlot, { width, height }: 
   const shown = chooseWorst(all, room);
   const rows = shown.flatMap(({ id, values, current }) => {
     const text = current.value === null ? current.note : formatPoint(plot, current);
-    const value = firstFitting([text, current.value === null ? 'unknown' : plot.text(current.value)], VALUE_CELLS) || text;
+    const value =
+      firstFitting(
+        [text, current.value === null ? 'unknown' : plot.text(current.value)],
+        VALUE_CELLS,
+      ) || text;
     const label = `${padEndToWidth(nameOf(id), nameCells)} ${value.padStart(VALUE_CELLS)}`;
     const usual = span(label, current.value === null ? 'dim' : 'plain');
     const bars = drawBars(axes, values, Math.floor(room / shown.length), glyphs);
     return bars.map((row, y): Row => {
       if (y < bars.length - 1) return [blanks(labelCells), ...row];
       const body = current.note === 'not reported' ? [dim(current.note)] : row;
-      return [blanks(1), isHigh(plot, current.value) ? solid(label, 'warn') : usual, blanks(1), ...body];
+      return [
+        blanks(1),
+        isHigh(plot, current.value) ? solid(label, 'warn') : usual,
+        blanks(1),
+        ...body,
+      ];
     });
   });
   const scale = `0 to ${plot.text(axes.top)}`;
-  const about = shown.some(({ current }) => current.note === 'p99') ? 'p99: 99th percentile' : plot.about;
+  const about = shown.some(({ current }) => current.note === 'p99')
+    ? 'p99: 99th percentile'
+    : plot.about;
   const part = `worst ${shown.length} of ${all.length}`;
   const remarks =
-    shown.length < all.length ? [`${about}, ${part}, ${scale}`, `${part}, ${scale}`, part] : [`${about}, ${scale}`, scale];
+    shown.length < all.length
+      ? [`${about}, ${part}, ${scale}`, `${part}, ${scale}`, part]
+      : [`${about}, ${scale}`, scale];
   return [
-    panelTitle(plot.title, width, glyphs, [dim(firstFitting(remarks, width - plot.title.length - TITLE_MARGIN_CELLS))]),
+    panelTitle(plot.title, width, glyphs, [
+      dim(firstFitting(remarks, width - plot.title.length - TITLE_MARGIN_CELLS)),
+    ]),
     ...rows,
     drawTimeAxis(state, axes, labelCells, glyphs),
   ];
 }
 
-/** Nodes that do not answer come first, but they leave a row for the highest figure. The result keeps the order of `all`. */
+/**
+ * Nodes that do not answer come first, but they leave a row for the highest figure. The result
+ * keeps the order of `all`.
+ */
 function chooseWorst(all: readonly Series[], count: number): readonly Series[] {
   const silent = all.filter(({ isAnswering }) => !isAnswering).slice(0, Math.max(1, count - 1));
   const others = all.filter((series) => !silent.includes(series));
@@ -72,7 +106,12 @@ function chooseWorst(all: readonly Series[], count: number): readonly Series[] {
   return all.filter((series) => worst.includes(series));
 }
 
-function seriesOf({ now, status }: State, node: ObservedNode, { figure }: NodePlot, { samples }: PlotAxes): Series {
+function seriesOf(
+  { now, status }: State,
+  node: ObservedNode,
+  { figure }: NodePlot,
+  { samples }: PlotAxes,
+): Series {
   const readings = samples.map((sample) => sample?.nodes.get(node.id)?.[figure]);
   const newest = readings.slice(-CURRENT_SECONDS).findLast((reading) => reading !== undefined);
   const reason = node.state === 'up' || node.unknown !== undefined ? 'no answer' : node.state;
@@ -81,6 +120,8 @@ function seriesOf({ now, status }: State, node: ObservedNode, { figure }: NodePl
     id: node.id,
     isAnswering,
     values: readings.map((reading) => reading?.value ?? null),
-    current: isAnswering ? (newest ?? { value: null, note: 'no data' }) : { value: null, note: reason },
+    current: isAnswering
+      ? (newest ?? { value: null, note: 'no data' })
+      : { value: null, note: reason },
   };
 }

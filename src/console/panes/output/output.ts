@@ -26,7 +26,9 @@ function list(state: State, own: Output): List {
 export const outputPage: Overlay<Output> = {
   type: 'output',
   kind: 'page',
-  opens: { output: (state, output) => withOverlay<Output>(state, { ...output, type: 'output', top: 0 }) },
+  opens: {
+    output: (state, output) => withOverlay<Output>(state, { ...output, type: 'output', top: 0 }),
+  },
   render: (_, own, area, glyphs) => renderOutputPanel(own, area, glyphs),
   list,
   copy: (_, { lines }) => ({ name: 'answer', text: lines.join('\n') }),
@@ -37,13 +39,22 @@ export const outputPage: Overlay<Output> = {
 /** Output of at most this many lines is wrapped. In longer output each line takes one row. */
 const WHOLE_LINES = 3;
 
-function renderOutputPanel(overlay: Output, { width, height }: Area, glyphs: Glyphs): readonly Row[] {
+function renderOutputPanel(
+  overlay: Output,
+  { width, height }: Area,
+  glyphs: Glyphs,
+): readonly Row[] {
   const all = brokenLines(overlay, width, glyphs);
   const room = roomFor(all, height);
   const top = clamp(overlay.top, 0, all.length - room);
   const part: Row = all.length > room ? [dim(`${top + 1}..${top + room} of ${all.length}`)] : [];
-  const lines = all.slice(top, top + room).map((line) => textRow(` ${sanitizeUntrustedText(line, width)}`));
-  return [panelTitle(sanitizeUntrustedText(overlay.title, Math.floor(width / 2)), width, glyphs, part), ...lines];
+  const lines = all
+    .slice(top, top + room)
+    .map((line) => textRow(` ${sanitizeUntrustedText(line, width)}`));
+  return [
+    panelTitle(sanitizeUntrustedText(overlay.title, Math.floor(width / 2)), width, glyphs, part),
+    ...lines,
+  ];
 }
 
 function roomFor(lines: readonly string[], height: number): number {
@@ -52,7 +63,9 @@ function roomFor(lines: readonly string[], height: number): number {
 
 function brokenLines({ lines, prose }: Output, width: number, glyphs: Glyphs): readonly string[] {
   if (prose)
-    return lines.flatMap((line) => wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width - 2, glyphs.ellipsis));
+    return lines.flatMap((line) =>
+      wrapWithHangingIndent(sanitizeUntrustedText(line, width * 8), width - 2, glyphs.ellipsis),
+    );
   if (lines.length > WHOLE_LINES) return lines;
   return lines.flatMap((line) => {
     const text = sanitizeUntrustedText(line, width * 200);

@@ -16,7 +16,8 @@ interface Problems {
   readonly cursor: number;
 }
 
-const openAt = (state: State, cursor = 0): State => withOverlay<Problems>(state, { type: 'findings', cursor });
+const openAt = (state: State, cursor = 0): State =>
+  withOverlay<Problems>(state, { type: 'findings', cursor });
 
 function list(state: State, { cursor }: Problems): List {
   const count = problemsOf(state).length;
@@ -30,7 +31,9 @@ function offerRemedy(state: State, cursor: number): State {
   if (line !== undefined) return openCommandLine(state, line);
   return notify(
     state,
-    steps.length === 0 ? 'There is nothing to do.' : `Do this outside the console: ${formatRemedy(steps, target)}`,
+    steps.length === 0
+      ? 'There is nothing to do.'
+      : `Do this outside the console: ${formatRemedy(steps, target)}`,
   );
 }
 
@@ -40,7 +43,13 @@ export const problemsPage: Overlay<Problems> = {
   isFull: true,
   globalKeys: [
     {
-      ...bind('findings', '!', 'list problems', 'List the problems; Enter opens the prompt with a fix.', openAt),
+      ...bind(
+        'findings',
+        '!',
+        'list problems',
+        'List the problems; Enter opens the prompt with a fix.',
+        openAt,
+      ),
       group: 'basics',
       leavesPage: true,
     },
@@ -48,7 +57,11 @@ export const problemsPage: Overlay<Problems> = {
   render: (state, { cursor }, area, glyphs) => renderFindingsPage(state, cursor, area, glyphs),
   list,
   onKey: (state, own, key) =>
-    keyName(key) === 'enter' ? offerRemedy(state, list(state, own).cursor) : pageKey(state, list(state, own), key),
+    keyName(key) === 'enter'
+      ? offerRemedy(state, list(state, own).cursor)
+      : pageKey(state, list(state, own), key),
   hints: (state) =>
-    problemsOf(state).length === 0 ? [['Esc', 'close']] : [['Enter', 'use this fix'], moveHint(state), ['Esc', 'close']],
+    problemsOf(state).length === 0
+      ? [['Esc', 'close']]
+      : [['Enter', 'use this fix'], moveHint(state), ['Esc', 'close']],
 };

@@ -1,4 +1,7 @@
-/** The Shell view: earlier commands with their output, the prompt, and completion candidates below it. */
+/**
+ * The Shell view: earlier commands with their output, the prompt, and completion candidates below
+ * it.
+ */
 
 import { clamp } from '../../../base/numbers.ts';
 import { escapeForTerminal } from '../../../base/safe.ts';
@@ -33,13 +36,17 @@ import { renderTranscript, transcriptHeight } from './transcript.ts';
 export const shell = slot({ prompt: EMPTY_PROMPT, back: 0 });
 
 const clearScreen = (state: State): State =>
-  shell.reset(state, { prompt: { ...EMPTY_PROMPT, line: clearEditorLine(shell.get(state).prompt.line) } });
+  shell.reset(state, {
+    prompt: { ...EMPTY_PROMPT, line: clearEditorLine(shell.get(state).prompt.line) },
+  });
 
 const fieldOf = (state: State): PromptField => ({
   prompt: shell.get(state).prompt,
   set: (prompt) => shell.reset(state, { prompt }),
   submit: (text) =>
-    text.trim() === 'clear' ? { ...clearScreen(state), transcript: [] } : submitLine(clearScreen(state), text, 'shell'),
+    text.trim() === 'clear'
+      ? { ...clearScreen(state), transcript: [] }
+      : submitLine(clearScreen(state), text, 'shell'),
   leave: () => goTo(state, state.previous === state.view ? homeOf(state) : state.previous),
 });
 
@@ -48,7 +55,12 @@ function list(state: State): List {
   const room = transcriptHeight(height, 0);
   const most = Math.max(0, renderTranscript(state, width - 1, UTF8_GLYPHS).length - room);
   const cursor = Math.max(0, most - shell.get(state).back);
-  return { cursor, count: most + 1, page: room - 1, select: (top) => shell.set(state, { back: most - top }) };
+  return {
+    cursor,
+    count: most + 1,
+    page: room - 1,
+    select: (top) => shell.set(state, { back: most - top }),
+  };
 }
 
 export const shellView: View = {
@@ -73,19 +85,31 @@ export const shellView: View = {
     const field = fieldOf(state);
     const { line, candidates } = field.prompt;
     // An empty line has nothing to complete, so Tab continues to the next view.
-    if (line.text === '' && line.search === null && (name === 'tab' || name === 'shift-tab') && bindingOfKey(state, name))
+    if (
+      line.text === '' &&
+      line.search === null &&
+      (name === 'tab' || name === 'shift-tab') &&
+      bindingOfKey(state, name)
+    )
       return null;
-    if (name === 'ctrl-c') return line.text === '' && line.search === null ? null : clearScreen(state);
+    if (name === 'ctrl-c')
+      return line.text === '' && line.search === null ? null : clearScreen(state);
     if (name === 'escape' && line.search === null)
       return candidates.length > 0 ? field.set({ ...field.prompt, candidates: [] }) : field.leave();
-    return name === 'page-up' || name === 'page-down' ? moveByKey(state, list(state), name) : typeKey(state, field, key);
+    return name === 'page-up' || name === 'page-down'
+      ? moveByKey(state, list(state), name)
+      : typeKey(state, field, key);
   },
   update: (state, message, before) => {
     const { back } = shell.get(state);
     // New output must not move the rows that the user has scrolled to.
-    if (back > 0 && message.type === 'output') return shell.set(state, { back: back + message.lines.length });
-    if (back > 0 && state.transcript.at(-1)?.id !== before.transcript.at(-1)?.id) return shell.set(state, { back: 0 });
-    return state.view === shellView.id && state.overlay === null ? updatePrompt(state, fieldOf(state), message) : state;
+    if (back > 0 && message.type === 'output')
+      return shell.set(state, { back: back + message.lines.length });
+    if (back > 0 && state.transcript.at(-1)?.id !== before.transcript.at(-1)?.id)
+      return shell.set(state, { back: 0 });
+    return state.view === shellView.id && state.overlay === null
+      ? updatePrompt(state, fieldOf(state), message)
+      : state;
   },
   render: renderShellView,
 };
@@ -95,7 +119,10 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
   const menu = renderCandidates(prompt, width, clamp(height - 4, 0, 8), glyphs);
   const note = previewRow(prompt, width, glyphs);
   const room = transcriptHeight(height, menu.length + note.length);
-  const all = state.transcript.length === 0 ? welcomeRows(glyphs) : renderTranscript(state, width - 1, glyphs);
+  const all =
+    state.transcript.length === 0
+      ? welcomeRows(glyphs)
+      : renderTranscript(state, width - 1, glyphs);
   const back = Math.min(scrolled, Math.max(0, all.length - room));
   const shown = all.slice(Math.max(0, all.length - room - back), all.length - back);
   const remark: Row = back > 0 ? [span(`${back} lines below, PgDn`, 'key')] : [];
@@ -114,7 +141,10 @@ function renderShellView(state: State, { width, height }: Area, glyphs: Glyphs):
 
 function welcomeRows(glyphs: Glyphs): readonly Row[] {
   return [
-    [span('put greeting "hello"', 'key'), dim(`   get greeting   range --prefix user:   kill leader   status`)],
+    [
+      span('put greeting "hello"', 'key'),
+      dim(`   get greeting   range --prefix user:   kill leader   status`),
+    ],
     [
       dim('Tab completes, '),
       span('help', 'key'),
@@ -125,9 +155,20 @@ function welcomeRows(glyphs: Glyphs): readonly Row[] {
   ];
 }
 
-function previewRow({ preview, candidates }: Prompt, width: number, glyphs: Glyphs): readonly Row[] {
+function previewRow(
+  { preview, candidates }: Prompt,
+  width: number,
+  glyphs: Glyphs,
+): readonly Row[] {
   if (preview === null || candidates.length > 0) return [];
   const problemStyle = preview.severity === 'warn' ? 'warn' : 'bad';
   const style: Style = preview.severity === 'info' ? 'dim' : problemStyle;
-  return [[span(truncateTextToWidth(` ${escapeForTerminal(preview.text)}`, width, glyphs.ellipsis), style)]];
+  return [
+    [
+      span(
+        truncateTextToWidth(` ${escapeForTerminal(preview.text)}`, width, glyphs.ellipsis),
+        style,
+      ),
+    ],
+  ];
 }

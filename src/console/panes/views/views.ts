@@ -22,7 +22,10 @@ export const viewMenu: Overlay<ViewMenu> = {
   globalKeys: [
     {
       ...bind('views', 'V', 'all views', 'List all views.', (state) =>
-        withOverlay<ViewMenu>(state, { type: 'views', cursor: tabsOf(state).indexOf(tabOf(state)) }),
+        withOverlay<ViewMenu>(state, {
+          type: 'views',
+          cursor: tabsOf(state).indexOf(tabOf(state)),
+        }),
       ),
       group: 'views',
     },
@@ -31,18 +34,30 @@ export const viewMenu: Overlay<ViewMenu> = {
     const rows = tabsOf(state).map(({ id, title, about }, index) => {
       const key = `${index === cursor ? glyphs.cursor : ' '} ${keyFor(state.keymap, `view-${id}`)}  `;
       const row = [span(key, 'key'), span(title.padEnd(TITLE_CELLS), 'bold'), dim(about ?? '')];
-      return clickable(index === cursor ? highlight(row, width, glyphs.ellipsis) : row, { type: 'item', index });
+      return clickable(index === cursor ? highlight(row, width, glyphs.ellipsis) : row, {
+        type: 'item',
+        index,
+      });
     });
-    return [panelTitle('VIEWS', width, glyphs), ...rows.slice(scrollTop(rows.length, cursor, height - 1))];
+    return [
+      panelTitle('VIEWS', width, glyphs),
+      ...rows.slice(scrollTop(rows.length, cursor, height - 1)),
+    ];
   },
   list: (state, own) => {
     const count = tabsOf(state).length;
-    return { cursor: own.cursor, count, select: (index) => withOverlay(state, { ...own, cursor: clampIndex(index, count) }) };
+    return {
+      cursor: own.cursor,
+      count,
+      select: (index) => withOverlay(state, { ...own, cursor: clampIndex(index, count) }),
+    };
   },
   onKey: (state, { cursor }, key) => {
     const name = keyName(key);
     if (name === 'enter') return goTo(closed(state), tabsOf(state)[cursor]?.id ?? state.view);
-    return name === 'escape' || name === 'q' || name === keyFor(state.keymap, 'views') ? closed(state) : state;
+    return name === 'escape' || name === 'q' || name === keyFor(state.keymap, 'views')
+      ? closed(state)
+      : state;
   },
   hints: () => [
     ['arrows', 'move'],

@@ -34,7 +34,10 @@ const TWO_SIDES: LessonPart = {
       choices: [
         {
           id: 'takes',
-          text: bilingual('It accepts the write, and merges it later', '接受写入，链路恢复后再合并'),
+          text: bilingual(
+            'It accepts the write, and merges it later',
+            '接受写入，链路恢复后再合并',
+          ),
           because: bilingual(
             'Stores that choose availability do that, such as Dynamo, or Cassandra with weak settings. Both sides may then accept different values for x.',
             '这是偏向可用性（AP）的存储的做法，例如 Dynamo，或者弱一致设置下的 Cassandra。代价是两侧可能都接受了对 x 的写入。',
@@ -50,7 +53,10 @@ const TWO_SIDES: LessonPart = {
         },
         {
           id: 'hangs',
-          text: bilingual('It waits for the link to return, and then answers', '先留着，等链路恢复后再答复'),
+          text: bilingual(
+            'It waits for the link to return, and then answers',
+            '先留着，等链路恢复后再答复',
+          ),
           because: bilingual(
             'The client would hang for as long as the partition lasts. A quick refusal lets it try another node.',
             '那样网络断多久，客户端就卡多久。迅速而明确的拒绝，才能让客户端去找别的节点。',
@@ -77,7 +83,10 @@ const TWO_SIDES: LessonPart = {
         },
         {
           id: 'refused',
-          text: bilingual('It is refused, because consistency needs all five', '被拒绝：一致性需要五个节点都在'),
+          text: bilingual(
+            'It is refused, because consistency needs all five',
+            '被拒绝：一致性需要五个节点都在',
+          ),
           because: bilingual(
             'Consistency only requires that any two deciding groups share a node. Two majorities always do.',
             '一致性只要求任意两个能做决定的集合有交集。多数派就满足，五个全在是多余的要求。',
@@ -97,7 +106,10 @@ const TWO_SIDES: LessonPart = {
         {
           id: 'old',
           text: bilingual('It gets 1, the old value', '得到旧值 1'),
-          because: bilingual('That is what n4 has until x=3 reaches it.', '在写入 x=3 传到 n4 之前，它手头就是这个值。'),
+          because: bilingual(
+            'That is what n4 has until x=3 reaches it.',
+            '在写入 x=3 传到 n4 之前，它手头就是这个值。',
+          ),
         },
         {
           id: 'refused',
@@ -117,7 +129,12 @@ const TWO_SIDES: LessonPart = {
         '等待 n4、n5 发现领导者已失联，然后各客户端发出请求。',
       ),
       until: ['n4,n5 are leaderless'],
-      statements: ['at n4 put lesson:x 2', 'at n4 get lesson:x', 'put lesson:x 3', 'at n4 get lesson:x --consistency stale'],
+      statements: [
+        'at n4 put lesson:x 2',
+        'at n4 get lesson:x',
+        'put lesson:x 3',
+        'at n4 get lesson:x --consistency stale',
+      ],
     },
     {
       type: 'compare',
@@ -193,7 +210,10 @@ const NO_MAJORITY: LessonPart = {
       choices: [
         {
           id: 'leader',
-          text: bilingual('n1 and n2, because n1 is already the leader', 'n1 和 n2：n1 本来就是领导者'),
+          text: bilingual(
+            'n1 and n2, because n1 is already the leader',
+            'n1 和 n2：n1 本来就是领导者',
+          ),
           because: bilingual(
             'n1 can append entries, but two of five cannot commit them. After an election timeout it steps down.',
             'n1 可以尝试片刻，但什么也提交不了：五块磁盘里只有两块。一个选举超时内得不到多数派回应，它就会退位。',
@@ -224,7 +244,11 @@ const NO_MAJORITY: LessonPart = {
         'We split the network and try to write x=4 at any node, for up to five seconds.',
         '切开网络，再尝试向任意节点写入 x=4，最多等五秒。',
       ),
-      statements: ['partition n1,n2 / n3,n4 / n5', 'wait until all are leaderless', 'put lesson:x 4'],
+      statements: [
+        'partition n1,n2 / n3,n4 / n5',
+        'wait until all are leaderless',
+        'put lesson:x 4',
+      ],
     },
     {
       type: 'compare',
@@ -258,7 +282,10 @@ const NO_MAJORITY: LessonPart = {
     {
       type: 'do',
       scene: 'overview',
-      text: bilingual('We repair the links and write x=5 at once.', '恢复全部链路，并立刻写入 x=5。'),
+      text: bilingual(
+        'We repair the links and write x=5 at once.',
+        '恢复全部链路，并立刻写入 x=5。',
+      ),
       statements: ['heal', 'put lesson:x 5'],
     },
     {
@@ -288,7 +315,10 @@ const NO_MAJORITY: LessonPart = {
 export const CAP_LESSON: Lesson = {
   name: 'cap',
   title: bilingual('CAP in practice', 'CAP 实践'),
-  summary: bilingual('What a partition costs, and which clients pay.', '网络分区的代价是什么，由哪些客户端承担。'),
+  summary: bilingual(
+    'What a partition costs, and which clients pay.',
+    '网络分区的代价是什么，由哪些客户端承担。',
+  ),
   remember: bilingual(
     'During a partition only the side with a majority accepts writes; the other side refuses instead of giving wrong answers.',
     '分区期间只有拥有多数派的一侧接受写入；另一侧宁可拒绝，也不给出错误的答案。',

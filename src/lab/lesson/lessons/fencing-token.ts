@@ -5,7 +5,10 @@ import { bilingual, sameInBothLanguages } from '../text.ts';
 const READ_FILE = 'get lesson:file';
 const LATE_WRITE = "txn 'version(lesson:token) = 1' then 'put lesson:file ann'";
 const FENCED_WRITE = "txn 'version(lesson:token) = 2' then 'put lesson:file bob'";
-/** The lock gets its lease only in the step that waits for it, so that nothing expires while the learner reads. */
+/**
+ * The lock gets its lease only in the step that waits for it, so that nothing expires while the
+ * learner reads.
+ */
 const START_LEASE = 'put lesson:lock ann --ttl 1s';
 const AWAIT_EXPIRY = 'wait until lesson:lock is absent on all';
 
@@ -29,7 +32,9 @@ const writeFile = (program: string, statement: string, token?: number): PlannedC
   statement,
   program,
   call:
-    token === undefined ? bilingual('write the file', '写文件') : bilingual(`write with token ${token}`, `带令牌 ${token} 写入`),
+    token === undefined
+      ? bilingual('write the file', '写文件')
+      : bilingual(`write with token ${token}`, `带令牌 ${token} 写入`),
   success: sameInBothLanguages(`file=${program}`),
 });
 
@@ -83,7 +88,10 @@ const LOCK_ALONE: LessonPart = {
         },
         {
           id: 'bob',
-          text: bilingual('What bob wrote, because ann has lost the lock', 'bob 写的内容：ann 已经失去锁'),
+          text: bilingual(
+            'What bob wrote, because ann has lost the lock',
+            'bob 写的内容：ann 已经失去锁',
+          ),
           because: bilingual(
             'ann does not know that she has lost the lock, and a plain write does not check the lock.',
             '她确实失去了锁，但她自己不知道，文件也不知道。普通的写入并不说明它依靠哪一把锁。',
@@ -98,7 +106,14 @@ const LOCK_ALONE: LessonPart = {
         "Now we let the lease expire, which takes a second. Then bob writes, and ann's late write arrives.",
         '现在让 ann 的租约到期，这需要一秒。然后 bob 写入，ann 迟到的写入随后到达。',
       ),
-      statements: [START_LEASE, AWAIT_EXPIRY, 'put lesson:lock bob', 'put lesson:file bob', 'put lesson:file ann', READ_FILE],
+      statements: [
+        START_LEASE,
+        AWAIT_EXPIRY,
+        'put lesson:lock bob',
+        'put lesson:file bob',
+        'put lesson:file ann',
+        READ_FILE,
+      ],
     },
     {
       type: 'compare',
@@ -145,8 +160,17 @@ const WITH_TOKEN: LessonPart = {
     {
       type: 'do',
       scene: 'overview',
-      text: bilingual('ann takes the lock and gets token 1. Then she is paused again.', 'ann 取得锁，得到令牌 1，然后又暂停了。'),
-      statements: ['del lesson:lock', 'del lesson:token', 'put lesson:file draft', 'put lesson:lock ann', 'put lesson:token 1'],
+      text: bilingual(
+        'ann takes the lock and gets token 1. Then she is paused again.',
+        'ann 取得锁，得到令牌 1，然后又暂停了。',
+      ),
+      statements: [
+        'del lesson:lock',
+        'del lesson:token',
+        'put lesson:file draft',
+        'put lesson:lock ann',
+        'put lesson:token 1',
+      ],
     },
     {
       type: 'ask',
@@ -190,7 +214,15 @@ const WITH_TOKEN: LessonPart = {
         'We let the lease expire. bob writes with token 2, then ann with token 1.',
         '让租约到期。bob 带令牌 2 写入，然后 ann 带令牌 1 写入。',
       ),
-      statements: [START_LEASE, AWAIT_EXPIRY, 'put lesson:lock bob', 'put lesson:token 2', FENCED_WRITE, LATE_WRITE, READ_FILE],
+      statements: [
+        START_LEASE,
+        AWAIT_EXPIRY,
+        'put lesson:lock bob',
+        'put lesson:token 2',
+        FENCED_WRITE,
+        LATE_WRITE,
+        READ_FILE,
+      ],
     },
     {
       type: 'compare',
@@ -217,7 +249,10 @@ const WITH_TOKEN: LessonPart = {
 export const FENCING_TOKEN_LESSON: Lesson = {
   name: 'fencing-token',
   title: bilingual('Fencing tokens', '防护令牌'),
-  summary: bilingual('Why a lock alone cannot stop a paused client.', '为什么只靠锁拦不住暂停过的客户端。'),
+  summary: bilingual(
+    'Why a lock alone cannot stop a paused client.',
+    '为什么只靠锁拦不住暂停过的客户端。',
+  ),
   remember: bilingual(
     'A lock cannot stop a holder that was paused. A resource that refuses old tokens can.',
     '锁拦不住暂停过的持有者；拒绝旧令牌的资源才拦得住。',

@@ -2,9 +2,13 @@ import type { LessonFacts } from '../facts.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
 import { bilingual, formatBilingualNameList, resultInChinese } from '../text.ts';
 
-const loseEntries = (from: string, ...to: string[]): string[] => to.map((each) => `link ${from} ${each} --drop 1 --only append`);
+const loseEntries = (from: string, ...to: string[]): string[] =>
+  to.map((each) => `link ${from} ${each} --drop 1 --only append`);
 
-/** Steps (a) and (b) of figure 8 in the Raft paper leave x=1 on n1 and n2, x=2 only on n5, and both leaders down. */
+/**
+ * Steps (a) and (b) of figure 8 in the Raft paper leave x=1 on n1 and n2, x=2 only on n5, and both
+ * leaders down.
+ */
 const STEP_A: readonly string[] = [
   ...loseEntries('n1', 'n3', 'n4', 'n5'),
   'begin a: at n1 put lesson:x 1',
@@ -21,11 +25,15 @@ const STEP_B: readonly string[] = [
   'kill n5',
 ];
 
-/** The nodes whose logs have this value, according to the command `show`; null if it has not run. */
+/**
+ * The nodes whose logs have this value, according to the command `show`; null if it has not run.
+ */
 function holders(facts: LessonFacts, show: string, value: string): readonly string[] | null {
   const lines = facts.statement(show)?.lines;
   if (lines === undefined) return null;
-  return lines.filter((line) => line.includes(`lesson:x=${value}@`)).map((line) => line.split(':', 1)[0] ?? '');
+  return lines
+    .filter((line) => line.includes(`lesson:x=${value}@`))
+    .map((line) => line.split(':', 1)[0] ?? '');
 }
 
 const LOST: LessonPart = {
@@ -93,7 +101,10 @@ const LOST: LessonPart = {
       choices: [
         {
           id: 'safe',
-          text: bilingual('No, an entry on a majority is committed', '不会：它在多数派上，所以已提交'),
+          text: bilingual(
+            'No, an entry on a majority is committed',
+            '不会：它在多数派上，所以已提交',
+          ),
           because: bilingual(
             'Most people think so at first, which is why the paper has this figure. Voters compare the terms of the last entries, and do not count copies.',
             '大多数人一开始都这么想，论文才专门画了这张图。投票时比较的是日志：旧任期输给新任期，与副本数无关。',
@@ -109,7 +120,10 @@ const LOST: LessonPart = {
         },
         {
           id: 'lost',
-          text: bilingual('Yes, because n5 has an entry of a newer term', '会：n5 有更新任期的条目'),
+          text: bilingual(
+            'Yes, because n5 has an entry of a newer term',
+            '会：n5 有更新任期的条目',
+          ),
           because: bilingual(
             'It can. In this run, though, a node other than n5 was elected.',
             '按规则是可能的；这一次当选的不是 n5。',
@@ -166,7 +180,10 @@ const LOST: LessonPart = {
       type: 'ask',
       id: 'told',
       scene: 'log',
-      text: bilingual('What answer did the client that wrote x=1 get?', '写入 x=1 的客户端得到了什么答复？'),
+      text: bilingual(
+        'What answer did the client that wrote x=1 get?',
+        '写入 x=1 的客户端得到了什么答复？',
+      ),
       choices: [
         {
           id: 'ok',
@@ -265,8 +282,14 @@ const SAFE: LessonPart = {
         },
         {
           id: 'no',
-          text: bilingual('No, the logs of n3 and n4 end with a newer term', '不能：n3 和 n4 末尾的任期更新'),
-          because: bilingual('That is the rule. The logs show what happened in this run.', '按规则不能；看看日志里发生了什么。'),
+          text: bilingual(
+            'No, the logs of n3 and n4 end with a newer term',
+            '不能：n3 和 n4 末尾的任期更新',
+          ),
+          because: bilingual(
+            'That is the rule. The logs show what happened in this run.',
+            '按规则不能；看看日志里发生了什么。',
+          ),
         },
       ],
     },
@@ -309,7 +332,10 @@ const SAFE: LessonPart = {
 export const RAFT_FIGURE_8_LESSON: Lesson = {
   name: 'figure-8',
   title: bilingual('Figure 8', '论文图 8'),
-  summary: bilingual('How an entry on a majority can still be lost.', '已在多数派上的条目为什么仍会丢失。'),
+  summary: bilingual(
+    'How an entry on a majority can still be lost.',
+    '已在多数派上的条目为什么仍会丢失。',
+  ),
   remember: bilingual(
     'A leader commits entries of older terms only together with an entry of its own term.',
     '领导者只能随自己任期的条目一起提交旧任期的条目。',

@@ -55,7 +55,10 @@ const WAKING: LessonPart = {
     {
       type: 'do',
       scene: 'overview',
-      text: bilingual('We kill all five nodes and restart them.', '用 SIGKILL 杀掉全部五个节点，然后重新启动。'),
+      text: bilingual(
+        'We kill all five nodes and restart them.',
+        '用 SIGKILL 杀掉全部五个节点，然后重新启动。',
+      ),
       statements: ['let old = leader', 'kill all', 'restart all'],
     },
     {
@@ -91,7 +94,10 @@ const WAKING: LessonPart = {
     {
       type: 'ask',
       id: 'votes',
-      text: bilingual('How many votes does a candidate need in a cluster of five?', '五个节点里，候选人需要多少票才能当选？'),
+      text: bilingual(
+        'How many votes does a candidate need in a cluster of five?',
+        '五个节点里，候选人需要多少票才能当选？',
+      ),
       choices: [
         {
           id: 'most',
@@ -123,7 +129,9 @@ const WAKING: LessonPart = {
       text: bilingual('The votes', '得票'),
       outcome: (facts) => {
         const led = facts.leaderAfter('restart all');
-        const won = facts.candidacies('restart all').find(({ node, term }) => node === led?.node && term === led.term);
+        const won = facts
+          .candidacies('restart all')
+          .find(({ node, term }) => node === led?.node && term === led.term);
         if (won === undefined || won.voters.length < 3) return null;
         const voters = formatBilingualNameList(won.voters);
         return {
@@ -153,7 +161,10 @@ const DEATH: LessonPart = {
       choices: [
         {
           id: 'soon',
-          text: bilingual('Without a timeout: usually within tenths of a second', '不必等待超时：通常在零点几秒之内'),
+          text: bilingual(
+            'Without a timeout: usually within tenths of a second',
+            '不必等待超时：通常在零点几秒之内',
+          ),
           because: bilingual(
             'That is the usual result here, because the followers notice the closed connection. In this run an election timeout expired first.',
             '在这里通常确实如此：连接断开会被当作线索。这一次是选举超时先到了。',
@@ -161,7 +172,10 @@ const DEATH: LessonPart = {
         },
         {
           id: 'timeout',
-          text: bilingual('After an election timeout: 500 ms or more', '等到选举超时之后：至少 500 毫秒'),
+          text: bilingual(
+            'After an election timeout: 500 ms or more',
+            '等到选举超时之后：至少 500 毫秒',
+          ),
           because: bilingual(
             'That is what the paper describes, and you will see it in the next part. This store is faster after a crash: followers treat a closed connection as a sign that the leader is gone.',
             'Raft 论文就是这样描述的，下一节你也会看到。但在这个程序里，与领导者的连接一断开，跟随者不会再等，而是马上发起预投票（pre-vote）。',
@@ -222,7 +236,10 @@ const DEATH: LessonPart = {
     {
       type: 'ask',
       id: 'back',
-      text: bilingual('Now we restart the old leader. Which role will it have?', '把死去的领导者重新启动，它会变成什么角色？'),
+      text: bilingual(
+        'Now we restart the old leader. Which role will it have?',
+        '把死去的领导者重新启动，它会变成什么角色？',
+      ),
       choices: [
         {
           id: 'leader',
@@ -253,7 +270,10 @@ const DEATH: LessonPart = {
     {
       type: 'do',
       scene: 'overview',
-      text: bilingual('We restart the old leader with the data on its disk.', '连同它的数据一起重新启动。'),
+      text: bilingual(
+        'We restart the old leader with the data on its disk.',
+        '连同它的数据一起重新启动。',
+      ),
       statements: ['restart $first'],
     },
     {
@@ -293,7 +313,10 @@ const DEATH: LessonPart = {
 export const FIRST_ELECTION_LESSON: Lesson = {
   name: 'first-election',
   title: bilingual('First election', '第一次选举'),
-  summary: bilingual('How a leader is elected, and how long that takes.', '谁来领导、如何产生、没有领导者的时间有多长。'),
+  summary: bilingual(
+    'How a leader is elected, and how long that takes.',
+    '谁来领导、如何产生、没有领导者的时间有多长。',
+  ),
   remember: bilingual(
     'The node that times out first asks for votes, and a majority makes it the leader.',
     '选举超时最先到期的节点请求投票，得到多数票就成为领导者。',

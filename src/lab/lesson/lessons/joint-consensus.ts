@@ -3,7 +3,10 @@ import type { LessonFacts } from '../facts.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
 import { type BilingualText, bilingual, formatBilingualNameList } from '../text.ts';
 
-/** Records the old and the new voters while a joint configuration is active. Returns true once they are recorded. */
+/**
+ * Records the old and the new voters while a joint configuration is active. Returns true once they
+ * are recorded.
+ */
 function noteJointConfiguration(facts: LessonFacts): boolean {
   const { leader, nodes } = facts.status;
   const configuration = nodes.find(({ id }) => id === leader)?.status?.configuration;
@@ -64,7 +67,10 @@ const JOINING: LessonPart = {
         },
         {
           id: 'both',
-          text: bilingual('A majority of the old list and a majority of the new list', '旧名单的多数派，加上新名单的多数派'),
+          text: bilingual(
+            'A majority of the old list and a majority of the new list',
+            '旧名单的多数派，加上新名单的多数派',
+          ),
           because: null,
         },
       ],
@@ -86,7 +92,10 @@ const JOINING: LessonPart = {
     {
       type: 'observe',
       scene: 'overview',
-      text: bilingual('Waiting for the new node to catch up and become a voter.', '新节点先得到日志，然后得到投票权。'),
+      text: bilingual(
+        'Waiting for the new node to catch up and become a voter.',
+        '新节点先得到日志，然后得到投票权。',
+      ),
       until: noteJointConfiguration,
     },
     {
@@ -94,7 +103,8 @@ const JOINING: LessonPart = {
       of: 'lists',
       scene: 'overview',
       text: bilingual('Two lists at once', '同时有效的两份名单'),
-      outcome: (facts) => (facts.saved('old').length === 0 ? null : { choice: 'both', text: describeBothLists(facts) }),
+      outcome: (facts) =>
+        facts.saved('old').length === 0 ? null : { choice: 'both', text: describeBothLists(facts) },
     },
     {
       type: 'do',
@@ -103,7 +113,13 @@ const JOINING: LessonPart = {
         'We make the links fast again, and transfer leadership to the new node.',
         '恢复链路速度，并让新节点成为领导者。',
       ),
-      statements: ['end link n1 n2', 'end link n1 n3', 'finish joining', 'let new = !$old', 'let $new lead'],
+      statements: [
+        'end link n1 n2',
+        'end link n1 n3',
+        'finish joining',
+        'let new = !$old',
+        'let $new lead',
+      ],
     },
     {
       type: 'ask',
@@ -124,7 +140,10 @@ const JOINING: LessonPart = {
         },
         {
           id: 'handover',
-          text: bilingual('Hardly at all, because it hands over first', '几乎没有：它离开之前先移交领导权'),
+          text: bilingual(
+            'Hardly at all, because it hands over first',
+            '几乎没有：它离开之前先移交领导权',
+          ),
           because: bilingual(
             'That is the usual result. In this run no node took over at once, so an election timeout passed.',
             '本来应该如此。这一次没有节点立刻接手，只好等到选举超时。',
@@ -141,7 +160,10 @@ const JOINING: LessonPart = {
     {
       type: 'observe',
       scene: 'events',
-      text: bilingual('Waiting for one of the other three to take over.', '剩下的三个节点由另一个节点领导。'),
+      text: bilingual(
+        'Waiting for one of the other three to take over.',
+        '剩下的三个节点由另一个节点领导。',
+      ),
       until: ['a leader in $old'],
     },
     {
@@ -171,7 +193,10 @@ const ELECTION_MS = 500;
 export const JOINT_CONSENSUS_LESSON: Lesson = {
   name: 'joint-consensus',
   title: bilingual('Changing members', '更换成员'),
-  summary: bilingual('How nodes join and leave without a second leader.', '节点如何加入和离开，而不出现两个领导者。'),
+  summary: bilingual(
+    'How nodes join and leave without a second leader.',
+    '节点如何加入和离开，而不出现两个领导者。',
+  ),
   remember: bilingual(
     'While the voters change, every decision needs majorities of both the old and the new configuration.',
     '更换投票者期间，每个决定都需要旧名单和新名单各自的多数派。',

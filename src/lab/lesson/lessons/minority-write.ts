@@ -31,7 +31,10 @@ const WRONG_SIDE: LessonPart = {
       choices: [
         {
           id: 'ok',
-          text: bilingual('OK, because the leader has stored it', 'OK：n1 是领导者，条目已在它的磁盘上'),
+          text: bilingual(
+            'OK, because the leader has stored it',
+            'OK：n1 是领导者，条目已在它的磁盘上',
+          ),
           because: bilingual(
             'Only n1 and n2 have it. The other three could elect a leader that has never seen x=2, so n1 must not say OK.',
             '条目只在 n1、n2 两块磁盘上。如果 n1 答复 OK，对此一无所知的多数派完全可能写入别的内容。',
@@ -47,7 +50,10 @@ const WRONG_SIDE: LessonPart = {
         },
         {
           id: 'unknown',
-          text: bilingual('Unknown: the write may or may not happen', '结果未知：也许会发生，也许不会'),
+          text: bilingual(
+            'Unknown: the write may or may not happen',
+            '结果未知：也许会发生，也许不会',
+          ),
           because: bilingual(
             'That is the usual answer. In this run n1 noticed the partition before the write arrived.',
             '这里通常就是这个诚实的答复；这一次 n1 在接受写入之前就已经发现了分区。',
@@ -55,7 +61,8 @@ const WRONG_SIDE: LessonPart = {
         },
       ],
     },
-    // Both questions come before the partition, since its timers would expire while the learner reads.
+    // Both questions come before the partition, since its timers would expire while the learner
+    // reads.
     {
       type: 'ask',
       id: 'others',
@@ -83,7 +90,10 @@ const WRONG_SIDE: LessonPart = {
         },
         {
           id: 'refuse',
-          text: bilingual('Elect a leader, but refuse writes while two are missing', '选出领导者，但缺两个节点时拒绝写入'),
+          text: bilingual(
+            'Elect a leader, but refuse writes while two are missing',
+            '选出领导者，但缺两个节点时拒绝写入',
+          ),
           because: bilingual(
             'A majority is also enough for writes. Every later majority shares a node with this one, so the writes are not lost.',
             '有多数派就足以写入：之后的任何多数派都与它有交集，因而知道这些写入。',
@@ -98,7 +108,11 @@ const WRONG_SIDE: LessonPart = {
         'We split the network and send x=2 to n1. The entry reaches n2, and the client keeps waiting.',
         '切开网络，把 x=2 发给 n1。条目到达 n2，客户端还在等待。',
       ),
-      statements: ['partition n1,n2 / n3,n4,n5', 'begin lost: at n1 put lesson:x 2', 'wait until n2 has 2 entries'],
+      statements: [
+        'partition n1,n2 / n3,n4,n5',
+        'begin lost: at n1 put lesson:x 2',
+        'wait until n2 has 2 entries',
+      ],
     },
     {
       type: 'observe',
@@ -184,7 +198,10 @@ const WRONG_SIDE: LessonPart = {
         },
         {
           id: 'both',
-          text: bilingual('Both, and the application must merge them', '两者都保留，由应用程序合并'),
+          text: bilingual(
+            'Both, and the application must merge them',
+            '两者都保留，由应用程序合并',
+          ),
           because: bilingual(
             'That happens in stores that accept writes on both sides. Raft has a single log, so there is nothing to merge.',
             '在两侧都接受写入的存储才需要这样做。Raft 只有一份日志，没有什么可合并的。',
@@ -195,7 +212,10 @@ const WRONG_SIDE: LessonPart = {
     {
       type: 'do',
       scene: 'log',
-      text: bilingual('We heal the partition. Watch the logs of n1 and n2.', '恢复链路。注意 n1 和 n2 的日志。'),
+      text: bilingual(
+        'We heal the partition. Watch the logs of n1 and n2.',
+        '恢复链路。注意 n1 和 n2 的日志。',
+      ),
       statements: ['heal', 'wait until all agree', 'get lesson:x'],
     },
     {

@@ -1,4 +1,6 @@
-/** The last part of the lesson on elections: a leader that is alive, but whose messages are lost. */
+/**
+ * The last part of the lesson on elections: a leader that is alive, but whose messages are lost.
+ */
 import type { LessonPart } from '../lesson.ts';
 import { bilingual } from '../text.ts';
 
@@ -28,7 +30,10 @@ export const SILENT_LEADER_LESSON_PART: LessonPart = {
     {
       type: 'do',
       scene: 'links',
-      text: bilingual('We cut the leader off from all other nodes.', '切断领导者与其他所有节点的链路。'),
+      text: bilingual(
+        'We cut the leader off from all other nodes.',
+        '切断领导者与其他所有节点的链路。',
+      ),
       statements: ['let lone = leader', 'isolate $lone'],
     },
     {
@@ -69,7 +74,10 @@ export const SILENT_LEADER_LESSON_PART: LessonPart = {
       choices: [
         {
           id: 'leads',
-          text: bilingual('It acts as the leader until it hears otherwise', '仍是领导者，直到有人告诉它'),
+          text: bilingual(
+            'It acts as the leader until it hears otherwise',
+            '仍是领导者，直到有人告诉它',
+          ),
           because: bilingual(
             'In the paper it would. This store adds a check: a leader that has not heard from a majority for an election timeout steps down.',
             '如果只按论文，它会一直这样以为。这个程序会自查：领导者在一个选举超时内收不到多数派的回应，就主动退位。',
@@ -122,7 +130,10 @@ export const SILENT_LEADER_LESSON_PART: LessonPart = {
     {
       type: 'do',
       scene: 'overview',
-      text: bilingual('We repair the links, and the old leader becomes a follower.', '解除所有故障，孤立的节点重新成为跟随者。'),
+      text: bilingual(
+        'We repair the links, and the old leader becomes a follower.',
+        '解除所有故障，孤立的节点重新成为跟随者。',
+      ),
       statements: ['heal', 'wait until all agree'],
     },
   ],

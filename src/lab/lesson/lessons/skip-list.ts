@@ -3,7 +3,12 @@ import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { LessonDrawing } from '../figure.ts';
 import type { Lesson, LessonAnimationContext, LessonPart } from '../lesson.ts';
 import { SkipListDrawing } from '../search/skip-list-drawing.ts';
-import { createLessonTableRow, STRUCTURE_KINDS, STRUCTURE_NAMES, type StructureKind } from '../search/tables.ts';
+import {
+  createLessonTableRow,
+  STRUCTURE_KINDS,
+  STRUCTURE_NAMES,
+  type StructureKind,
+} from '../search/tables.ts';
 import { LESSON_KEY_PREFIX } from '../shown.ts';
 import { countComparisons } from '../structures/comparisons.ts';
 import { sampleKeys } from '../structures/measure.ts';
@@ -11,18 +16,38 @@ import { lowerBoundIndex } from '../structures/structure.ts';
 import { bilingual } from '../text.ts';
 import { DATA_STRUCTURES_LESSON_PART } from './structures-table.ts';
 
-const WORDS: readonly string[] = ['ant', 'bee', 'cat', 'cow', 'dog', 'eel', 'fox', 'gnu', 'hen', 'owl', 'pig', 'yak'];
+const WORDS: readonly string[] = [
+  'ant',
+  'bee',
+  'cat',
+  'cow',
+  'dog',
+  'eel',
+  'fox',
+  'gnu',
+  'hen',
+  'owl',
+  'pig',
+  'yak',
+];
 const BREATH_MS = 900;
 const READ_MS = 3_000;
 
-/** Draws the learner's own keys as a skip list, or the keys that the lesson has written if there are too few. */
+/**
+ * Draws the learner's own keys as a skip list, or the keys that the lesson has written if there are
+ * too few.
+ */
 async function keysOf({ env, facts }: LessonAnimationContext): Promise<SkipListDrawing> {
   const known = facts.saved('keys');
   if (known.length > 0) return new SkipListDrawing(known);
-  const { kvs } = await env.run(env.driver.kv.range({ keysOnly: true, limit: 200 }, { deadlineMs: READ_MS }));
+  const { kvs } = await env.run(
+    env.driver.kv.range({ keysOnly: true, limit: 200 }, { deadlineMs: READ_MS }),
+  );
   const all = kvs.map(({ key }) => key);
   const own = all.filter((key) => !key.startsWith(LESSON_KEY_PREFIX)).slice(0, WORDS.length);
-  const ours = all.filter((key) => key.startsWith(LESSON_KEY_PREFIX)).map((key) => key.slice(LESSON_KEY_PREFIX.length));
+  const ours = all
+    .filter((key) => key.startsWith(LESSON_KEY_PREFIX))
+    .map((key) => key.slice(LESSON_KEY_PREFIX.length));
   const list = new SkipListDrawing(own.length >= WORDS.length ? own : ours);
   facts.save('keys', list.keys);
   return list;
@@ -55,7 +80,10 @@ async function* animateSearch(play: LessonAnimationContext): AsyncGenerator<Less
   for (const [i, { key, level }] of steps.entries()) {
     await play.pause(BREATH_MS);
     const seen = steps.slice(0, i + 1);
-    const goes = key < target ? bilingual('move right', '沿这一层继续') : bilingual('go down one level', '到了或过了：下降一层');
+    const goes =
+      key < target
+        ? bilingual('move right', '沿这一层继续')
+        : bilingual('go down one level', '到了或过了：下降一层');
     const sign = key < target ? '<' : '>=';
     yield {
       rows: list.draw(seen, target),
@@ -74,7 +102,10 @@ async function* animateSearch(play: LessonAnimationContext): AsyncGenerator<Less
   play.facts.note('binary', halves);
   yield {
     rows: list.draw(steps, target, true),
-    caption: bilingual(`Found ${target} with ${steps.length} comparisons.`, `用 ${steps.length} 次比较找到 ${target}。`),
+    caption: bilingual(
+      `Found ${target} with ${steps.length} comparisons.`,
+      `用 ${steps.length} 次比较找到 ${target}。`,
+    ),
   };
 }
 
@@ -119,7 +150,10 @@ const SEARCH: LessonPart = {
     },
     {
       type: 'watch',
-      text: bilingual('Watch the search, or press Enter to skip to its end.', '查找过程。按 Enter 直接看结果。'),
+      text: bilingual(
+        'Watch the search, or press Enter to skip to its end.',
+        '查找过程。按 Enter 直接看结果。',
+      ),
       play: animateSearch,
     },
     {
@@ -148,7 +182,10 @@ const whole = (count: number): string => formatWithCommas(count);
 const SIZES = [100, 1_000, 10_000, 100_000] as const;
 const LOOKUPS = 500;
 
-async function* animateCount({ facts, signal }: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
+async function* animateCount({
+  facts,
+  signal,
+}: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
   const heads = SIZES.map((size) => formatWithCommas(size));
   const cells = new Map<StructureKind, string[]>(STRUCTURE_KINDS.map((kind) => [kind, []]));
   for (const size of SIZES) {
@@ -165,11 +202,16 @@ async function* animateCount({ facts, signal }: LessonAnimationContext): AsyncGe
     };
     facts.note(`skip ${size}`, found.skipList);
     facts.note(`list ${size}`, found.linkedList);
-    for (const kind of STRUCTURE_KINDS) cells.get(kind)?.push(shown[kind] < 100 ? shown[kind].toFixed(1) : whole(shown[kind]));
+    for (const kind of STRUCTURE_KINDS)
+      cells.get(kind)?.push(shown[kind] < 100 ? shown[kind].toFixed(1) : whole(shown[kind]));
     const rows = (language: 'en' | 'zh'): LessonDrawing['rows'] => [
       createLessonTableRow(bilingual('comparisons', '比较次数')[language], heads, 'head'),
       ...STRUCTURE_KINDS.map((kind) =>
-        createLessonTableRow(STRUCTURE_NAMES[kind][language], cells.get(kind) ?? [], kind === 'skip' ? 'path' : 'plain'),
+        createLessonTableRow(
+          STRUCTURE_NAMES[kind][language],
+          cells.get(kind) ?? [],
+          kind === 'skip' ? 'path' : 'plain',
+        ),
       ),
     ];
     yield {
@@ -214,7 +256,10 @@ const GROWTH: LessonPart = {
         {
           id: 'little',
           text: bilingual('Less than 2', '不到两倍'),
-          because: bilingual('That is what theory predicts. This run measured something else.', '理论如此；这一次的计数却不同。'),
+          because: bilingual(
+            'That is what theory predicts. This run measured something else.',
+            '理论如此；这一次的计数却不同。',
+          ),
         },
       ],
     },
@@ -254,7 +299,10 @@ const GROWTH: LessonPart = {
 export const SKIP_LIST_LESSON: Lesson = {
   name: 'skip-list',
   title: bilingual('The skip list', '跳表'),
-  summary: bilingual('How the store finds a key, counted and measured.', '存储如何查找一个键：数一数，测一测。'),
+  summary: bilingual(
+    'How the store finds a key, counted and measured.',
+    '存储如何查找一个键：数一数，测一测。',
+  ),
   remember: bilingual(
     'A skip list finds a key in about log n comparisons, and never needs rebalancing.',
     '跳表查找一个键大约需要 log n 次比较，而且从不需要重新平衡。',

@@ -1,17 +1,29 @@
 import type { ElectionCandidateVotes, LessonFacts } from '../facts.ts';
 import type { Lesson, LessonPart } from '../lesson.ts';
-import { type BilingualText, bilingual, formatBilingualNameList, joinBilingualTexts, resultInChinese } from '../text.ts';
+import {
+  type BilingualText,
+  bilingual,
+  formatBilingualNameList,
+  joinBilingualTexts,
+  resultInChinese,
+} from '../text.ts';
 
 const BEGUN = 'isolate n1';
 
-/** Returns the candidates of the first term in which several nodes stood for election; empty if there is no such term. */
+/**
+ * Returns the candidates of the first term in which several nodes stood for election; empty if
+ * there is no such term.
+ */
 function rivals(facts: LessonFacts): readonly ElectionCandidateVotes[] {
   const all = facts.candidacies(BEGUN);
-  const term = all.find((each) => all.some((other) => other.term === each.term && other.node !== each.node))?.term;
+  const term = all.find((each) =>
+    all.some((other) => other.term === each.term && other.node !== each.node),
+  )?.term;
   return all.filter((each) => each.term === term);
 }
 
-const isCounted = ({ voters, refusers }: ElectionCandidateVotes): boolean => voters.length + refusers.length >= 3;
+const isCounted = ({ voters, refusers }: ElectionCandidateVotes): boolean =>
+  voters.length + refusers.length >= 3;
 
 function tallyOf(candidates: readonly ElectionCandidateVotes[]): BilingualText {
   const lines = candidates.map(({ node, voters }) => {
@@ -97,7 +109,10 @@ const SPLIT: LessonPart = {
       ),
       until: (facts) => {
         const candidates = rivals(facts);
-        return facts.leaderAfter(BEGUN) !== null || (candidates.length > 1 && candidates.every(isCounted));
+        return (
+          facts.leaderAfter(BEGUN) !== null ||
+          (candidates.length > 1 && candidates.every(isCounted))
+        );
       },
     },
     {
@@ -111,8 +126,8 @@ const SPLIT: LessonPart = {
         if (candidates.length < 2) return led === null ? null : singleCandidate(led.node, led.term);
         const term = candidates[0]?.term ?? 0;
         const won = led?.term === term ? led.node : null;
-        // Whether a leader of a later term proves that this term has no leader. Counting the votes may not prove it: a candidate
-        // that has started a new term does not count late refusals.
+        // Whether a leader of a later term proves that this term has no leader. Counting the votes
+        // may not prove it: a candidate that has started a new term does not count late refusals.
         const isOver = led !== null && led.term > term;
         if (won === null && !isOver && !candidates.every(isCounted)) return null;
         const tally = tallyOf(candidates);
@@ -141,7 +156,10 @@ const SPLIT: LessonPart = {
       type: 'ask',
       id: 'end',
       scene: 'events',
-      text: bilingual('There is no leader. How does the cluster get one?', '没有领导者，怎样才能打破僵局？'),
+      text: bilingual(
+        'There is no leader. How does the cluster get one?',
+        '没有领导者，怎样才能打破僵局？',
+      ),
       choices: [
         {
           id: 'back',
@@ -153,7 +171,10 @@ const SPLIT: LessonPart = {
         },
         {
           id: 'lowest',
-          text: bilingual('The candidate with the lowest name wins the tie', '按规则，名字最小的节点'),
+          text: bilingual(
+            'The candidate with the lowest name wins the tie',
+            '按规则，名字最小的节点',
+          ),
           because: bilingual(
             'For such a rule, every node would have to know all candidates. On a slow network it cannot.',
             '这种规则要求每个节点都知道还有谁参选，而慢网络恰恰掩盖了这一点。',
@@ -172,7 +193,10 @@ const SPLIT: LessonPart = {
     {
       type: 'do',
       scene: 'events',
-      text: bilingual('We make the links fast again. n1 stays cut off.', '恢复三者之间的链路速度；n1 继续失联。'),
+      text: bilingual(
+        'We make the links fast again. n1 stays cut off.',
+        '恢复三者之间的链路速度；n1 继续失联。',
+      ),
       statements: ['end link n2 n3', 'end link n2 n4', 'end link n3 n4'],
     },
     {
@@ -211,12 +235,21 @@ const SPLIT: LessonPart = {
   ],
 };
 
-/** Describes a term whose votes were not split, because the other nodes were too late to become candidates. */
-function singleCandidate(node: string, term: number): { readonly choice: string | null; readonly text: BilingualText } {
+/**
+ * Describes a term whose votes were not split, because the other nodes were too late to become
+ * candidates.
+ */
+function singleCandidate(
+  node: string,
+  term: number,
+): { readonly choice: string | null; readonly text: BilingualText } {
   return {
     choice: node === 'n2' ? 'first' : null,
     text: joinBilingualTexts(
-      bilingual(`Only ${node} ran in term ${term}, and it won.`, `任期 ${term} 只有 ${node} 参选并当选，`),
+      bilingual(
+        `Only ${node} ran in term ${term}, and it won.`,
+        `任期 ${term} 只有 ${node} 参选并当选，`,
+      ),
       bilingual(
         'The machine was busy, so the others started too late. Press r to try again.',
         '因为机器太忙，其他的来得太晚。按 r 可以重做。',
@@ -241,7 +274,10 @@ const ODD: LessonPart = {
         {
           id: 'one',
           text: bilingual('One, as with three', '一个，和三个节点一样'),
-          because: bilingual('That is the rule. In this run something else went wrong.', '规则确实如此；这一次受到了别的干扰。'),
+          because: bilingual(
+            'That is the rule. In this run something else went wrong.',
+            '规则确实如此；这一次受到了别的干扰。',
+          ),
         },
         {
           id: 'two',

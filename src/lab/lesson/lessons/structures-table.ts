@@ -1,11 +1,23 @@
-/** The last part of the skip-list lesson. It measures the data structures that textbooks compare. */
+/**
+ * The last part of the skip-list lesson. It measures the data structures that textbooks compare.
+ */
 import { setImmediate as otherWork } from 'node:timers/promises';
 import { formatWithCommas } from '../../../base/text/wording.ts';
 import type { LessonFacts } from '../facts.ts';
 import type { LessonDrawing } from '../figure.ts';
 import type { LessonAnimationContext, LessonPart, PredictionChoice } from '../lesson.ts';
-import { renderTimesTable, STRUCTURE_KINDS, STRUCTURE_NAMES, type StructureKind } from '../search/tables.ts';
-import { type MeanTimes, measureStructure, type SampleKeys, sampleKeys } from '../structures/measure.ts';
+import {
+  renderTimesTable,
+  STRUCTURE_KINDS,
+  STRUCTURE_NAMES,
+  type StructureKind,
+} from '../search/tables.ts';
+import {
+  type MeanTimes,
+  measureStructure,
+  type SampleKeys,
+  sampleKeys,
+} from '../structures/measure.ts';
 import {
   avlTreeAdapter,
   hashTableAdapter,
@@ -25,7 +37,10 @@ const CREATE: Readonly<Record<StructureKind, () => StructureAdapter>> = {
 };
 const SAMPLE_KEYS = 100_000;
 const BUDGET_MS = 40;
-/** Number of times that each data structure is measured. The fastest run counts, since other programs may disturb one. */
+/**
+ * Number of times that each data structure is measured. The fastest run counts, since other
+ * programs may disturb one.
+ */
 const ROUNDS = 3;
 const WARMUP_KEYS = 1_000;
 
@@ -35,8 +50,14 @@ function fillStructure(kind: StructureKind, { sorted }: SampleKeys): StructureAd
   return made;
 }
 
-/** Runs a measurement of a data structure step by step. Between the steps, other tasks of the event loop run. */
-async function runMeasurement(work: Generator<void, MeanTimes>, signal: AbortSignal): Promise<MeanTimes> {
+/**
+ * Runs a measurement of a data structure step by step. Between the steps, other tasks of the event
+ * loop run.
+ */
+async function runMeasurement(
+  work: Generator<void, MeanTimes>,
+  signal: AbortSignal,
+): Promise<MeanTimes> {
   let step = work.next();
   for (; step.done !== true; step = work.next()) {
     await otherWork();
@@ -54,7 +75,10 @@ function faster(a: MeanTimes, b: MeanTimes): MeanTimes {
   };
 }
 
-async function* animateTimes({ facts, signal }: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
+async function* animateTimes({
+  facts,
+  signal,
+}: LessonAnimationContext): AsyncGenerator<LessonDrawing, void> {
   const sample = sampleKeys(SAMPLE_KEYS);
   const warming = sampleKeys(WARMUP_KEYS);
   const times = new Map<StructureKind, MeanTimes>();
@@ -64,10 +88,13 @@ async function* animateTimes({ facts, signal }: LessonAnimationContext): AsyncGe
     zh: renderTimesTable(title, times, 'zh'),
     caption,
   });
-  // Measures every data structure once without using the result, because V8 first has to compile the code. Otherwise the first
-  // structure would appear slower.
+  // Measures every data structure once without using the result, because V8 first has to compile
+  // the code. Otherwise the first structure would appear slower.
   for (const kind of STRUCTURE_KINDS)
-    await runMeasurement(measureStructure(fillStructure(kind, warming), warming, BUDGET_MS / 2), signal);
+    await runMeasurement(
+      measureStructure(fillStructure(kind, warming), warming, BUDGET_MS / 2),
+      signal,
+    );
   for (const [i, kind] of STRUCTURE_KINDS.entries()) {
     const name = STRUCTURE_NAMES[kind];
     yield figure(
@@ -175,7 +202,13 @@ export const DATA_STRUCTURES_LESSON_PART: LessonPart = {
             '一次查找之后，新键只需链接到它所在的各层，其他键都不用动。',
           ),
         ),
-        choice('tree', bilingual('After one search, it rotates a few nodes at most.', '它最多在返回途中旋转几个节点。')),
+        choice(
+          'tree',
+          bilingual(
+            'After one search, it rotates a few nodes at most.',
+            '它最多在返回途中旋转几个节点。',
+          ),
+        ),
         choice(
           'array',
           bilingual(

@@ -19,7 +19,9 @@ export class SkipListDrawing {
   #seen: SearchComparison[] = [];
 
   constructor(keys: readonly string[]) {
-    this.#list = new SkipList(createSeededRandom(SEED), (key, level) => this.#seen.push({ key, level }));
+    this.#list = new SkipList(createSeededRandom(SEED), (key, level) =>
+      this.#seen.push({ key, level }),
+    );
     for (const key of keys) this.#list.set(key, {});
     this.#keys = [...this.#places()].map((index) => this.#list.keyAt(index));
   }
@@ -38,13 +40,17 @@ export class SkipListDrawing {
     return this.#seen;
   }
 
-  /** Top level first. The last comparison of `seen` is highlighted, and with `isOver` also `target`. */
+  /**
+   * Top level first. The last comparison of `seen` is highlighted, and with `isOver` also `target`.
+   */
   draw(
     seen: readonly SearchComparison[] = [],
     target: string | null = null,
     isOver = false,
   ): readonly (readonly DrawingSpan[])[] {
-    const heights = new Map([...this.#places()].map((index) => [this.#list.keyAt(index), this.#list.heightAt(index)]));
+    const heights = new Map(
+      [...this.#places()].map((index) => [this.#list.keyAt(index), this.#list.heightAt(index)]),
+    );
     const levels = Array.from({ length: this.height }, (_, i) => this.height - 1 - i);
     return levels.map((level) => [
       drawingSpan(`L${level} `, 'head'),
@@ -52,7 +58,10 @@ export class SkipListDrawing {
         if ((heights.get(key) ?? 0) <= level) return drawingSpan('-'.repeat(WIDTH), 'dim');
         const mark = markOf({ key, level }, seen, target, isOver);
         const shown = nameOf(key);
-        return drawingSpan(`>${shown}${(mark === 'here' ? '?' : '-').repeat(WIDTH - 1 - shown.length)}`, mark);
+        return drawingSpan(
+          `>${shown}${(mark === 'here' ? '?' : '-').repeat(WIDTH - 1 - shown.length)}`,
+          mark,
+        );
       }),
       drawingSpan('>|', 'dim'),
     ]);
@@ -63,12 +72,20 @@ export class SkipListDrawing {
   }
 }
 
-/** Shortens a key for the drawing and replaces characters that are not ASCII, so that the drawing's columns are aligned. */
+/**
+ * Shortens a key for the drawing and replaces characters that are not ASCII, so that the drawing's
+ * columns are aligned.
+ */
 function nameOf(key: string): string {
   return key.replace(/[^\x21-\x7e]/gu, '?').slice(0, LETTERS);
 }
 
-function markOf(at: SearchComparison, seen: readonly SearchComparison[], target: string | null, isOver: boolean): DrawingStyle {
+function markOf(
+  at: SearchComparison,
+  seen: readonly SearchComparison[],
+  target: string | null,
+  isOver: boolean,
+): DrawingStyle {
   if (isOver && at.key === target && at.level === 0) return 'found';
   const last = seen.at(-1);
   if (!isOver && last?.key === at.key && last.level === at.level) return 'here';

@@ -21,8 +21,10 @@ export const STRUCTURE_NAMES: Readonly<Record<StructureKind, BilingualText>> = {
 const NAME_WIDTH = 20;
 const CELL_WIDTH = 11;
 
-const padEnd = (text: string, width: number): string => text + ' '.repeat(Math.max(0, width - stringWidth(text)));
-const padStart = (text: string, width: number): string => ' '.repeat(Math.max(0, width - stringWidth(text))) + text;
+const padEnd = (text: string, width: number): string =>
+  text + ' '.repeat(Math.max(0, width - stringWidth(text)));
+const padStart = (text: string, width: number): string =>
+  ' '.repeat(Math.max(0, width - stringWidth(text))) + text;
 
 export function createLessonTableRow(
   name: string,
@@ -59,13 +61,17 @@ export function renderTimesTable(
     (times) => times.deleteNs,
     (times) => times.rangeNs,
   ];
-  const best = columns.map((of) => Math.min(...[...measured.values()].map((times) => of(times) ?? Number.POSITIVE_INFINITY)));
+  const best = columns.map((of) =>
+    Math.min(...[...measured.values()].map((times) => of(times) ?? Number.POSITIVE_INFINITY)),
+  );
   const rows = STRUCTURE_KINDS.map((kind) => {
     const times = measured.get(kind);
     const cells = columns.map((of, i): readonly [string, DrawingStyle] => {
       if (times === undefined) return ['...', 'dim'];
       const ns = of(times);
-      return ns === null ? [NO_ORDER[language], 'dim'] : [formatNanoseconds(ns), ns === best[i] ? 'found' : 'plain'];
+      return ns === null
+        ? [NO_ORDER[language], 'dim']
+        : [formatNanoseconds(ns), ns === best[i] ? 'found' : 'plain'];
     });
     return createLessonTableRow(STRUCTURE_NAMES[kind][language], cells);
   });

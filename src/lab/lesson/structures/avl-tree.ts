@@ -1,4 +1,7 @@
-/** An AVL tree (Adelson-Velsky and Landis, 1962): the balanced tree of textbooks, to compare the skip list with. */
+/**
+ * An AVL tree (Adelson-Velsky and Landis, 1962): the balanced tree of textbooks, to compare the
+ * skip list with.
+ */
 interface Node<T> {
   readonly key: string;
   value: T;
@@ -39,7 +42,10 @@ export class AvlTree<T> {
     this.#root = without(this.#root, key);
   }
 
-  /** Visits the tree's keys in order, from the first that is not before `start`, until `visit` returns false. */
+  /**
+   * Visits the tree's keys in order, from the first that is not before `start`, until `visit`
+   * returns false.
+   */
   visit(start: string, visit: (key: string, value: T) => boolean): void {
     const above: Node<T>[] = [];
     let at = this.#root;
@@ -88,7 +94,10 @@ function without<T>(node: Branch<T>, key: string): Branch<T> {
   return rebalance(node);
 }
 
-/** Balances a tree node whose two subtrees differ in height by at most two. Afterwards they differ by at most one. */
+/**
+ * Balances a tree node whose two subtrees differ in height by at most two. Afterwards they differ
+ * by at most one.
+ */
 function rebalance<T>(node: Node<T>): Node<T> {
   const lean = heightOf(node.left) - heightOf(node.right);
   if (lean > 1 && node.left !== null) {
@@ -96,7 +105,8 @@ function rebalance<T>(node: Node<T>): Node<T> {
     return rotateRight(node);
   }
   if (lean < -1 && node.right !== null) {
-    if (heightOf(node.right.right) < heightOf(node.right.left)) node.right = rotateRight(node.right);
+    if (heightOf(node.right.right) < heightOf(node.right.left))
+      node.right = rotateRight(node.right);
     return rotateLeft(node);
   }
   return withHeight(node);

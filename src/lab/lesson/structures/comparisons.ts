@@ -1,4 +1,7 @@
-/** Counts the comparisons of a search in several data structures. The counts are the same on every machine. */
+/**
+ * Counts the comparisons of a search in several data structures. The counts are the same on every
+ * machine.
+ */
 import { createSeededRandom } from '../../../base/random.ts';
 import { SkipList } from '../../../store/kv/skip-list.ts';
 import { AvlTree } from './avl-tree.ts';
@@ -11,8 +14,13 @@ export interface ComparisonCounts {
   readonly linkedList: number;
 }
 
-/** The mean number of comparisons to find a key of `lookups`. All of these keys must be in `sorted`. */
-export function countComparisons(sorted: readonly string[], lookups: readonly string[]): ComparisonCounts {
+/**
+ * The mean number of comparisons to find a key of `lookups`. All of these keys must be in `sorted`.
+ */
+export function countComparisons(
+  sorted: readonly string[],
+  lookups: readonly string[],
+): ComparisonCounts {
   let count = 0;
   const probe = (): void => {
     count += 1;

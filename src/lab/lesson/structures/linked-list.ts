@@ -9,7 +9,10 @@ export class LinkedList<T> {
   #first: ListNode<T> | null = null;
 
   load(sorted: readonly string[], value: T): void {
-    this.#first = sorted.reduceRight<ListNode<T> | null>((next, key) => ({ key, value, next }), null);
+    this.#first = sorted.reduceRight<ListNode<T> | null>(
+      (next, key) => ({ key, value, next }),
+      null,
+    );
   }
 
   seek(key: string): ListNode<T> | null {

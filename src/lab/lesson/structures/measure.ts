@@ -6,11 +6,15 @@ export interface MeanTimes {
   readonly insertNs: number;
   readonly findNs: number;
   readonly deleteNs: number;
-  /** Mean time to read 100 keys in order, in nanoseconds; null if the data structure has no order. */
+  /**
+   * Mean time to read 100 keys in order, in nanoseconds; null if the data structure has no order.
+   */
   readonly rangeNs: number | null;
 }
 
-/** Keys of 16 characters. `present` and `sorted` are those in the structure, `others` are not in it. */
+/**
+ * Keys of 16 characters. `present` and `sorted` are those in the structure, `others` are not in it.
+ */
 export interface SampleKeys {
   readonly present: readonly string[];
   readonly sorted: readonly string[];
@@ -23,12 +27,19 @@ const RANGE_ROWS = 100;
 
 export function sampleKeys(keys: number): SampleKeys {
   const random = createSeededRandom(keys);
-  const present = Array.from({ length: keys }, () => createFlatKeyString(random.next(), random.next()));
-  const others = Array.from({ length: Math.min(keys, MAX_SAMPLES) }, () => createFlatKeyString(random.next(), random.next()));
+  const present = Array.from({ length: keys }, () =>
+    createFlatKeyString(random.next(), random.next()),
+  );
+  const others = Array.from({ length: Math.min(keys, MAX_SAMPLES) }, () =>
+    createFlatKeyString(random.next(), random.next()),
+  );
   return { present, sorted: present.toSorted(), others };
 }
 
-/** Creates a key for the measurement by parsing JSON, so that V8 stores it as one flat string, like the keys in a node. */
+/**
+ * Creates a key for the measurement by parsing JSON, so that V8 stores it as one flat string, like
+ * the keys in a node.
+ */
 function createFlatKeyString(high: number, low: number): string {
   const hex = (fraction: number): string =>
     Math.floor(fraction * 0x1_0000_0000)
@@ -40,7 +51,10 @@ function createFlatKeyString(high: number, low: number): string {
 export type MillisecondClock = () => number;
 const wallTime: MillisecondClock = () => performance.now();
 
-/** Repeats each operation until its time budget is used. Yields after each, so that the event loop can run. */
+/**
+ * Repeats each operation until its time budget is used. Yields after each, so that the event loop
+ * can run.
+ */
 export function* measureStructure(
   made: StructureAdapter,
   { present, others }: SampleKeys,
@@ -51,12 +65,18 @@ export function* measureStructure(
   const { range } = made;
   const findNs = measureNs(lookups, (key) => made.find(key), budgetMs, watch);
   yield;
-  const rangeNs = range === null ? null : measureNs(lookups, (key) => range(key, RANGE_ROWS), budgetMs, watch);
+  const rangeNs =
+    range === null ? null : measureNs(lookups, (key) => range(key, RANGE_ROWS), budgetMs, watch);
   yield;
   return { findNs, rangeNs, ...measureChanges(made, others, budgetMs, watch) };
 }
 
-function measureNs(keys: readonly string[], run: (key: string) => unknown, budgetMs: number, watch: MillisecondClock): number {
+function measureNs(
+  keys: readonly string[],
+  run: (key: string) => unknown,
+  budgetMs: number,
+  watch: MillisecondClock,
+): number {
   const startedAt = watch();
   let calls = 0;
   do {
@@ -66,7 +86,9 @@ function measureNs(keys: readonly string[], run: (key: string) => unknown, budge
   return ((watch() - startedAt) / calls) * 1e6;
 }
 
-/** Inserts and deletes in turns of at most `BATCH_KEYS` keys, so that the size stays about the same. */
+/**
+ * Inserts and deletes in turns of at most `BATCH_KEYS` keys, so that the size stays about the same.
+ */
 function measureChanges(
   made: StructureAdapter,
   keys: readonly string[],

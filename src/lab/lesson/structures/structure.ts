@@ -8,12 +8,17 @@ import { LinkedList } from './linked-list.ts';
 export const SAMPLE_VALUE: object = {};
 
 export interface StructureAdapter {
-  /** Builds the data structure from sorted keys at once. Single insertions would take hours in some of them. */
+  /**
+   * Builds the data structure from sorted keys at once. Single insertions would take hours in some
+   * of them.
+   */
   load(sorted: readonly string[]): void;
   insert(key: string): void;
   find(key: string): boolean;
   delete(key: string): void;
-  /** Visits up to `rows` keys from `start` on, in order; null if the data structure has no order. */
+  /**
+   * Visits up to `rows` keys from `start` on, in order; null if the data structure has no order.
+   */
   range: ((start: string, rows: number) => number) | null;
 }
 
@@ -28,7 +33,8 @@ export function skipListAdapter(): StructureAdapter {
     delete: (key) => list.delete(key),
     range: (start, rows) => {
       let seen = 0;
-      for (let index = list.seek(start); index !== 0 && seen < rows; index = list.next(index)) seen += 1;
+      for (let index = list.seek(start); index !== 0 && seen < rows; index = list.next(index))
+        seen += 1;
       return seen;
     },
   };
@@ -97,8 +103,15 @@ export function sortedArrayAdapter(): StructureAdapter {
   };
 }
 
-/** The index of the first key that is not before `key`. `probe` is called at every comparison, to count them. */
-export function lowerBoundIndex(sorted: readonly string[], key: string, probe: (() => void) | null = null): number {
+/**
+ * The index of the first key that is not before `key`. `probe` is called at every comparison, to
+ * count them.
+ */
+export function lowerBoundIndex(
+  sorted: readonly string[],
+  key: string,
+  probe: (() => void) | null = null,
+): number {
   let low = 0;
   for (let high = sorted.length; low < high; ) {
     const middle = (low + high) >> 1;

@@ -1,6 +1,7 @@
 /**
- * Ages a cluster before its faults begin: short programs fill the table of sessions, the room for replies and the history, and
- * end. After the faults, a new client must be served as on a new cluster.
+ * Ages a cluster before its faults begin: short programs fill the table of sessions, the room for
+ * replies and the history, and end. After the faults, a new client must be served as on a new
+ * cluster.
  */
 import { assert } from '../../../base/assert.ts';
 import { RpcError } from '../../../base/errors.ts';
@@ -27,14 +28,21 @@ export class AgedLoad {
       const valueOfRun = (run: number): string => `${key}.${run}`.padEnd(LEFT_UNITS, '.');
       for (let run = 0; run < AGED_SESSION_LIMITS.sessions / PROGRAMS_AT_ONCE; run += 1) {
         const kv = this.#machine.connect();
-        await kv.cas(key, run === 0 ? null : valueOfRun(run - 1), valueOfRun(run), CALL).catch(kindOf);
+        await kv
+          .cas(key, run === 0 ? null : valueOfRun(run - 1), valueOfRun(run), CALL)
+          .catch(kindOf);
         kv.close();
       }
     };
-    await Promise.all(Array.from({ length: PROGRAMS_AT_ONCE }, (_, at) => runPrograms(`Aged/${at}`)));
+    await Promise.all(
+      Array.from({ length: PROGRAMS_AT_ONCE }, (_, at) => runPrograms(`Aged/${at}`)),
+    );
   }
 
-  /** The client loses the reply to a swap, and `onLost` may end the leader before the retry. No other client may be writing. */
+  /**
+   * The client loses the reply to a swap, and `onLost` may end the leader before the retry. No
+   * other client may be writing.
+   */
   async checkRetry(onLost: () => void): Promise<void> {
     let isLost = false;
     const loseReply: RequestTap = (_node, send) => async (method, params, timeoutMs) => {
@@ -45,9 +53,15 @@ export class AgedLoad {
       throw new RpcError('UNKNOWN_OUTCOME');
     };
     const kv = this.#machine.connect(loseReply);
-    const outcome = await kv.cas('Aged/live', null, 'live'.padEnd(LIVE_UNITS, '.'), CALL).then(({ swapped }) => swapped, kindOf);
+    const outcome = await kv
+      .cas('Aged/live', null, 'live'.padEnd(LIVE_UNITS, '.'), CALL)
+      .then(({ swapped }) => swapped, kindOf);
     kv.close();
-    assert(outcome === true, 'ended clients leave room for the replies of a live one', () => outcome);
+    assert(
+      outcome === true,
+      'ended clients leave room for the replies of a live one',
+      () => outcome,
+    );
   }
 }
 

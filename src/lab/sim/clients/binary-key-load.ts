@@ -1,6 +1,7 @@
 /**
- * A client that writes binary keys now and then, and follows them with watches that it leaves and resumes. The other clients push
- * their revisions out of the history meanwhile. The keys sort before those of the callers, whose ranges do not include them.
+ * A client that writes binary keys now and then, and follows them with watches that it leaves and
+ * resumes. The other clients push their revisions out of the history meanwhile. The keys sort
+ * before those of the callers, whose ranges do not include them.
  */
 import { assert } from '../../../base/assert.ts';
 import { textToBytes } from '../../../base/byte-text.ts';
@@ -34,7 +35,9 @@ export class BinaryKeyLoad {
     this.#kv = this.#machine.connect();
     this.#model = cluster.referee.model;
     this.#random = random;
-    Promise.all([this.#write(), ...WATCHED.map((prefix) => this.#follow(prefix))]).catch((error) => cluster.queue.fail(error));
+    Promise.all([this.#write(), ...WATCHED.map((prefix) => this.#follow(prefix))]).catch((error) =>
+      cluster.queue.fail(error),
+    );
   }
 
   /** Ends the client's process, and with it the timers for which its loops wait. */
@@ -55,10 +58,14 @@ export class BinaryKeyLoad {
         if (this.#random.next() < 0.5) await this.#kv.delete(key, CALL);
         const { kvs, revision } = await this.#kv.range({ prefix: PREFIX }, CALL);
         const expected = KEYS.filter((each) => this.#model.at(each, revision) !== null);
-        assert(kvs.map((kv) => kv.key).join() === expected.join(), 'keys are in the order of their bytes', () => ({
-          kvs,
-          expected,
-        }));
+        assert(
+          kvs.map((kv) => kv.key).join() === expected.join(),
+          'keys are in the order of their bytes',
+          () => ({
+            kvs,
+            expected,
+          }),
+        );
       } catch (error) {
         if (!(error instanceof RpcError)) throw error;
       }
@@ -72,10 +79,18 @@ export class BinaryKeyLoad {
       const leave = new AbortController();
       void this.#pause(WATCH_PAUSE).then(() => leave.abort());
       try {
-        for await (const event of this.#kv.watch({ prefix, fromRevision: last + 1 }, { ...CALL, signal: leave.signal })) {
-          const revisions = keys.flatMap((key) => this.#model.versionsOf(key).map(({ since }) => since));
+        for await (const event of this.#kv.watch(
+          { prefix, fromRevision: last + 1 },
+          { ...CALL, signal: leave.signal },
+        )) {
+          const revisions = keys.flatMap((key) =>
+            this.#model.versionsOf(key).map(({ since }) => since),
+          );
           const next = Math.min(...revisions.filter((revision) => revision > last));
-          assert(event.revision === next, 'a watch delivers each change once and in order', () => ({ event, next }));
+          assert(event.revision === next, 'a watch delivers each change once and in order', () => ({
+            event,
+            next,
+          }));
           last = next;
         }
       } catch (error) {

@@ -1,6 +1,10 @@
 import { assert } from '../../../base/assert.ts';
 import { RpcError } from '../../../base/errors.ts';
-import { allOperations, type KvCommand, type SessionRequestId } from '../../../store/kv/commands.ts';
+import {
+  allOperations,
+  type KvCommand,
+  type SessionRequestId,
+} from '../../../store/kv/commands.ts';
 import type { AppliedCommandReply } from '../../../store/net/api/service.ts';
 import type { CallProbe } from '../../../store/node/host.ts';
 import { toProposal } from '../../../store/replica/proposal.ts';
@@ -21,9 +25,10 @@ export interface SentWrite {
 const nameOf = ({ sequence, session }: SessionRequestId): string => `${session}/${sequence}`;
 
 /**
- * Stands in each node between the RPC handlers and the replica. It checks every reply against the reference model, and tells the
- * lease monitor when a renewal arrives. It also gives the workload two things that the protocol does not offer: leases below a
- * second, which model an election timeout that is longer than the leases, and the commands of etcd's API within a session.
+ * Stands in each node between the RPC handlers and the replica. It checks every reply against the
+ * reference model, and tells the lease monitor when a renewal arrives. It also gives the workload
+ * two things that the protocol does not offer: leases below a second, which model an election
+ * timeout that is longer than the leases, and the commands of etcd's API within a session.
  */
 export class CallMonitor {
   readonly #cluster: SimCluster;
@@ -33,7 +38,10 @@ export class CallMonitor {
     this.#cluster = cluster;
   }
 
-  /** Called for each attempt of a write. Returns the record that all attempts under this number share. */
+  /**
+   * Called for each attempt of a write. Returns the record that all attempts under this number
+   * share.
+   */
   noteSent(request: SessionRequestId, write: Omit<SentWrite, 'answer'>): SentWrite {
     const sent = this.#writes.get(nameOf(request)) ?? { ...write, answer: null };
     this.#writes.set(nameOf(request), sent);
@@ -48,7 +56,8 @@ export class CallMonitor {
         const arrivedAt = queue.now;
         for (const lease of leases) referee.leases.keepAliveArrived(node, lease);
         const renewals = await renew();
-        for (const { lease, ttlMs } of renewals) if (ttlMs !== null) referee.leases.renewed(lease, ttlMs, arrivedAt);
+        for (const { lease, ttlMs } of renewals)
+          if (ttlMs !== null) referee.leases.renewed(lease, ttlMs, arrivedAt);
         return renewals;
       },
     };
@@ -62,7 +71,8 @@ export class CallMonitor {
   ): Promise<AppliedCommandReply> {
     const { referee } = this.#cluster;
     const request = received.type === 'open-session' ? null : received.request;
-    if (received.type === 'revoke-lease' && request === null) referee.leases.revokedWithoutSession(received.lease);
+    if (received.type === 'revoke-lease' && request === null)
+      referee.leases.revokedWithoutSession(received.lease);
     const write = request === null ? undefined : this.#writes.get(nameOf(request));
     const command = write === undefined ? received : asDrawn(received, write.action);
     const { feature } = toProposal(command);
@@ -71,7 +81,11 @@ export class CallMonitor {
     const { isQuotaFull } = node;
     const grows = putsAnything(command);
     const checkQuota = (isRight: boolean): void =>
-      assert(!isQuotaFull || isRight, 'a full quota stops exactly the writes that need room', () => [node.id, command.type]);
+      assert(
+        !isQuotaFull || isRight,
+        'a full quota stops exactly the writes that need room',
+        () => [node.id, command.type],
+      );
     const response = propose(command);
     referee.refusals.proposed(node.id, command, response);
     const answer = await response.catch((error: unknown) => {
@@ -82,8 +96,11 @@ export class CallMonitor {
     const isRetry = answer.isRetry === true && request !== null;
     checkQuota(!grows || isRetry);
     const isExpired = answer.reply.type === 'session-expired';
-    const checked = isRetry ? { ...answer, executedAt: referee.model.indexOf(request) ?? 0 } : answer;
-    // A session may have dropped the reply that the log has. The caller checks whether it was allowed to.
+    const checked = isRetry
+      ? { ...answer, executedAt: referee.model.indexOf(request) ?? 0 }
+      : answer;
+    // A session may have dropped the reply that the log has. The caller checks whether it was
+    // allowed to.
     if (!(isRetry && isExpired)) referee.answered(checked);
     if (write !== undefined && !isExpired) write.answer = checked;
     return answer;
@@ -93,8 +110,10 @@ export class CallMonitor {
 /** A command of another type is the one that cancels the write. */
 function asDrawn(command: KvCommand, action: SimClientRequest): KvCommand {
   // The alias of a limited token's lease marks its owner, so it wins over the drawn one.
-  if (command.type === 'grant-lease' && action.type === 'grant-lease') return { ...action, ...command, ttlMs: action.ttlMs };
-  if (command.type !== 'transaction' || action.type !== 'transaction' || action.etcd === undefined) return command;
+  if (command.type === 'grant-lease' && action.type === 'grant-lease')
+    return { ...action, ...command, ttlMs: action.ttlMs };
+  if (command.type !== 'transaction' || action.type !== 'transaction' || action.etcd === undefined)
+    return command;
   return { type: 'etcd-transaction', ...action.etcd, request: command.request };
 }
 

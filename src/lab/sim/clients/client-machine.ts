@@ -21,12 +21,19 @@ import { SimProcess } from '../machine/sim-process.ts';
 /** A call may end this long after its deadline, since timers have whole milliseconds. */
 export const DEADLINE_TOLERANCE_MS = 5;
 
-/** Stands between the client and its connection to `node`, where it can see and change each request. */
-export type RequestTap = (node: string, send: NodeConnection['request']) => NodeConnection['request'];
+/**
+ * Stands between the client and its connection to `node`, where it can see and change each request.
+ */
+export type RequestTap = (
+  node: string,
+  send: NodeConnection['request'],
+) => NodeConnection['request'];
 
 type NumberedParams = SessionRequestId & { readonly key?: string; readonly lease?: number };
 
-/** A simulated machine with one process, which runs the published client over the simulated network. */
+/**
+ * A simulated machine with one process, which runs the published client over the simulated network.
+ */
 export class ClientMachine {
   readonly name: string;
   readonly simProcess: SimProcess;
@@ -60,7 +67,9 @@ export class ClientMachine {
         return tapConnection(connection, options.url, this.#reportAttempts);
       // The reference model knows only one history, so it could not judge the answers of this node.
       connection.close();
-      throw new RpcError('NO_QUORUM', { detail: `cannot reach ${options.url}: it runs on a foreign folder` });
+      throw new RpcError('NO_QUORUM', {
+        detail: `cannot reach ${options.url}: it runs on a foreign folder`,
+      });
     };
   }
 
@@ -74,7 +83,10 @@ export class ClientMachine {
 
   /** The log has the session's own id, of which a limited token knows only a cipher. */
   asLogged(params: NumberedParams): NumberedParams {
-    return { ...params, session: this.limitedToken?.limits?.sessions.decrypt(params.session) ?? params.session };
+    return {
+      ...params,
+      session: this.limitedToken?.limits?.sessions.decrypt(params.session) ?? params.session,
+    };
   }
 
   /** The address of every machine that is a member, or may become one. */
@@ -82,12 +94,23 @@ export class ClientMachine {
     return [...this.#cluster.nodes.keys()].map((id) => ({ id, url: simUrlOf(id) }));
   }
 
-  /** Lets `node` relay the connections that fail directly, as it does for a command that was given only its URL. Null ends that. */
+  /**
+   * Lets `node` relay the connections that fail directly, as it does for a command that was given
+   * only its URL. Null ends that.
+   */
   relayThrough(node: string | null): void {
     const members = this.endpoints.map(({ id, url }) => ({ id: asNodeId(id), url }));
-    const entries = members.filter(({ id }) => id === node).map((member) => ({ ...member, isAlias: false }));
+    const entries = members
+      .filter(({ id }) => id === node)
+      .map((member) => ({ ...member, isAlias: false }));
     const { clock } = this.simProcess;
-    this.#routes = new MemberRoutes({ clock, dial: this.#dialDirectly, entries, failures: new Map(), members: () => members });
+    this.#routes = new MemberRoutes({
+      clock,
+      dial: this.#dialDirectly,
+      entries,
+      failures: new Map(),
+      members: () => members,
+    });
   }
 
   connect(tap?: RequestTap, options: Partial<ClientOptions> = {}): ClusterClient {
@@ -120,9 +143,12 @@ function tapConnection(connection: NodeConnection, url: string, tap: RequestTap)
     clusterId: connection.clusterId,
     isReplaced: connection.isReplaced,
     relayedBy: connection.relayedBy,
-    request: tap(new URL(url).hostname, (method, params, timeoutMs) => connection.request(method, params, timeoutMs)),
+    request: tap(new URL(url).hostname, (method, params, timeoutMs) =>
+      connection.request(method, params, timeoutMs),
+    ),
     close: () => connection.close(),
   };
 }
 
-const isNumbered = (params: object): params is NumberedParams => 'sequence' in params && 'session' in params;
+const isNumbered = (params: object): params is NumberedParams =>
+  'sequence' in params && 'session' in params;

@@ -1,4 +1,7 @@
-/** What users configure in their clients: a limited token or a full one, and a deadline or a signal to end a call. */
+/**
+ * What users configure in their clients: a limited token or a full one, and a deadline or a signal
+ * to end a call.
+ */
 import { createSeededRandom } from '../../../base/random.ts';
 import type { KeyRule } from '../../../store/net/access/key-rights.ts';
 import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
@@ -13,7 +16,10 @@ interface ClientOptions {
   readonly variesClients: boolean;
 }
 
-/** The keys of the callers sort before this one. A limited token may not delete a range without an end. */
+/**
+ * The keys of the callers sort before this one. A limited token may not delete a range without an
+ * end.
+ */
 export const CALLER_KEYS_END = 'l';
 
 const READS_ALL: KeyRule = { right: 'read', prefix: '' };
@@ -32,7 +38,10 @@ function isChosen({ seed, variesClients }: ClientOptions, choice: string): boole
 /** Returns the tokens of about half of the clients. Each has the name of its client. */
 export function drawLimitedTokens(options: ClientOptions): readonly AccessToken[] {
   const { clients, clientsPerSession } = options;
-  const callers = Array.from({ length: Math.ceil(clients / clientsPerSession) }, (_, at) => `c${at * clientsPerSession + 1}`);
+  const callers = Array.from(
+    { length: Math.ceil(clients / clientsPerSession) },
+    (_, at) => `c${at * clientsPerSession + 1}`,
+  );
   return [
     ...callers.map((name) => [name, CALLER_RULES] as const),
     ...Object.entries(OTHER_RULES),

@@ -14,7 +14,10 @@ const FILLERS = [0x78, 0, 0, 0, 0x22, 0xff] as const;
 /** `name` makes the value unique. */
 export function drawLargeValue(name: string, random: RandomSource): EdgeRequest {
   const isLegal = random.next() < 0.85;
-  const bytes = Buffer.alloc(LIMITS.valueBytes + (isLegal ? 0 : 1), FILLERS[random.integer(0, FILLERS.length)]);
+  const bytes = Buffer.alloc(
+    LIMITS.valueBytes + (isLegal ? 0 : 1),
+    FILLERS[random.integer(0, FILLERS.length)],
+  );
   bytes.write(`${name}:`);
   return { type: 'put', key: 'k0', value: bytesToText(bytes), isLegal };
 }
@@ -23,18 +26,30 @@ export function drawEdge(name: string, random: RandomSource): EdgeRequest {
   const isLegal = random.next() < 0.7;
   const over = isLegal ? 0 : 1;
   const kind = random.next();
-  if (kind < 0.5) return { type: 'put', key: 'edge'.padEnd(LIMITS.keyBytes + over, '\0'), value: `${name}:`, isLegal };
+  if (kind < 0.5)
+    return {
+      type: 'put',
+      key: 'edge'.padEnd(LIMITS.keyBytes + over, '\0'),
+      value: `${name}:`,
+      isLegal,
+    };
   if (kind < 0.55) {
     // Each value is legal, but no log record holds both.
     const value = `${name}:`.padEnd(LIMITS.valueBytes, 'x');
     return { type: 'cas', key: 'k0', expect: value, value, isLegal: false };
   }
-  const read = { type: 'range', query: { ...SIM_ALL_KEYS_QUERY, start: 'absent', end: 'b' } } as const;
+  const read = {
+    type: 'range',
+    query: { ...SIM_ALL_KEYS_QUERY, start: 'absent', end: 'b' },
+  } as const;
   const compare = { key: 'k0', target: 'version', result: 'greater', operand: 0 } as const;
   const reads = Array.from({ length: LIMITS.transactionOperations - 1 + over }, () => read);
   const compares = Array.from({ length: LIMITS.transactionComparisons }, () => compare);
   return {
-    ...createTransactionAction([{ type: 'put', key: 'edge', value: `${name}:`, lease: null }, ...reads], compares),
+    ...createTransactionAction(
+      [{ type: 'put', key: 'edge', value: `${name}:`, lease: null }, ...reads],
+      compares,
+    ),
     isLegal,
   };
 }

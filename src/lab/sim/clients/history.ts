@@ -1,7 +1,13 @@
-/** The operations of the simulated clients and their results, and the conversion to the format of the linearizability checker. */
+/**
+ * The operations of the simulated clients and their results, and the conversion to the format of
+ * the linearizability checker.
+ */
 
 import type { Revision } from '../../../base/brand.ts';
-import type { RecordedOperation as CheckedOperation, RecordedCall } from '../../../check/history.ts';
+import type {
+  RecordedOperation as CheckedOperation,
+  RecordedCall,
+} from '../../../check/history.ts';
 import type {
   EtcdTransaction,
   RangeQuery,
@@ -15,10 +21,16 @@ import type { StoredValue } from '../../../store/kv/memory/value-bytes.ts';
 import type { SimExpiredLease } from '../lease-monitor.ts';
 import { toRecordedTransaction } from './recorded-transaction.ts';
 
-/** The value of the claims of locks, which a client may write several times. Those of etcd's locks are empty, and every other value is written once. */
+/**
+ * The value of the claims of locks, which a client may write several times. Those of etcd's locks
+ * are empty, and every other value is written once.
+ */
 export const REPEATABLE_VALUE = 'owner';
 
-/** The keys of the callers. Those of the programs begin with a capital letter, and are not part of this history. */
+/**
+ * The keys of the callers. Those of the programs begin with a capital letter, and are not part of
+ * this history.
+ */
 export const SIM_ALL_KEYS_QUERY: RangeQuery = {
   start: 'a',
   end: null,
@@ -33,7 +45,12 @@ export type SimClientRequest =
   | { readonly type: 'put'; readonly key: string; readonly value: string }
   | { readonly type: 'get'; readonly key: string }
   | { readonly type: 'delete'; readonly key: string }
-  | { readonly type: 'cas'; readonly key: string; readonly expect: string | null; readonly value: string }
+  | {
+      readonly type: 'cas';
+      readonly key: string;
+      readonly expect: string | null;
+      readonly value: string;
+    }
   | { readonly type: 'range' }
   | {
       readonly type: 'transaction';
@@ -50,7 +67,12 @@ export type SimClientRequest =
 
 export type SimOperationResult =
   | { readonly outcome: 'ok'; readonly type: 'put'; readonly revision: number }
-  | { readonly outcome: 'ok'; readonly type: 'delete'; readonly deleted: boolean; readonly revision: number }
+  | {
+      readonly outcome: 'ok';
+      readonly type: 'delete';
+      readonly deleted: boolean;
+      readonly revision: number;
+    }
   | {
       readonly outcome: 'ok';
       readonly type: 'cas';
@@ -58,8 +80,18 @@ export type SimOperationResult =
       readonly current: StoredValue | null;
       readonly revision: number;
     }
-  | { readonly outcome: 'ok'; readonly type: 'get'; readonly kv: StoredKeyValue | null; readonly revision: number }
-  | { readonly outcome: 'ok'; readonly type: 'range'; readonly kvs: readonly StoredKeyValue[]; readonly revision: number }
+  | {
+      readonly outcome: 'ok';
+      readonly type: 'get';
+      readonly kv: StoredKeyValue | null;
+      readonly revision: number;
+    }
+  | {
+      readonly outcome: 'ok';
+      readonly type: 'range';
+      readonly kvs: readonly StoredKeyValue[];
+      readonly revision: number;
+    }
   | {
       readonly outcome: 'ok';
       readonly type: 'transaction';
@@ -67,7 +99,12 @@ export type SimOperationResult =
       readonly results: readonly TransactionOperationResult[];
       readonly revision: number;
     }
-  | { readonly outcome: 'ok'; readonly type: 'revoked'; readonly deleted: number; readonly revision: number }
+  | {
+      readonly outcome: 'ok';
+      readonly type: 'revoked';
+      readonly deleted: number;
+      readonly revision: number;
+    }
   | { readonly outcome: 'ok'; readonly type: 'done'; readonly revision: number | null }
   | { readonly outcome: 'failed' }
   | { readonly outcome: 'unknown' };
@@ -83,9 +120,9 @@ export interface SimHistoryOperation {
 }
 
 /**
- * Converts the operations of simulated clients to the format of the linearizability checker, which has no sessions and counts
- * time in microseconds. `revisionOf` returns the revision at which a write of unknown outcome took effect; the checker only uses
- * it to choose an order to try first.
+ * Converts the operations of simulated clients to the format of the linearizability checker, which
+ * has no sessions and counts time in microseconds. `revisionOf` returns the revision at which a
+ * write of unknown outcome took effect; the checker only uses it to choose an order to try first.
  */
 export function toCheckerHistory(
   operations: readonly SimHistoryOperation[],
@@ -95,18 +132,25 @@ export function toCheckerHistory(
   const keys = new Set(operations.flatMap(({ action }) => keysWrittenBy(action)));
   const leases = new Set(operations.flatMap(({ action }) => leasesUsedBy(action)));
   const revocations = expired.filter(({ lease }) => leases.has(lease)).map(toRevocation);
-  return [...operations.flatMap((operation) => toRecordedOperation(operation, keys, revisionOf)), ...revocations];
+  return [
+    ...operations.flatMap((operation) => toRecordedOperation(operation, keys, revisionOf)),
+    ...revocations,
+  ];
 }
 
 function leasesUsedBy(action: SimClientRequest): readonly number[] {
   if (action.type !== 'transaction') return [];
-  return [...action.success, ...action.failure].flatMap((operation) => (operation.type === 'put' && operation.lease) || []);
+  return [...action.success, ...action.failure].flatMap(
+    (operation) => (operation.type === 'put' && operation.lease) || [],
+  );
 }
 
 function keysWrittenBy(action: SimClientRequest): readonly string[] {
   if (action.type === 'put' || action.type === 'cas') return [action.key];
   if (action.type !== 'transaction') return [];
-  return [...action.success, ...action.failure].flatMap((operation) => (operation.type === 'put' ? [operation.key] : []));
+  return [...action.success, ...action.failure].flatMap((operation) =>
+    operation.type === 'put' ? [operation.key] : [],
+  );
 }
 
 function toRecordedOperation(
@@ -119,11 +163,19 @@ function toRecordedOperation(
   const { outcome } = result;
   const late = outcome === 'unknown' && request !== null ? revisionOf(request) : null;
   const revision = result.outcome === 'ok' ? result.revision : late;
-  return [{ process, ...inMicroseconds(callMs, returnMs), outcome, revision, stale: false, ...recorded }];
+  return [
+    { process, ...inMicroseconds(callMs, returnMs), outcome, revision, stale: false, ...recorded },
+  ];
 }
 
 /** The cluster itself revoked the lease, between the proposal and its commit. */
-function toRevocation({ committedMs, deleted, lease, proposedMs, revision }: SimExpiredLease): CheckedOperation {
+function toRevocation({
+  committedMs,
+  deleted,
+  lease,
+  proposedMs,
+  revision,
+}: SimExpiredLease): CheckedOperation {
   return {
     process: `lease ${lease}`,
     ...inMicroseconds(proposedMs, committedMs),
@@ -136,12 +188,19 @@ function toRevocation({ committedMs, deleted, lease, proposedMs, revision }: Sim
   };
 }
 
-function inMicroseconds(callMs: number, returnMs: number): { readonly call: number; readonly return: number } {
+function inMicroseconds(
+  callMs: number,
+  returnMs: number,
+): { readonly call: number; readonly return: number } {
   return { call: Math.floor(callMs * 1_000), return: Math.ceil(returnMs * 1_000) };
 }
 
 /** Null if the action neither reads nor changes keys. */
-function recordedAction(action: SimClientRequest, result: SimOperationResult, keys: ReadonlySet<string>): RecordedCall | null {
+function recordedAction(
+  action: SimClientRequest,
+  result: SimOperationResult,
+  keys: ReadonlySet<string>,
+): RecordedCall | null {
   const answer = result.outcome === 'ok' ? result : null;
   switch (action.type) {
     case 'put':
@@ -153,14 +212,34 @@ function recordedAction(action: SimClientRequest, result: SimOperationResult, ke
         result: answer?.type === 'get' ? { value: answer.kv?.value.toString() ?? null } : null,
       };
     case 'delete':
-      return { op: 'delete', key: action.key, result: answer?.type === 'delete' ? { deleted: answer.deleted } : null };
+      return {
+        op: 'delete',
+        key: action.key,
+        result: answer?.type === 'delete' ? { deleted: answer.deleted } : null,
+      };
     case 'cas': {
-      const found = answer?.type === 'cas' ? { swapped: answer.swapped, current: answer.current?.toString() ?? null } : null;
-      return { op: 'cas', key: action.key, expect: action.expect, value: action.value, result: found };
+      const found =
+        answer?.type === 'cas'
+          ? { swapped: answer.swapped, current: answer.current?.toString() ?? null }
+          : null;
+      return {
+        op: 'cas',
+        key: action.key,
+        expect: action.expect,
+        value: action.value,
+        result: found,
+      };
     }
     case 'range': {
-      const kvs = answer?.type === 'range' ? answer.kvs.map((kv) => ({ ...kv, value: String(kv.value) })) : null;
-      return { op: 'range', range: SIM_ALL_KEYS_QUERY, result: kvs && { kvs, count: kvs.length, more: false } };
+      const kvs =
+        answer?.type === 'range'
+          ? answer.kvs.map((kv) => ({ ...kv, value: String(kv.value) }))
+          : null;
+      return {
+        op: 'range',
+        range: SIM_ALL_KEYS_QUERY,
+        result: kvs && { kvs, count: kvs.length, more: false },
+      };
     }
     case 'transaction':
       return toRecordedTransaction(action, answer?.type === 'transaction' ? answer : null, keys);

@@ -1,7 +1,8 @@
 /**
- * Proves that a client can write for good after the faults. One write that it can neither finish nor cancel would stop it only
- * when its window of sequence numbers is used up, which takes more writes than a seed makes. So the client uses up the window with
- * fillers, which its connection answers at once, and then sends a real write.
+ * Proves that a client can write for good after the faults. One write that it can neither finish
+ * nor cancel would stop it only when its window of sequence numbers is used up, which takes more
+ * writes than a seed makes. So the client uses up the window with fillers, which its connection
+ * answers at once, and then sends a real write.
  */
 import { assert } from '../../../base/assert.ts';
 import { RpcError } from '../../../base/errors.ts';
@@ -20,15 +21,27 @@ export const answerFillers: RequestTap = (_node, send) => (method, params, timeo
     : send(method, params, timeoutMs);
 
 /** The client's connections must have the tap `answerFillers`. */
-export async function writeBeyondWindow(kv: KvClient, name: string, deadlineMs: number): Promise<Written> {
-  const fillers = Array.from({ length: WINDOW }, () => kv.delete(FILLER_KEY, { deadlineMs, ordered: false }));
+export async function writeBeyondWindow(
+  kv: KvClient,
+  name: string,
+  deadlineMs: number,
+): Promise<Written> {
+  const fillers = Array.from({ length: WINDOW }, () =>
+    kv.delete(FILLER_KEY, { deadlineMs, ordered: false }),
+  );
   try {
-    const [written] = await Promise.all([kv.put(LAST_WRITE_PREFIX + name, REPEATABLE_VALUE, { deadlineMs }), ...fillers]);
+    const [written] = await Promise.all([
+      kv.put(LAST_WRITE_PREFIX + name, REPEATABLE_VALUE, { deadlineMs }),
+      ...fillers,
+    ]);
     return written;
   } catch (error) {
     // A refused cancellation fails these writes at once, so no bound on progress would notice it.
     const isForbidden = error instanceof RpcError && error.kind === 'FORBIDDEN';
-    assert(!isForbidden, 'every client writes beyond its window of sequence numbers', () => [name, String(error)]);
+    assert(!isForbidden, 'every client writes beyond its window of sequence numbers', () => [
+      name,
+      String(error),
+    ]);
     throw error;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Computes the changes of one command in the simulation's reference model of the store. Shares no code with store/kv/transaction.ts.
- * The keys in its ranges are ASCII.
+ * Computes the changes of one command in the simulation's reference model of the store. Shares no
+ * code with store/kv/transaction.ts. The keys in its ranges are ASCII.
  */
 import { asRevision } from '../../../base/brand.ts';
 import { textToBytes } from '../../../base/byte-text.ts';
@@ -28,11 +28,18 @@ export class ModelDraft {
   readonly #keys: ReadonlyMap<string, KeyValue>;
   readonly #leases: ReadonlyMap<number, number>;
   readonly #next: number;
-  /** Keys that the command changes in the reference model, with their new content; null for a deleted key. */
+  /**
+   * Keys that the command changes in the reference model, with their new content; null for a
+   * deleted key.
+   */
   readonly changes = new Map<string, KeyValue | null>();
 
   /** `keys` is the state before the command; `next` is the revision that its changes will have. */
-  constructor(keys: ReadonlyMap<string, KeyValue>, leases: ReadonlyMap<number, number>, next: number) {
+  constructor(
+    keys: ReadonlyMap<string, KeyValue>,
+    leases: ReadonlyMap<number, number>,
+    next: number,
+  ) {
     this.#keys = keys;
     this.#leases = leases;
     this.#next = next;
@@ -46,7 +53,13 @@ export class ModelDraft {
   put(key: string, value: string, lease: number | null = null): void {
     const old = this.#keys.get(key);
     const at = asRevision(this.#next);
-    const kv = { key, value, createRevision: old?.createRevision ?? at, modRevision: at, version: (old?.version ?? 0) + 1 };
+    const kv = {
+      key,
+      value,
+      createRevision: old?.createRevision ?? at,
+      modRevision: at,
+      version: (old?.version ?? 0) + 1,
+    };
     this.changes.set(key, lease === null ? kv : { ...kv, lease });
   }
 
@@ -69,8 +82,12 @@ export class ModelDraft {
   ): ModelOutcome | KvCommandRefusalReason {
     const outcomes: boolean[] = [];
     const choose = ({ compares, success, failure }: EtcdTransaction): readonly EtcdOperation[] => {
-      outcomes.push(compares.every((it) => this.#comparedKeys(it).every((kv) => holds(it, kv, publicIds))));
-      return (outcomes.at(-1) === true ? success : failure).flatMap((step) => (step.type === 'nested' ? choose(step) : [step]));
+      outcomes.push(
+        compares.every((it) => this.#comparedKeys(it).every((kv) => holds(it, kv, publicIds))),
+      );
+      return (outcomes.at(-1) === true ? success : failure).flatMap((step) =>
+        step.type === 'nested' ? choose(step) : [step],
+      );
     };
     const operations = choose(command);
     if (changesTwice(operations)) return 'duplicate-key';
@@ -81,23 +98,34 @@ export class ModelDraft {
         if (refusal !== null) return refusal;
         results.push({ type: 'put' });
       } else if (operation.type === 'delete') {
-        results.push({ type: 'delete', deleted: this.delete(({ key }) => isWithin(key, operation)) });
+        results.push({
+          type: 'delete',
+          deleted: this.delete(({ key }) => isWithin(key, operation)),
+        });
       } else results.push(this.#range(operation.query, operation.selection));
       if (readBytes(results, bytesOf) > LIMITS.transactionReadBytes) return 'reads-too-large';
     }
-    return { succeeded: outcomes[0] === true, results, ...(outcomes.length > 1 && { nested: outcomes.slice(1) }) };
+    return {
+      succeeded: outcomes[0] === true,
+      results,
+      ...(outcomes.length > 1 && { nested: outcomes.slice(1) }),
+    };
   }
 
   #comparedKeys({ key, end }: EtcdComparison): readonly (KeyValue | null)[] {
-    const found = end === undefined ? [] : this.#all().filter((kv) => isWithin(kv.key, { start: key, end }));
+    const found =
+      end === undefined ? [] : this.#all().filter((kv) => isWithin(kv.key, { start: key, end }));
     return found.length > 0 ? found : [end === undefined ? this.get(key) : null];
   }
 
   #put(put: EtcdPut, publicIds: ReadonlyMap<number, string>): KvCommandRefusalReason | null {
     const old = this.get(put.key);
-    if (old === null && (put.keepsValue === true || put.keepsLease === true)) return 'key-not-found';
+    if (old === null && (put.keepsValue === true || put.keepsLease === true))
+      return 'key-not-found';
     const named =
-      put.publicLease === undefined ? put.lease : ([...publicIds].find(([, id]) => id === put.publicLease)?.[0] ?? -1);
+      put.publicLease === undefined
+        ? put.lease
+        : ([...publicIds].find(([, id]) => id === put.publicLease)?.[0] ?? -1);
     const lease = put.keepsLease === true ? (old?.lease ?? null) : named;
     if (lease !== null && !this.#leases.has(lease)) return 'lease-not-found';
     this.put(put.key, put.keepsValue === true ? (old?.value ?? '') : String(put.value), lease);
@@ -105,11 +133,20 @@ export class ModelDraft {
   }
 
   #range(query: RangeQuery, selection?: RowSelection): TransactionOperationResult {
-    const found = this.#all().filter(({ key }) => isWithin(key, query) && key.startsWith(query.prefix ?? ''));
+    const found = this.#all().filter(
+      ({ key }) => isWithin(key, query) && key.startsWith(query.prefix ?? ''),
+    );
     const ordered = select(found, selection, query.reverse);
-    const rows = query.countOnly ? [] : ordered.slice(0, query.limit === 0 ? found.length : query.limit);
+    const rows = query.countOnly
+      ? []
+      : ordered.slice(0, query.limit === 0 ? found.length : query.limit);
     const kvs = query.keysOnly ? rows.map((kv) => ({ ...kv, value: '' })) : rows;
-    return { type: 'range', kvs, count: found.length, more: !query.countOnly && rows.length < ordered.length };
+    return {
+      type: 'range',
+      kvs,
+      count: found.length,
+      more: !query.countOnly && rows.length < ordered.length,
+    };
   }
 
   #all(): readonly KeyValue[] {
@@ -118,14 +155,23 @@ export class ModelDraft {
   }
 }
 
-function select(rows: readonly KeyValue[], selection: RowSelection | undefined, isReverse: boolean): readonly KeyValue[] {
+function select(
+  rows: readonly KeyValue[],
+  selection: RowSelection | undefined,
+  isReverse: boolean,
+): readonly KeyValue[] {
   const isIn = (revision: number, [min, max]: RowSelection['created'] = [0, revision]): boolean =>
     min <= revision && revision <= max;
-  const matching = rows.filter((kv) => isIn(kv.createRevision, selection?.created) && isIn(kv.modRevision, selection?.modified));
+  const matching = rows.filter(
+    (kv) =>
+      isIn(kv.createRevision, selection?.created) && isIn(kv.modRevision, selection?.modified),
+  );
   const by = selection?.sortBy ?? 'key';
   if (by === 'key') return isReverse ? matching.toReversed() : matching;
   const order = (a: KeyValue, b: KeyValue): number =>
-    by === 'value' ? Buffer.compare(textToBytes(a.value), textToBytes(b.value)) : numbersOf(a)[by] - numbersOf(b)[by];
+    by === 'value'
+      ? Buffer.compare(textToBytes(a.value), textToBytes(b.value))
+      : numbersOf(a)[by] - numbersOf(b)[by];
   return matching.sort((a, b) => (isReverse ? order(b, a) : order(a, b)));
 }
 
@@ -139,8 +185,13 @@ function numbersOf(kv: KeyValue | null) {
 }
 
 /** Simulated reads stay well below or above the limit. */
-function readBytes(results: readonly TransactionOperationResult[], bytesOf: (value: string) => number): number {
-  const values = results.flatMap((result) => (result.type === 'range' ? result.kvs.map(({ value }) => String(value)) : []));
+function readBytes(
+  results: readonly TransactionOperationResult[],
+  bytesOf: (value: string) => number,
+): number {
+  const values = results.flatMap((result) =>
+    result.type === 'range' ? result.kvs.map(({ value }) => String(value)) : [],
+  );
   return values.reduce((sum, value) => sum + bytesOf(value), 0);
 }
 
@@ -149,7 +200,10 @@ function jsonBytes(value: string): number {
   return value.isWellFormed() ? JSON.stringify(value).length : 2 * value.length;
 }
 
-function isWithin(key: string, { start, end }: { readonly start: string; readonly end: string | null }): boolean {
+function isWithin(
+  key: string,
+  { start, end }: { readonly start: string; readonly end: string | null },
+): boolean {
   return key >= start && (end === null || key < end);
 }
 
@@ -160,7 +214,10 @@ function changesTwice(operations: readonly EtcdOperation[]): boolean {
       put.type === 'put' &&
       operations.some(
         (other, index) =>
-          index !== at && (other.type === 'put' ? other.key === put.key : other.type === 'delete' && isWithin(put.key, other)),
+          index !== at &&
+          (other.type === 'put'
+            ? other.key === put.key
+            : other.type === 'delete' && isWithin(put.key, other)),
       ),
   );
 }
@@ -172,8 +229,12 @@ function holds(
 ): boolean {
   if (target === 'value' && kv === null) return false;
   let order: number;
-  if (target === 'value') order = Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(String(operand)));
-  else if (target === 'public-lease') order = Number(BigInt(publicIds.get(kv?.lease ?? 0) ?? 0) - BigInt(operand));
+  if (target === 'value')
+    order = Buffer.compare(textToBytes(kv?.value ?? ''), textToBytes(String(operand)));
+  else if (target === 'public-lease')
+    order = Number(BigInt(publicIds.get(kv?.lease ?? 0) ?? 0) - BigInt(operand));
   else order = numbersOf(kv)[target] - operand;
-  return { equal: order === 0, 'not-equal': order !== 0, greater: order > 0, less: order < 0 }[result];
+  return { equal: order === 0, 'not-equal': order !== 0, greater: order > 0, less: order < 0 }[
+    result
+  ];
 }

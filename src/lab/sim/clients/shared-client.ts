@@ -20,7 +20,10 @@ export interface AttemptObserver {
   readonly onRefused: (request: SessionRequestId, error: RpcError) => void;
 }
 
-/** The key of an `AttemptObserver` in the parameters of a write. The client passes it on, and JSON leaves it out. */
+/**
+ * The key of an `AttemptObserver` in the parameters of a write. The client passes it on, and JSON
+ * leaves it out.
+ */
 export const OBSERVER = Symbol('observer');
 
 export interface SharedClientOptions {
@@ -39,9 +42,10 @@ const LAST_WRITE_MS = 4_000;
 const LATE: MillisecondRange = [20, 1_500];
 
 /**
- * The published client on its own machine, shared by one or more callers of the workload. Some of its requests meet a fault of
- * their link: the request or its response is held up, or the connection breaks between the two. A request that was held up may
- * arrive long after the client has repeated it elsewhere.
+ * The published client on its own machine, shared by one or more callers of the workload. Some of
+ * its requests meet a fault of their link: the request or its response is held up, or the
+ * connection breaks between the two. A request that was held up may arrive long after the client
+ * has repeated it elsewhere.
  */
 export class SharedClient {
   readonly machine: ClientMachine;
@@ -83,16 +87,25 @@ export class SharedClient {
 
   /** Resolves once the client has written beyond its window of sequence numbers. */
   async writeLast(): Promise<void> {
-    const write = (): Promise<unknown> => writeBeyondWindow(this.kv, this.machine.name, LAST_WRITE_MS);
-    await write().catch((error: unknown) => (error instanceof RpcError ? this.writeLast() : Promise.reject(error)));
+    const write = (): Promise<unknown> =>
+      writeBeyondWindow(this.kv, this.machine.name, LAST_WRITE_MS);
+    await write().catch((error: unknown) =>
+      error instanceof RpcError ? this.writeLast() : Promise.reject(error),
+    );
   }
 
-  /** Aborts a call once the client has seen the refusal that an observer has just got. Before that, its outcome would be unknown. */
+  /**
+   * Aborts a call once the client has seen the refusal that an observer has just got. Before that,
+   * its outcome would be unknown.
+   */
   giveUp(call: AbortController): void {
     this.#options.cluster.queue.after(0, () => call.abort());
   }
 
-  /** Calls `begin` at once, or with the next burst. A burst is one event, and so one turn of the client's event loop. */
+  /**
+   * Calls `begin` at once, or with the next burst. A burst is one event, and so one turn of the
+   * client's event loop.
+   */
   whenDue(begin: () => void): void {
     const { burstMs, cluster } = this.#options;
     if (burstMs === undefined) begin();
@@ -109,8 +122,13 @@ export class SharedClient {
     const { network, queue } = cluster;
     const { name } = this.machine;
     const kind = random.next();
-    if (kind < 0.3) queue.after(2 * network.latency() * random.next(), () => network.reset(name, node));
-    else queue.after(drawMs(random, LATE), kind < 0.65 ? network.sever(name, node) : network.sever(node, name));
+    if (kind < 0.3)
+      queue.after(2 * network.latency() * random.next(), () => network.reset(name, node));
+    else
+      queue.after(
+        drawMs(random, LATE),
+        kind < 0.65 ? network.sever(name, node) : network.sever(node, name),
+      );
   }
 
   async #sendWrite(
@@ -122,11 +140,20 @@ export class SharedClient {
     const { plants, sequenceBase: base } = this.#options;
     const { session, sequence, acknowledged, after, [OBSERVER]: observer, ...rest } = params;
     const order = after && { after: after.map((earlier) => earlier + base) };
-    const request = { session, sequence: sequence + base, acknowledged: acknowledged + base, ...order };
+    const request = {
+      session,
+      sequence: sequence + base,
+      acknowledged: acknowledged + base,
+      ...order,
+    };
     const logged = this.machine.asLogged(request);
     observer?.onSent(logged);
     try {
-      return await send(method, { ...rest, ...(plants.request === undefined ? request : plants.request(request)) }, timeoutMs);
+      return await send(
+        method,
+        { ...rest, ...(plants.request === undefined ? request : plants.request(request)) },
+        timeoutMs,
+      );
     } catch (error) {
       if (error instanceof RpcError) observer?.onRefused(logged, error);
       throw error;

@@ -14,7 +14,10 @@ import { type AttemptObserver, OBSERVER, type SharedClient } from './shared-clie
 import type { SimClientObservations } from './store-use.ts';
 import { callAction, type SimSuccess } from './wire-calls.ts';
 
-type Behaviour = Pick<SimOptions, 'attemptMs' | 'patienceMs' | 'meekness' | 'thinkMs' | 'readsAnywhere' | 'leases'>;
+type Behaviour = Pick<
+  SimOptions,
+  'attemptMs' | 'patienceMs' | 'meekness' | 'thinkMs' | 'readsAnywhere' | 'leases'
+>;
 
 export interface SimCallerOptions {
   readonly cluster: SimCluster;
@@ -32,7 +35,10 @@ export interface SimCallerOptions {
 interface Operation {
   readonly action: EdgeRequest;
   readonly callMs: number;
-  /** The newest revision that any caller had observed when this operation began. A read must not return an older one. */
+  /**
+   * The newest revision that any caller had observed when this operation began. A read must not
+   * return an older one.
+   */
   readonly floor: number;
   /** Aborts when the caller accepts a refusal. */
   readonly givenUp: AbortController;
@@ -49,9 +55,10 @@ const HURRIED_MS = 400;
 const AFTER_HEALING = { attemptMs: 1_500, patienceMs: 4_000, meekness: 0 };
 
 /**
- * One caller of the workload. It makes one operation at a time through the published client, and checks the result against the
- * reference model. Each call ends after `attemptMs`. Until `patienceMs` has passed, the caller then calls `retry()` after an
- * unknown outcome, and makes the call again after a definite one.
+ * One caller of the workload. It makes one operation at a time through the published client, and
+ * checks the result against the reference model. Each call ends after `attemptMs`. Until
+ * `patienceMs` has passed, the caller then calls `retry()` after an unknown outcome, and makes the
+ * call again after a definite one.
  */
 export class SimCaller {
   readonly #name: string;
@@ -86,12 +93,17 @@ export class SimCaller {
     return this.#current === null;
   }
 
-  /** Called when all faults are healed. The caller then uses long deadlines, and accepts no refusal. */
+  /**
+   * Called when all faults are healed. The caller then uses long deadlines, and accepts no refusal.
+   */
   calm(): void {
     this.#behaviour = { ...this.#behaviour, ...AFTER_HEALING };
   }
 
-  /** Makes a caller with long pauses begin its next operation soon, since the run waits for its success. */
+  /**
+   * Makes a caller with long pauses begin its next operation soon, since the run waits for its
+   * success.
+   */
   expectProgress(): void {
     if (this.#behaviour.thinkMs[1] <= SHORT_PAUSE[1]) return;
     this.#expectedSince = this.#options.cluster.queue.now;
@@ -113,7 +125,10 @@ export class SimCaller {
       this.#cancelPause();
       this.#operate().catch((error: unknown) => queue.fail(error));
     };
-    const pauseMs = Math.max(drawMs(this.#options.random, pause), this.isQuiet ? QUIET_PAUSE_MS : 0);
+    const pauseMs = Math.max(
+      drawMs(this.#options.random, pause),
+      this.isQuiet ? QUIET_PAUSE_MS : 0,
+    );
     this.#cancelPause = queue.after(pauseMs, () => this.#options.client.whenDue(begin));
   }
 
@@ -123,14 +138,30 @@ export class SimCaller {
     const action = draw(random, this.#count, this.#observations());
     this.#count += 1;
     const callMs = queue.now;
-    const operation: Operation = { action, callMs, floor: referee.newestRevision, givenUp: new AbortController(), sent: null };
+    const operation: Operation = {
+      action,
+      callMs,
+      floor: referee.newestRevision,
+      givenUp: new AbortController(),
+      sent: null,
+    };
     this.#current = operation;
     const ended = await this.#persist(operation);
-    const result = ended instanceof RpcError ? this.#onFailure(operation, ended) : this.#onSuccess(operation, ended);
+    const result =
+      ended instanceof RpcError
+        ? this.#onFailure(operation, ended)
+        : this.#onSuccess(operation, ended);
     const process = `${this.#name}.${this.#process}`;
     if (result.outcome === 'unknown') this.#process += 1;
     this.#current = null;
-    onOperation({ process, action, request: operation.sent?.request ?? null, callMs, returnMs: queue.now, result });
+    onOperation({
+      process,
+      action,
+      request: operation.sent?.request ?? null,
+      callMs,
+      returnMs: queue.now,
+      result,
+    });
     this.#next();
   }
 
@@ -152,20 +183,32 @@ export class SimCaller {
     const tag = { [OBSERVER]: this.#observerOf(operation, requests) };
     let retry: RpcError['retry'];
     for (;;) {
-      const attemptMs = this.isHurried && client.endsCallsBySignal ? HURRIED_MS : this.#behaviour.attemptMs;
+      const attemptMs =
+        this.isHurried && client.endsCallsBySignal ? HURRIED_MS : this.#behaviour.attemptMs;
       const options = { ...path, ...client.limit(attemptMs, givenUp.signal) };
       const dueAt = queue.now + attemptMs;
-      const call = retry === undefined ? callAction(client.kv, action, options, tag) : (retry(options) as Promise<SimSuccess>);
-      const ended = await call.catch((error: unknown) => (error instanceof RpcError ? error : Promise.reject(error)));
+      const call =
+        retry === undefined
+          ? callAction(client.kv, action, options, tag)
+          : (retry(options) as Promise<SimSuccess>);
+      const ended = await call.catch((error: unknown) =>
+        error instanceof RpcError ? error : Promise.reject(error),
+      );
       const lateMs = queue.now - dueAt;
       // Each page of a range has its own deadline.
-      assert(lateMs <= DEADLINE_TOLERANCE_MS || action.type === 'range', 'a call ends by its deadline', () => [
-        action.type,
-        lateMs,
-      ]);
+      assert(
+        lateMs <= DEADLINE_TOLERANCE_MS || action.type === 'range',
+        'a call ends by its deadline',
+        () => [action.type, lateMs],
+      );
       if (!(ended instanceof RpcError)) return ended;
-      assert((ended.outcome === 'unknown') === (ended.retry !== undefined), 'an unknown outcome has retry()', () => ended);
-      if (ended.outcome === 'definite') cluster.referee.refusals.callFailed(action.type, requests.splice(0), ended);
+      assert(
+        (ended.outcome === 'unknown') === (ended.retry !== undefined),
+        'an unknown outcome has retry()',
+        () => ended,
+      );
+      if (ended.outcome === 'definite')
+        cluster.referee.refusals.callFailed(action.type, requests.splice(0), ended);
       const isOver = givenUp.signal.aborted || queue.now - callMs >= this.#behaviour.patienceMs;
       if (isOver || !isTransient(ended)) return ended;
       retry = ended.retry;
@@ -175,7 +218,8 @@ export class SimCaller {
   #observerOf(operation: Operation, requests: SessionRequestId[]): AttemptObserver {
     const { cluster, monitor, random } = this.#options;
     const { action, callMs, givenUp } = operation;
-    // The refusal of a feature is the right answer while a member has not reported it, so it counts as service.
+    // The refusal of a feature is the right answer while a member has not reported it, so it counts
+    // as service.
     const onRefusable = (): void => {
       this.mayFailFrom = Math.max(this.mayFailFrom, callMs);
     };
@@ -192,35 +236,57 @@ export class SimCaller {
           // The client must not catch what the check throws.
           cluster.queue.fail(violation);
         }
-        if (outcome === 'definite' && random.next() < this.#behaviour.meekness) this.#options.client.giveUp(givenUp);
+        if (outcome === 'definite' && random.next() < this.#behaviour.meekness)
+          this.#options.client.giveUp(givenUp);
       },
     };
   }
 
-  #onFailure({ action, floor, sent }: Operation, { kind, message, outcome }: RpcError): SimOperationResult {
-    const isOverLimit = (kind === 'TOO_LARGE' || kind === 'INVALID_PARAMS') && sent?.write.answer?.reply.type !== 'refused';
+  #onFailure(
+    { action, floor, sent }: Operation,
+    { kind, message, outcome }: RpcError,
+  ): SimOperationResult {
+    const isOverLimit =
+      (kind === 'TOO_LARGE' || kind === 'INVALID_PARAMS') &&
+      sent?.write.answer?.reply.type !== 'refused';
     // A transaction that only reads has no log entry, whose reply would have been checked.
     const readsTooMuch = (): boolean =>
-      action.type === 'transaction' && this.#options.cluster.referee.model.readsTooMuch({ ...action, request: null }, floor);
-    assert(!isOverLimit || action.isLegal === false || readsTooMuch(), WITHIN_LIMITS, () => [action.type, message]);
-    assert(kind !== 'FORBIDDEN' || action.type === 'compact', 'a token may do what its rules allow', () => message);
+      action.type === 'transaction' &&
+      this.#options.cluster.referee.model.readsTooMuch({ ...action, request: null }, floor);
+    assert(!isOverLimit || action.isLegal === false || readsTooMuch(), WITHIN_LIMITS, () => [
+      action.type,
+      message,
+    ]);
+    assert(
+      kind !== 'FORBIDDEN' || action.type === 'compact',
+      'a token may do what its rules allow',
+      () => message,
+    );
     if (kind === 'LEASE_NOT_FOUND') this.#lease = null;
     return { outcome: outcome === 'unknown' ? 'unknown' : 'failed' };
   }
 
-  #onSuccess({ action, callMs, floor, sent }: Operation, { lease, ...result }: SimSuccess): SimOperationResult {
+  #onSuccess(
+    { action, callMs, floor, sent }: Operation,
+    { lease, ...result }: SimSuccess,
+  ): SimOperationResult {
     const { referee } = this.#options.cluster;
     assert(action.isLegal !== false, WITHIN_LIMITS, () => action.type);
     this.succeededFrom = callMs;
     const answer = sent?.write.answer ?? null;
     if (answer !== null) {
       referee.acknowledged(answer, floor);
-      const isSame = result.revision === null || ('revision' in answer.reply && answer.reply.revision === result.revision);
+      const isSame =
+        result.revision === null ||
+        ('revision' in answer.reply && answer.reply.revision === result.revision);
       assert(isSame, 'the answer is what the log says', () => ({ answer, result }));
     }
     if (lease !== undefined) this.#lease = lease;
     if (action.type === 'grant-lease' && typeof lease === 'number') {
-      this.#alias = this.#options.client.machine.limitedToken === undefined ? action.alias : referee.model.publicIdOf(lease);
+      this.#alias =
+        this.#options.client.machine.limitedToken === undefined
+          ? action.alias
+          : referee.model.publicIdOf(lease);
       // An earlier attempt may have granted the lease, so its time counts from the first call.
       referee.leases.renewed(lease, action.ttlMs, callMs);
     }
@@ -235,7 +301,8 @@ export class SimCaller {
       referee.checkHappened(value, revision);
       this.#known.set(key, value);
     };
-    if (action.type === 'put' && result.type === 'put') wrote(action.key, action.value, result.revision);
+    if (action.type === 'put' && result.type === 'put')
+      wrote(action.key, action.value, result.revision);
     if (action.type === 'cas' && result.type === 'cas') {
       if (result.swapped) wrote(action.key, action.value, result.revision);
       else this.#known.set(action.key, result.current?.toString() ?? null);
@@ -249,7 +316,8 @@ export class SimCaller {
     for (const [index, step] of (result.succeeded ? action.success : action.failure).entries()) {
       const found = result.results[index];
       if (step.type === 'put') wrote(step.key, String(step.value), result.revision);
-      else if (found?.type === 'range') for (const { key, value } of found.kvs) this.#known.set(key, String(value));
+      else if (found?.type === 'range')
+        for (const { key, value } of found.kvs) this.#known.set(key, String(value));
     }
   }
 

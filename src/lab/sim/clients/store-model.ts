@@ -1,6 +1,7 @@
 /**
- * The simulation's reference model of the key-value store: applies committed commands to plain maps and keeps all old versions.
- * It shares no code with store/kv/machine.ts, so the two agree only if both are right, or if both have the same mistake.
+ * The simulation's reference model of the key-value store: applies committed commands to plain maps
+ * and keeps all old versions. It shares no code with store/kv/machine.ts, so the two agree only if
+ * both are right, or if both have the same mistake.
  */
 
 import { assert } from '../../../base/assert.ts';
@@ -16,7 +17,10 @@ import type {
   KvCommandReply,
   SessionRequestId,
 } from '../../../store/kv/commands.ts';
-import { type ClientSessionLimits, estimateReplyUtf16Units } from '../../../store/kv/session-table.ts';
+import {
+  type ClientSessionLimits,
+  estimateReplyUtf16Units,
+} from '../../../store/kv/session-table.ts';
 import type { LogEntry } from '../../../store/raft/stored-state.ts';
 import { REPEATABLE_VALUE } from './history.ts';
 import { ModelDraft } from './model-draft.ts';
@@ -28,7 +32,10 @@ interface ModelSession {
   readonly replies: Map<number, KvCommandReply>;
 }
 
-/** A version of a key in the reference model, from revision `since` on; `kv` is null after a deletion. */
+/**
+ * A version of a key in the reference model, from revision `since` on; `kv` is null after a
+ * deletion.
+ */
 interface Version {
   readonly since: number;
   readonly kv: KeyValue | null;
@@ -48,14 +55,20 @@ export class StoreModel {
   /** `#replies[i]` has the replies to the commands of the entry at index i + 1. */
   readonly #replies: (readonly KvCommandReply[])[] = [];
   readonly #indexes = new Map<string, number>();
-  /** Revision of the changes that each client request made in the reference model, by session and sequence number. */
+  /**
+   * Revision of the changes that each client request made in the reference model, by session and
+   * sequence number.
+   */
   readonly #revisions = new Map<string, Revision>();
   readonly #effects = new Map<string, Revision>();
   readonly #valuesRepeat: boolean;
   readonly #limits: ClientSessionLimits;
   #revision = 0;
 
-  /** With `valuesRepeat`, two writes may have the same value, so a value does not identify its write. */
+  /**
+   * With `valuesRepeat`, two writes may have the same value, so a value does not identify its
+   * write.
+   */
   constructor(valuesRepeat = false, limits: ClientSessionLimits = LIMITS) {
     this.#valuesRepeat = valuesRepeat;
     this.#limits = limits;
@@ -74,9 +87,15 @@ export class StoreModel {
     return this.#leases;
   }
 
-  /** Returns the entry's commands. Throws InvariantViolation if a value written once takes effect twice. */
+  /**
+   * Returns the entry's commands. Throws InvariantViolation if a value written once takes effect
+   * twice.
+   */
   apply(entry: LogEntry): readonly KvCommand[] {
-    const commands = entry.kind === 'command' ? splitBatch(entry.data).flatMap((text) => decodeKvCommand(text) ?? []) : [];
+    const commands =
+      entry.kind === 'command'
+        ? splitBatch(entry.data).flatMap((text) => decodeKvCommand(text) ?? [])
+        : [];
     this.#replies.push(commands.map((command) => this.#reply(entry.index, command)));
     return commands;
   }
@@ -126,7 +145,10 @@ export class StoreModel {
 
   allAt(seenAt: number): readonly KeyValue[] {
     if (this.#sortedKeys.length < this.#keys.size)
-      this.#sortedKeys = [...this.#keys.keys()].map(textToBytes).sort(Buffer.compare).map(bytesToText);
+      this.#sortedKeys = [...this.#keys.keys()]
+        .map(textToBytes)
+        .sort(Buffer.compare)
+        .map(bytesToText);
     const kvs = this.#sortedKeys.map((key) => this.at(key, seenAt));
     return kvs.filter((kv) => kv !== null);
   }
@@ -135,7 +157,8 @@ export class StoreModel {
   readsTooMuch(command: Extract<Write, { type: 'transaction' }>, floor: number): boolean {
     for (let revision = floor; revision <= this.#revision; revision += 1) {
       const keys = new Map(this.allAt(revision).map((kv) => [kv.key, kv]));
-      if (new ModelDraft(keys, this.#leases, revision + 1).transact(command) === 'reads-too-large') return true;
+      if (new ModelDraft(keys, this.#leases, revision + 1).transact(command) === 'reads-too-large')
+        return true;
     }
     return false;
   }
@@ -143,18 +166,24 @@ export class StoreModel {
   #reply(index: number, command: KvCommand): KvCommandReply {
     if (command.type === 'open-session') {
       const [leastUsed] = this.#sessions.keys();
-      if (this.#sessions.size >= this.#limits.sessions && leastUsed !== undefined) this.#sessions.delete(leastUsed);
+      if (this.#sessions.size >= this.#limits.sessions && leastUsed !== undefined)
+        this.#sessions.delete(leastUsed);
       this.#sessions.set(index, { forgotten: 0, replies: new Map() });
       return { type: 'session', session: index };
     }
-    return command.request === null ? this.#write(command) : this.#applyOnce(command.request, command);
+    return command.request === null
+      ? this.#write(command)
+      : this.#applyOnce(command.request, command);
   }
 
-  #applyOnce({ session: id, sequence, acknowledged }: SessionRequestId, command: Write): KvCommandReply {
+  #applyOnce(
+    { session: id, sequence, acknowledged }: SessionRequestId,
+    command: Write,
+  ): KvCommandReply {
     const session = this.#sessions.get(id);
     if (session === undefined) return EXPIRED;
-    // Moves the client session to the end of the reference model's map, which is sorted by last use. The first one is dropped
-    // when there are too many.
+    // Moves the client session to the end of the reference model's map, which is sorted by last
+    // use. The first one is dropped when there are too many.
     this.#sessions.delete(id);
     this.#sessions.set(id, session);
     this.#forget(session, acknowledged);
@@ -166,13 +195,15 @@ export class StoreModel {
     const reply = this.#write(command);
     if (this.#revision !== before) this.#revisions.set(`${id}/${sequence}`, this.revision);
     session.replies.set(sequence, this.#remembers(reply) ? reply : EXPIRED);
-    if (session.replies.size > this.#limits.sessionReplies) this.#forget(session, Math.min(...session.replies.keys()));
+    if (session.replies.size > this.#limits.sessionReplies)
+      this.#forget(session, Math.min(...session.replies.keys()));
     return reply;
   }
 
   #forget(session: ModelSession, upTo: number): void {
     session.forgotten = Math.max(session.forgotten, upTo);
-    for (const sequence of session.replies.keys()) if (sequence <= session.forgotten) session.replies.delete(sequence);
+    for (const sequence of session.replies.keys())
+      if (sequence <= session.forgotten) session.replies.delete(sequence);
   }
 
   /** Whether the store keeps this reply for retries. The size of all kept replies is limited. */
@@ -180,11 +211,15 @@ export class StoreModel {
     const units = estimateReplyUtf16Units(reply);
     if (units === 0) return true;
     const answers = [...this.#sessions.values()].flatMap(({ replies }) => [...replies.values()]);
-    return answers.reduce((sum, answer) => sum + estimateReplyUtf16Units(answer), units) <= this.#limits.sessionReplyUnits;
+    return (
+      answers.reduce((sum, answer) => sum + estimateReplyUtf16Units(answer), units) <=
+      this.#limits.sessionReplyUnits
+    );
   }
 
   #write(command: Write): KvCommandReply {
-    if (command.type === 'etcd-transaction' && this.#revision === 0) this.#revision = this.#changes.push(0) - 1;
+    if (command.type === 'etcd-transaction' && this.#revision === 0)
+      this.#revision = this.#changes.push(0) - 1;
     const draft = new ModelDraft(this.#newest, this.#leases, this.#revision + 1);
     switch (command.type) {
       case 'put':
@@ -196,13 +231,22 @@ export class StoreModel {
       }
       case 'cas': {
         const value = draft.get(command.key)?.value ?? null;
-        if (value !== command.expect) return { type: 'cas', swapped: false, current: value, revision: this.revision };
+        if (value !== command.expect)
+          return { type: 'cas', swapped: false, current: value, revision: this.revision };
         draft.put(command.key, command.value);
-        return { type: 'cas', swapped: true, current: command.value, revision: this.#commit(draft) };
+        return {
+          type: 'cas',
+          swapped: true,
+          current: command.value,
+          revision: this.#commit(draft),
+        };
       }
       case 'transaction':
       case 'etcd-transaction': {
-        const outcome = command.type === 'transaction' ? draft.transact(command) : draft.transactAsEtcd(command, this.#publicIds);
+        const outcome =
+          command.type === 'transaction'
+            ? draft.transact(command)
+            : draft.transactAsEtcd(command, this.#publicIds);
         if (typeof outcome === 'string') return this.#refused(outcome);
         return { type: 'transaction', ...outcome, revision: this.#commit(draft) };
       }
@@ -211,21 +255,34 @@ export class StoreModel {
     }
   }
 
-  #administer(command: Extract<Write, { type: 'grant-lease' | 'revoke-lease' | 'compact' }>, draft: ModelDraft): KvCommandReply {
+  #administer(
+    command: Extract<Write, { type: 'grant-lease' | 'revoke-lease' | 'compact' }>,
+    draft: ModelDraft,
+  ): KvCommandReply {
     switch (command.type) {
       case 'grant-lease': {
-        // The id of a lease is the index of the log entry that grants it, in the reference model as in the real store.
+        // The id of a lease is the index of the log entry that grants it, in the reference model as
+        // in the real store.
         const lease = this.index + 1;
         const taken = new Set(this.#publicIds.values());
-        if (command.alias !== undefined && taken.has(command.alias)) return this.#refused('lease-exists');
-        this.#publicIds.set(lease, command.alias ?? String(taken.has(String(lease)) ? 2n ** 62n + BigInt(lease) : lease));
+        if (command.alias !== undefined && taken.has(command.alias))
+          return this.#refused('lease-exists');
+        this.#publicIds.set(
+          lease,
+          command.alias ?? String(taken.has(String(lease)) ? 2n ** 62n + BigInt(lease) : lease),
+        );
         this.#leases.set(lease, command.ttlMs);
         return { type: 'lease', lease, ttlMs: command.ttlMs };
       }
       case 'revoke-lease': {
         const deleted = draft.delete(({ lease }) => lease === command.lease);
         this.#publicIds.delete(command.lease);
-        return { type: 'revoked', revoked: this.#leases.delete(command.lease), deleted, revision: this.#commit(draft) };
+        return {
+          type: 'revoked',
+          revoked: this.#leases.delete(command.lease),
+          deleted,
+          revision: this.#commit(draft),
+        };
       }
       case 'compact':
         if (command.revision > this.#revision) return this.#refused('future-revision');

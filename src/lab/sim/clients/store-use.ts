@@ -1,4 +1,7 @@
-/** Draws the operations of simulated clients on several keys: transactions, leases, deletions of ranges, compactions. */
+/**
+ * Draws the operations of simulated clients on several keys: transactions, leases, deletions of
+ * ranges, compactions.
+ */
 import { asRevision } from '../../../base/brand.ts';
 import { bytesToText } from '../../../base/byte-text.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
@@ -8,14 +11,21 @@ import type { MillisecondRange } from '../machine/disk.ts';
 import { SIM_ALL_KEYS_QUERY, type SimClientRequest } from './history.ts';
 
 export interface TransactionLoad {
-  /** Share of each simulated client's operations that use transactions, leases, range deletions or compactions. */
+  /**
+   * Share of each simulated client's operations that use transactions, leases, range deletions or
+   * compactions.
+   */
   readonly share: number;
   readonly leaseTtlMs: MillisecondRange;
   /** Share of the first simulated client's operations that only keep its lease alive. */
   readonly keepAlives: number;
-  /** Probability that a value written by a simulated client contains bytes that are not valid UTF-8. */
+  /**
+   * Probability that a value written by a simulated client contains bytes that are not valid UTF-8.
+   */
   readonly byteValues: number;
-  /** Whether most of these operations are commands of etcd's API. No seed selects this by default. */
+  /**
+   * Whether most of these operations are commands of etcd's API. No seed selects this by default.
+   */
   readonly etcdApi?: boolean;
 }
 
@@ -34,7 +44,9 @@ const LEASE_TTLS_MS: readonly [MillisecondRange, ...MillisecondRange[]] = [
   [1_000, 4_000],
 ];
 
-/** `wanted` overrides the draw. Uses its own random stream, so that the other draws do not change. */
+/**
+ * `wanted` overrides the draw. Uses its own random stream, so that the other draws do not change.
+ */
 export function randomTransactionLoad(seed: number, wanted?: boolean): TransactionLoad | null {
   const random = createSeededRandom(seed).fork('transactions');
   const isDrawn = random.next() < SHARE_OF_SEEDS;
@@ -42,7 +54,8 @@ export function randomTransactionLoad(seed: number, wanted?: boolean): Transacti
   const drawnTtlMs = LEASE_TTLS_MS[random.integer(0, LEASE_TTLS_MS.length)] ?? LEASE_TTLS_MS[0];
   const byteValues = random.next() < 0.5 ? 0.3 : 0;
   const keepAlives = random.next() < 0.5 ? 0.95 : 0;
-  // Leases of simulated clients that only keep them alive are so short that they end before an isolated leader steps down.
+  // Leases of simulated clients that only keep them alive are so short that they end before an
+  // isolated leader steps down.
   const leaseTtlMs = keepAlives > 0 ? LEASE_TTLS_MS[0] : drawnTtlMs;
   return (wanted ?? isDrawn) ? { share, leaseTtlMs, keepAlives, byteValues } : null;
 }
@@ -52,17 +65,26 @@ export interface OperationOptions {
   /** The end of a range that includes the last key; null for no end. */
   readonly keysEnd: string | null;
   readonly use: TransactionLoad;
-  /** Prefix of all values that the simulated client's operation writes, so that no value is written twice. */
+  /**
+   * Prefix of all values that the simulated client's operation writes, so that no value is written
+   * twice.
+   */
   readonly name: string;
   readonly known: SimClientObservations;
 }
 
-export function randomStoreOperation(draw: OperationOptions, random: RandomSource): SimClientRequest {
+export function randomStoreOperation(
+  draw: OperationOptions,
+  random: RandomSource,
+): SimClientRequest {
   const kind = random.next();
   if (kind < 0.5) return drawTransaction(draw, random);
   if (kind < 0.9) return drawLeaseUse(draw, random);
   if (kind < 0.95) return createTransactionAction(drawRangeDeletion(draw, random));
-  return { type: 'compact', revision: asRevision(Math.max(1, draw.known.newestRevision - random.integer(0, 20))) };
+  return {
+    type: 'compact',
+    revision: asRevision(Math.max(1, draw.known.newestRevision - random.integer(0, 20))),
+  };
 }
 
 export function randomKeepAlive(
@@ -70,10 +92,15 @@ export function randomKeepAlive(
   { lease }: Pick<SimClientObservations, 'lease'>,
   random: RandomSource,
 ): SimClientRequest {
-  return lease === null ? { type: 'grant-lease', ttlMs: random.integer(min, max + 1) } : { type: 'keep-alive', lease };
+  return lease === null
+    ? { type: 'grant-lease', ttlMs: random.integer(min, max + 1) }
+    : { type: 'keep-alive', lease };
 }
 
-/** A put or a cas of bytes that are not UTF-8 also needs a transaction, since a plain command cannot carry them. */
+/**
+ * A put or a cas of bytes that are not UTF-8 also needs a transaction, since a plain command cannot
+ * carry them.
+ */
 export function createTransactionAction(
   success: readonly TransactionOperation[],
   compares: readonly TransactionKeyComparison[] = [],
@@ -82,7 +109,10 @@ export function createTransactionAction(
   return { type: 'transaction', compares, success, failure };
 }
 
-/** Creates a transaction's comparison that holds while the key has this value; null: while the key does not exist. */
+/**
+ * Creates a transaction's comparison that holds while the key has this value; null: while the key
+ * does not exist.
+ */
 export function valueEquals(key: string, value: string | null): TransactionKeyComparison {
   if (value === null) return { key, target: 'version', result: 'equal', operand: 0 };
   return { key, target: 'value', result: 'equal', operand: value };
@@ -91,7 +121,8 @@ export function valueEquals(key: string, value: string | null): TransactionKeyCo
 function drawLeaseUse(draw: OperationOptions, random: RandomSource): SimClientRequest {
   const { lease } = draw.known;
   const kind = random.next();
-  // A simulated client sometimes grants a new lease although it has one. The old lease then expires.
+  // A simulated client sometimes grants a new lease although it has one. The old lease then
+  // expires.
   if (lease === null || kind < 0.1) return randomKeepAlive(draw.use, { lease: null }, random);
   if (kind < 0.65) return { type: 'keep-alive', lease };
   if (kind < 0.75) return { type: 'revoke-lease', lease };
@@ -108,7 +139,10 @@ function drawTransaction(draw: OperationOptions, random: RandomSource): SimClien
   );
 }
 
-function drawComparison({ keys, known }: OperationOptions, random: RandomSource): TransactionKeyComparison {
+function drawComparison(
+  { keys, known }: OperationOptions,
+  random: RandomSource,
+): TransactionKeyComparison {
   const key = `k${random.integer(0, keys)}`;
   const value = known.valueOf(key);
   const kind = random.next();
@@ -118,22 +152,36 @@ function drawComparison({ keys, known }: OperationOptions, random: RandomSource)
 }
 
 /** Draws one operation for each of some keys, or the deletion of a range. */
-function drawOperations(draw: OperationOptions, firstNumber: number, random: RandomSource): readonly TransactionOperation[] {
+function drawOperations(
+  draw: OperationOptions,
+  firstNumber: number,
+  random: RandomSource,
+): readonly TransactionOperation[] {
   if (random.next() < 0.15) return drawRangeDeletion(draw, random);
   const { known, keys } = draw;
   const first = random.integer(0, keys);
-  return Array.from({ length: Math.min(keys, random.integer(1, 4)) }, (_, index): TransactionOperation => {
-    const key = `k${(first + index) % keys}`;
-    const kind = random.next();
-    if (kind < 0.15) return { type: 'delete', ...singleKeyRange(key) };
-    if (kind < 0.35) return { type: 'range', query: { ...SIM_ALL_KEYS_QUERY, ...singleKeyRange(key) } };
-    const lease = random.next() < 0.4 ? known.lease : null;
-    return { type: 'put', key, value: drawValue(draw, firstNumber + index, random), lease };
-  });
+  return Array.from(
+    { length: Math.min(keys, random.integer(1, 4)) },
+    (_, index): TransactionOperation => {
+      const key = `k${(first + index) % keys}`;
+      const kind = random.next();
+      if (kind < 0.15) return { type: 'delete', ...singleKeyRange(key) };
+      if (kind < 0.35)
+        return { type: 'range', query: { ...SIM_ALL_KEYS_QUERY, ...singleKeyRange(key) } };
+      const lease = random.next() < 0.4 ? known.lease : null;
+      return { type: 'put', key, value: drawValue(draw, firstNumber + index, random), lease };
+    },
+  );
 }
 
-/** The transaction reads all keys first, so that the linearizability checker knows which ones it deletes. */
-function drawRangeDeletion({ keys, keysEnd }: OperationOptions, random: RandomSource): readonly TransactionOperation[] {
+/**
+ * The transaction reads all keys first, so that the linearizability checker knows which ones it
+ * deletes.
+ */
+function drawRangeDeletion(
+  { keys, keysEnd }: OperationOptions,
+  random: RandomSource,
+): readonly TransactionOperation[] {
   const start = `k${random.integer(0, keys)}`;
   const end = random.next() < 0.5 ? keysEnd : `k${random.integer(0, keys)}~`;
   return [
@@ -145,5 +193,7 @@ function drawRangeDeletion({ keys, keysEnd }: OperationOptions, random: RandomSo
 function drawValue({ name, use }: OperationOptions, number: number, random: RandomSource): string {
   const text = `${name}.${number}:`;
   if (random.next() >= use.byteValues) return text;
-  return bytesToText(Buffer.concat([Buffer.from(text), Buffer.from([0xff, random.integer(0, 256), 0x80])]));
+  return bytesToText(
+    Buffer.concat([Buffer.from(text), Buffer.from([0xff, random.integer(0, 256), 0x80])]),
+  );
 }

@@ -1,12 +1,23 @@
-/** Makes the operations of the workload through the published client, and converts the results for the history. */
+/**
+ * Makes the operations of the workload through the published client, and converts the results for
+ * the history.
+ */
 import { LIMITS } from '../../../base/limits.ts';
 import type { RouteOptions } from '../../../client/call.ts';
 import { mapWrite } from '../../../client/call-errors.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
 import { readRangePages } from '../../../client/range-pages.ts';
 import { decodeSwap, decodeWireKeyValues, encodeWireValue } from '../../../client/values.ts';
-import type { KeyValue, TransactionKeyComparison, TransactionOperation } from '../../../store/kv/commands.ts';
-import type { RpcMethodName, RpcMethodParamsInput, RpcMethodResult } from '../../../store/wire/methods.ts';
+import type {
+  KeyValue,
+  TransactionKeyComparison,
+  TransactionOperation,
+} from '../../../store/kv/commands.ts';
+import type {
+  RpcMethodName,
+  RpcMethodParamsInput,
+  RpcMethodResult,
+} from '../../../store/wire/methods.ts';
 import { SIM_ALL_KEYS_QUERY, type SimClientRequest, type SimOperationResult } from './history.ts';
 
 export type SimSuccess = Extract<SimOperationResult, { readonly outcome: 'ok' }> & {
@@ -16,7 +27,10 @@ export type SimSuccess = Extract<SimOperationResult, { readonly outcome: 'ok' }>
 
 const DONE = { outcome: 'ok', type: 'done', revision: null } as const;
 
-/** `tag` is added to the parameters of a write. The error of a write has the client's `retry()`, with a result of the same form. */
+/**
+ * `tag` is added to the parameters of a write. The error of a write has the client's `retry()`,
+ * with a result of the same form.
+ */
 export async function callAction(
   kv: KvClient,
   action: SimClientRequest,
@@ -27,7 +41,8 @@ export async function callAction(
     method: M,
     params: object,
     convert: (result: RpcMethodResult<M>) => SimSuccess,
-  ): Promise<SimSuccess> => mapWrite(kv.call(method, { ...params, ...tag } as RpcMethodParamsInput<M>, options), convert);
+  ): Promise<SimSuccess> =>
+    mapWrite(kv.call(method, { ...params, ...tag } as RpcMethodParamsInput<M>, options), convert);
   switch (action.type) {
     case 'get':
       return { outcome: 'ok', type: 'get', ...(await kv.get(action.key, options)) };
@@ -42,22 +57,40 @@ export async function callAction(
       return write('kv.put', params, ({ revision }) => ({ outcome: 'ok', type: 'put', revision }));
     }
     case 'delete':
-      return write('kv.delete', { key: action.key }, (result) => ({ outcome: 'ok', type: 'delete', ...result }));
+      return write('kv.delete', { key: action.key }, (result) => ({
+        outcome: 'ok',
+        type: 'delete',
+        ...result,
+      }));
     case 'cas': {
       const { expect, key, value } = action;
-      return write('kv.cas', { key, expect, value }, (result) => ({ outcome: 'ok', type: 'cas', ...decodeSwap(result) }));
+      return write('kv.cas', { key, expect, value }, (result) => ({
+        outcome: 'ok',
+        type: 'cas',
+        ...decodeSwap(result),
+      }));
     }
     case 'transaction': {
       const { compares, failure, success } = action;
-      const lists = { compare: compares.map(comparisonOf), success: success.map(operationOf), failure: failure.map(operationOf) };
+      const lists = {
+        compare: compares.map(comparisonOf),
+        success: success.map(operationOf),
+        failure: failure.map(operationOf),
+      };
       return write('kv.txn', lists, ({ results, revision, succeeded }) => {
-        const decoded = results.map((it) => (it.type === 'range' ? { ...it, kvs: decodeWireKeyValues(it.kvs) } : it));
+        const decoded = results.map((it) =>
+          it.type === 'range' ? { ...it, kvs: decodeWireKeyValues(it.kvs) } : it,
+        );
         return { outcome: 'ok', type: 'transaction', succeeded, revision, results: decoded };
       });
     }
     case 'grant-lease':
       // The node shortens the lease again (call-monitor.ts).
-      return write('lease.grant', { ttlMs: Math.max(action.ttlMs, LIMITS.minLeaseTtlMs) }, ({ lease }) => ({ ...DONE, lease }));
+      return write(
+        'lease.grant',
+        { ttlMs: Math.max(action.ttlMs, LIMITS.minLeaseTtlMs) },
+        ({ lease }) => ({ ...DONE, lease }),
+      );
     case 'revoke-lease':
       return write('lease.revoke', { lease: action.lease }, (result) => ({
         outcome: 'ok',
@@ -89,7 +122,12 @@ function comparisonOf(comparison: TransactionKeyComparison): object {
 function operationOf(operation: TransactionOperation): object {
   const { type } = operation;
   if (type === 'put')
-    return { type, key: operation.key, ...encodeWireValue(String(operation.value)), lease: operation.lease ?? undefined };
+    return {
+      type,
+      key: operation.key,
+      ...encodeWireValue(String(operation.value)),
+      lease: operation.lease ?? undefined,
+    };
   const { start, end } = type === 'range' ? operation.query : operation;
   return { type, start, end: end ?? undefined };
 }

@@ -1,4 +1,7 @@
-/** The callers of a run and the clients that they use: draws their operations and collects the results. */
+/**
+ * The callers of a run and the clients that they use: draws their operations and collects the
+ * results.
+ */
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import { mayStarveCallers } from '../exemptions.ts';
@@ -40,9 +43,15 @@ export class SimWorkload {
   readonly #mayStarve: boolean;
   readonly #shared: SharedClient[] = [];
   readonly #operations: SimHistoryOperation[] = [];
-  /** When the latest successful put began. Progress by reads alone would hide a leader that refuses all writes. */
+  /**
+   * When the latest successful put began. Progress by reads alone would hide a leader that refuses
+   * all writes.
+   */
   #wroteFrom = Number.NEGATIVE_INFINITY;
-  /** Large values are slow to simulate, so a run tries few, one at a time, until one is acknowledged. */
+  /**
+   * Large values are slow to simulate, so a run tries few, one at a time, until one is
+   * acknowledged.
+   */
   #largeLeft = 3;
   #large: SimClientRequest | null = null;
 
@@ -62,7 +71,9 @@ export class SimWorkload {
     };
     const connect = (name: string): SharedClient => {
       const isAtEdge = options.drawsEdges && this.#shared.length === 0;
-      const sequenceBase = isAtEdge ? (SEQUENCE_BASES[options.seed % SEQUENCE_BASES.length] ?? 0) : 0;
+      const sequenceBase = isAtEdge
+        ? (SEQUENCE_BASES[options.seed % SEQUENCE_BASES.length] ?? 0)
+        : 0;
       const { burstMs, strayShare } = options;
       const client = new SharedClient(name, {
         cluster,
@@ -84,14 +95,21 @@ export class SimWorkload {
       const draw: SimCallerOptions['draw'] = (from, index, known) => {
         const action = drawAction(options, from, `${name}.${index}`, known);
         const { keys, transactions: use } = options;
-        if (options.drawsEdges && useRandom.next() < EDGE_SHARE) return this.#drawEdge(`${name}.${index}`, useRandom);
+        if (options.drawsEdges && useRandom.next() < EDGE_SHARE)
+          return this.#drawEdge(`${name}.${index}`, useRandom);
         if (use === null) return withBytes(action);
-        // In some seeds the first simulated client does little but keep its lease alive, and so stays connected to an isolated
-        // leader.
-        if (i === 0 && useRandom.next() < use.keepAlives) return randomKeepAlive(use, known, useRandom);
+        // In some seeds the first simulated client does little but keep its lease alive, and so
+        // stays connected to an isolated leader.
+        if (i === 0 && useRandom.next() < use.keepAlives)
+          return randomKeepAlive(use, known, useRandom);
         if (useRandom.next() >= use.share) return withBytes(action);
-        const drawn = randomStoreOperation({ keys, keysEnd, use, name: `${name}.${index}`, known }, useRandom);
-        return use.etcdApi === true ? inEtcdForm(drawn, known, index * options.clients + i, useRandom) : drawn;
+        const drawn = randomStoreOperation(
+          { keys, keysEnd, use, name: `${name}.${index}`, known },
+          useRandom,
+        );
+        return use.etcdApi === true
+          ? inEtcdForm(drawn, known, index * options.clients + i, useRandom)
+          : drawn;
       };
       return new SimCaller(name, {
         cluster,
@@ -107,7 +125,8 @@ export class SimWorkload {
   }
 
   #drawEdge(name: string, random: RandomSource): EdgeRequest {
-    if (this.#largeLeft === 0 || this.#large !== null || this.#wroteFrom < 0) return drawEdge(name, random);
+    if (this.#largeLeft === 0 || this.#large !== null || this.#wroteFrom < 0)
+      return drawEdge(name, random);
     this.#largeLeft -= 1;
     this.#large = drawLargeValue(name, random);
     return this.#large;
@@ -131,20 +150,32 @@ export class SimWorkload {
     return counts;
   }
 
-  /** Whether every simulated client has succeeded with an operation begun after `sinceMs`, and one of them with a put. */
+  /**
+   * Whether every simulated client has succeeded with an operation begun after `sinceMs`, and one
+   * of them with a put.
+   */
   hasProgressed(sinceMs: number, isMemberAway = false): boolean {
     const mayFail = (client: SimCaller): boolean => isMemberAway && client.mayFailFrom >= sinceMs;
     const hasWritten = this.#wroteFrom >= sinceMs || this.#callers.every(mayFail);
     if (this.#mayStarve) return hasWritten;
-    return hasWritten && this.#callers.every((client) => client.succeededFrom >= sinceMs || mayFail(client));
+    return (
+      hasWritten &&
+      this.#callers.every((client) => client.succeededFrom >= sinceMs || mayFail(client))
+    );
   }
 
-  /** Called when all simulated faults are healed: the clients' own connections then lose no more messages either. */
+  /**
+   * Called when all simulated faults are healed: the clients' own connections then lose no more
+   * messages either.
+   */
   calm(): void {
     for (const each of [...this.#callers, ...this.#shared]) each.calm();
   }
 
-  /** Makes simulated clients with long pauses begin a new operation soon, since the run waits for a success of each client. */
+  /**
+   * Makes simulated clients with long pauses begin a new operation soon, since the run waits for a
+   * success of each client.
+   */
   expectProgress(): void {
     for (const client of this.#callers) client.expectProgress();
   }
@@ -173,7 +204,10 @@ function isSuccessfulPut({ action, result }: SimHistoryOperation): boolean {
   return (result.succeeded ? action.success : action.failure).some(({ type }) => type === 'put');
 }
 
-/** Draws the next operation of a simulated client. Each written value is unique, so a read identifies its write. */
+/**
+ * Draws the next operation of a simulated client. Each written value is unique, so a read
+ * identifies its write.
+ */
 function drawAction(
   { mix, keys, valueUnits }: SimOptions,
   random: RandomSource,
@@ -196,15 +230,23 @@ function drawAction(
   return { type: 'range' };
 }
 
-function expectsBytes(action: SimClientRequest): action is SimClientRequest & { readonly type: 'cas'; readonly expect: string } {
+function expectsBytes(
+  action: SimClientRequest,
+): action is SimClientRequest & { readonly type: 'cas'; readonly expect: string } {
   return action.type === 'cas' && action.expect !== null && isNonUtf8ByteText(action.expect);
 }
 
-/** Converts a cas to a transaction if the expected value is not UTF-8, which a plain cas cannot carry. */
+/**
+ * Converts a cas to a transaction if the expected value is not UTF-8, which a plain cas cannot
+ * carry.
+ */
 function withBytes(action: SimClientRequest): SimClientRequest {
   if (!expectsBytes(action)) return action;
   const { expect, key, value } = action;
-  return createTransactionAction([{ type: 'put', key, value, lease: null }], [valueEquals(key, expect)]);
+  return createTransactionAction(
+    [{ type: 'put', key, value, lease: null }],
+    [valueEquals(key, expect)],
+  );
 }
 
 function drawValue(random: RandomSource, name: string, units: number): string {

@@ -1,4 +1,7 @@
-/** The programs for etcd and their keys, which sort before those of the callers, whose ranges therefore do not include them. */
+/**
+ * The programs for etcd and their keys, which sort before those of the callers, whose ranges
+ * therefore do not include them.
+ */
 
 export const ETCD_PROGRAMS = ['e1', 'e2', 'e3'] as const;
 export const ETCD_PREFIX = 'Etcd/';

@@ -6,8 +6,9 @@ const FAULT_GAP: MillisecondRange = [100, 2_000];
 const CUT_LENGTH: MillisecondRange = [50, 2_500];
 
 /**
- * The programs for etcd, and the cuts and resets of their links. The run calls `calm` when it heals the nodes, `finish` once the
- * cluster serves, `close` when the programs are done or the cluster has halted, and `checkEnd` at last.
+ * The programs for etcd, and the cuts and resets of their links. The run calls `calm` when it heals
+ * the nodes, `finish` once the cluster serves, `close` when the programs are done or the cluster
+ * has halted, and `checkEnd` at last.
  */
 export class EtcdLoad {
   readonly #options: EtcdProgramOptions;
@@ -17,7 +18,9 @@ export class EtcdLoad {
 
   constructor(options: EtcdProgramOptions) {
     this.#options = options;
-    this.#programs = ETCD_PROGRAMS.map((name) => new EtcdProgram(name, { ...options, random: options.random.fork(name) }));
+    this.#programs = ETCD_PROGRAMS.map(
+      (name) => new EtcdProgram(name, { ...options, random: options.random.fork(name) }),
+    );
     this.#scheduleFault();
   }
 

@@ -2,7 +2,11 @@ import { assert } from '../../../base/assert.ts';
 import { asRevision } from '../../../base/brand.ts';
 import { sleep } from '../../../base/clock.ts';
 import type { RandomSource } from '../../../base/random.ts';
-import type { Int64, KeyValue, ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
+import type {
+  Int64,
+  KeyValue,
+  ResponseHeader,
+} from '../../../store/etcd-proto/generated/messages.ts';
 import type { Init } from '../../../store/etcd-proto/schema.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../../store/etcd-proto/services.ts';
 import type { StoredKeyValue } from '../../../store/kv/commands.ts';
@@ -32,17 +36,26 @@ const TTL_SECONDS = 2;
 const RENEW_MS = 400;
 const LOCK_ATTEMPTS = 3;
 /** These say that a write was not proposed. */
-const DEFINITE = [etcdError('noLeader'), etcdError('tooManyRequests'), etcdError('noSpace'), notRunError()].map(
-  ({ message }) => message,
-);
+const DEFINITE = [
+  etcdError('noLeader'),
+  etcdError('tooManyRequests'),
+  etcdError('noSpace'),
+  notRunError(),
+].map(({ message }) => message);
 /** A node answers with these only if it has a bug, or if it misjudges a valid request. */
-const NEVER: readonly number[] = [CODES.invalid, CODES.denied, CODES.unimplemented, CODES.unauthenticated];
+const NEVER: readonly number[] = [
+  CODES.invalid,
+  CODES.denied,
+  CODES.unimplemented,
+  CODES.unauthenticated,
+];
 
 export const isDefiniteEtcdError = ({ message }: EtcdError): boolean => DEFINITE.includes(message);
 
 /**
- * A program for etcd, which writes, reads, watches and takes a lock. It checks each response against the reference model. After
- * `finish`, it repeats each task until it succeeds, and waits for its watch.
+ * A program for etcd, which writes, reads, watches and takes a lock. It checks each response
+ * against the reference model. After `finish`, it repeats each task until it succeeds, and waits
+ * for its watch.
  */
 export class EtcdProgram {
   readonly machine: ClientMachine;
@@ -59,7 +72,8 @@ export class EtcdProgram {
     const { cluster, ports, random } = options;
     this.#options = options;
     this.machine = new ClientMachine(cluster, name, random.fork('machine'));
-    const connect = (use: string): SimEtcdClient => new SimEtcdClient(cluster, ports, this.machine, random.fork(use));
+    const connect = (use: string): SimEtcdClient =>
+      new SimEtcdClient(cluster, ports, this.machine, random.fork(use));
     this.#client = connect('calls');
     this.#watcher = new EtcdWatcher(
       connect('watches'),
@@ -67,7 +81,9 @@ export class EtcdProgram {
       this.machine.runtime.clock,
       random.fork('watcher'),
     );
-    Promise.all([this.#run(), this.#watcher.run()]).catch((error: unknown) => cluster.queue.fail(error));
+    Promise.all([this.#run(), this.#watcher.run()]).catch((error: unknown) =>
+      cluster.queue.fail(error),
+    );
   }
 
   finish(): void {
@@ -98,7 +114,10 @@ export class EtcdProgram {
     return choices[this.#options.random.integer(0, choices.length)] as T;
   }
 
-  async #call<M extends MethodName>(method: M, request: Init<RequestOf<M>>): Promise<ResponseOf<M> | EtcdError> {
+  async #call<M extends MethodName>(
+    method: M,
+    request: Init<RequestOf<M>>,
+  ): Promise<ResponseOf<M> | EtcdError> {
     const { note, slowdown } = this.#options;
     const ended = await this.#client.unary(
       method,
@@ -107,7 +126,10 @@ export class EtcdProgram {
     );
     const error = ended instanceof EtcdError ? ended : null;
     note(this.machine.name, `${method}: ${error?.message ?? 'ok'}`);
-    assert(!NEVER.includes(error?.code ?? 0), "etcd's API accepts a valid request", () => [method, error?.message]);
+    assert(!NEVER.includes(error?.code ?? 0), "etcd's API accepts a valid request", () => [
+      method,
+      error?.message,
+    ]);
     return ended;
   }
 
@@ -120,14 +142,21 @@ export class EtcdProgram {
     this.#values += 1;
     const value = `${this.machine.name}.${this.#values}`;
     const floor = this.#floor;
-    const written = await this.#call('Put', { key: Buffer.from(this.#pick(DATA_KEYS)), value: Buffer.from(value) });
+    const written = await this.#call('Put', {
+      key: Buffer.from(this.#pick(DATA_KEYS)),
+      value: Buffer.from(value),
+    });
     if (written instanceof EtcdError) {
       if (isDefiniteEtcdError(written)) this.#neverWritten.push(value);
       return false;
     }
     const revision = revisionOf(written);
     this.#options.cluster.referee.checkHappened(value, revision);
-    assert(revision > floor, 'a write comes after all that ended before it began', () => ({ value, revision, floor }));
+    assert(revision > floor, 'a write comes after all that ended before it began', () => ({
+      value,
+      revision,
+      floor,
+    }));
     this.#writtenAt = revision;
     return true;
   }
@@ -139,15 +168,24 @@ export class EtcdProgram {
     const found = await this.#call('Range', { key: Buffer.from(key), serializable });
     if (found instanceof EtcdError) return false;
     const [kv] = found.kvs;
-    this.#options.cluster.referee.read(key, revisionOf(found), kv === undefined ? null : toStored(kv), serializable ? 0 : floor);
+    this.#options.cluster.referee.read(
+      key,
+      revisionOf(found),
+      kv === undefined ? null : toStored(kv),
+      serializable ? 0 : floor,
+    );
     return true;
   }
 
   async #lock(): Promise<boolean> {
-    const lease = await this.#call('LeaseGrant', { TTL: Math.ceil(TTL_SECONDS * this.#options.slowdown) });
+    const lease = await this.#call('LeaseGrant', {
+      TTL: Math.ceil(TTL_SECONDS * this.#options.slowdown),
+    });
     if (lease instanceof EtcdError) return false;
     const stop = new AbortController();
-    this.#renew(lease.ID, stop.signal).catch((error: unknown) => this.#options.cluster.queue.fail(error));
+    this.#renew(lease.ID, stop.signal).catch((error: unknown) =>
+      this.#options.cluster.queue.fail(error),
+    );
     const key = await this.#acquire(lease.ID);
     if (key !== null) await this.#pause(HOLD);
     if (key !== null && this.#options.random.next() < 0.7) await this.#call('Unlock', { key });
@@ -156,7 +194,10 @@ export class EtcdProgram {
     return key !== null;
   }
 
-  /** A call that is repeated with the same lease keeps its place, also at another node. Returns the key of the lock. */
+  /**
+   * A call that is repeated with the same lease keeps its place, also at another node. Returns the
+   * key of the lock.
+   */
   async #acquire(lease: Int64): Promise<Buffer | null> {
     const request = { name: Buffer.from(LOCK_NAME), lease };
     const isElection = this.#options.random.next() < 0.3;
@@ -172,7 +213,10 @@ export class EtcdProgram {
     return null;
   }
 
-  /** The key may have expired since the response was sent, so it must have been the oldest at any revision from `from` on. */
+  /**
+   * The key may have expired since the response was sent, so it must have been the oldest at any
+   * revision from `from` on.
+   */
   #checkOwner(key: string, from: number): void {
     const { model } = this.#options.cluster.referee;
     const ownerAt = (revision: number): string | undefined =>
@@ -182,7 +226,11 @@ export class EtcdProgram {
         .sort((a, b) => a.createRevision - b.createRevision)[0]?.key;
     let revision = from;
     while (revision <= model.revision && ownerAt(revision) !== key) revision += 1;
-    assert(revision <= model.revision, 'a lock has one holder', () => ({ key, from, owner: ownerAt(model.revision) }));
+    assert(revision <= model.revision, 'a lock has one holder', () => ({
+      key,
+      from,
+      owner: ownerAt(model.revision),
+    }));
   }
 
   /** The lease monitor checks each renewal where it reaches the leader. */
@@ -190,7 +238,10 @@ export class EtcdProgram {
     const { clock } = this.machine.runtime;
     for (await sleep(clock, RENEW_MS, stop); !stop.aborted; await sleep(clock, RENEW_MS, stop)) {
       const stream = this.#client.start('LeaseKeepAlive', Number.POSITIVE_INFINITY, ({ ID }) =>
-        assert(ID === lease, 'a renewal is answered for its own lease', () => [String(ID), String(lease)]),
+        assert(ID === lease, 'a renewal is answered for its own lease', () => [
+          String(ID),
+          String(lease),
+        ]),
       );
       const cancelRenewals = clock.every(RENEW_MS, () => stream.send({ ID: lease }));
       stop.addEventListener('abort', stream.cancel);
@@ -201,9 +252,19 @@ export class EtcdProgram {
   }
 }
 
-const revisionOf = ({ header }: { readonly header?: ResponseHeader }): number => Number(header?.revision);
+const revisionOf = ({ header }: { readonly header?: ResponseHeader }): number =>
+  Number(header?.revision);
 
-function toStored({ key, value, create_revision, mod_revision, version }: KeyValue): StoredKeyValue {
-  const revisions = { createRevision: asRevision(Number(create_revision)), modRevision: asRevision(Number(mod_revision)) };
+function toStored({
+  key,
+  value,
+  create_revision,
+  mod_revision,
+  version,
+}: KeyValue): StoredKeyValue {
+  const revisions = {
+    createRevision: asRevision(Number(create_revision)),
+    modRevision: asRevision(Number(mod_revision)),
+  };
   return { key: key.toString(), value: value.toString(), ...revisions, version: Number(version) };
 }

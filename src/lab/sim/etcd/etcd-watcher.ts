@@ -12,7 +12,10 @@ const PAUSE: MillisecondRange = [10, 600];
 const PROGRESS_EVERY_MS = 300;
 const IN_ORDER = 'a watch delivers each change once and in order';
 
-/** Watches keys as etcd's clients do: it asks for progress, and resumes at another node after the revision that it has heard of. */
+/**
+ * Watches keys as etcd's clients do: it asks for progress, and resumes at another node after the
+ * revision that it has heard of.
+ */
 export class EtcdWatcher {
   /** All changes up to this revision have been delivered or compacted. */
   revision = 0;
@@ -37,10 +40,13 @@ export class EtcdWatcher {
         this.#check(response);
         if (response.canceled) stream.cancel();
       });
-      // The request for progress follows at once, so that it often meets a watch that has not caught up.
+      // The request for progress follows at once, so that it often meets a watch that has not
+      // caught up.
       stream.send({ create_request: { ...range, start_revision: this.revision + 1 } });
       stream.send({ progress_request: {} });
-      const cancelRequests = this.#clock.every(PROGRESS_EVERY_MS, () => stream.send({ progress_request: {} }));
+      const cancelRequests = this.#clock.every(PROGRESS_EVERY_MS, () =>
+        stream.send({ progress_request: {} }),
+      );
       await stream.ended;
       cancelRequests();
       await sleep(this.#clock, drawMs(this.#random, PAUSE), signal);
@@ -53,7 +59,9 @@ export class EtcdWatcher {
 
   /** The revision of the first change that has not been delivered; infinity if there is none. */
   get #next(): number {
-    const revisions = DATA_KEYS.map((key) => this.#model.versionsOf(key).findLast(({ since }) => since > this.revision)?.since);
+    const revisions = DATA_KEYS.map(
+      (key) => this.#model.versionsOf(key).findLast(({ since }) => since > this.revision)?.since,
+    );
     return Math.min(...revisions.map((since) => since ?? Number.POSITIVE_INFINITY));
   }
 
@@ -61,14 +69,18 @@ export class EtcdWatcher {
     for (const { kv } of events) {
       const revision = Number(kv?.mod_revision);
       const next = this.#next;
-      const isNext = revision === next && this.#model.at(String(kv?.key), next)?.value === String(kv?.value);
+      const isNext =
+        revision === next && this.#model.at(String(kv?.key), next)?.value === String(kv?.value);
       assert(isNext, IN_ORDER, () => ({ key: String(kv?.key), revision, next }));
       this.revision = revision;
     }
     if (canceled) this.revision = Math.max(this.revision, Number(compact_revision) - 1);
     if (canceled || created) return;
     const reached = Number(header?.revision);
-    assert(reached < this.#next, 'a watch reports no progress beyond its events', () => ({ reached, next: this.#next }));
+    assert(reached < this.#next, 'a watch reports no progress beyond its events', () => ({
+      reached,
+      next: this.#next,
+    }));
     this.revision = Math.max(this.revision, reached);
   }
 }

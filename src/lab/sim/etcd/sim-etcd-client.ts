@@ -2,8 +2,18 @@ import type { NodeId } from '../../../base/brand.ts';
 import type { Clock } from '../../../base/clock.ts';
 import type { RandomSource } from '../../../base/random.ts';
 import type { Init } from '../../../store/etcd-proto/schema.ts';
-import { grpcMethod, type MethodName, type RequestOf, type ResponseOf } from '../../../store/etcd-proto/services.ts';
-import { CODES, cancelledError, deadlineError, EtcdError } from '../../../store/net/etcd-api/errors.ts';
+import {
+  grpcMethod,
+  type MethodName,
+  type RequestOf,
+  type ResponseOf,
+} from '../../../store/etcd-proto/services.ts';
+import {
+  CODES,
+  cancelledError,
+  deadlineError,
+  EtcdError,
+} from '../../../store/net/etcd-api/errors.ts';
 import type { ClientMachine } from '../clients/client-machine.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import { SIM_TOKENS } from '../machine/host.ts';
@@ -28,8 +38,8 @@ interface Channel {
 const unavailable = (text: string): EtcdError => new EtcdError(CODES.unavailable, text);
 
 /**
- * A client of etcd's API with one connection. Like a gRPC channel, it repeats no call. After a call has timed out or found its node
- * unavailable, the next one goes to a random member.
+ * A client of etcd's API with one connection. Like a gRPC channel, it repeats no call. After a call
+ * has timed out or found its node unavailable, the next one goes to a random member.
  */
 export class SimEtcdClient {
   /** Replaces the random choices of the node, and of whether a call requires a leader. */
@@ -40,7 +50,12 @@ export class SimEtcdClient {
   readonly #random: RandomSource;
   #channel: Channel | null = null;
 
-  constructor(cluster: SimCluster, ports: SimEtcdPorts, machine: ClientMachine, random: RandomSource) {
+  constructor(
+    cluster: SimCluster,
+    ports: SimEtcdPorts,
+    machine: ClientMachine,
+    random: RandomSource,
+  ) {
     this.#cluster = cluster;
     this.#ports = ports;
     this.#machine = machine;
@@ -59,12 +74,25 @@ export class SimEtcdClient {
     const responses: ResponseOf<M>[] = [];
     const call = this.start(method, timeoutMs, (response) => responses.push(response));
     call.send(request);
-    return (await call.ended) ?? responses[0] ?? new EtcdError(CODES.internal, 'the call has ended without a response');
+    return (
+      (await call.ended) ??
+      responses[0] ??
+      new EtcdError(CODES.internal, 'the call has ended without a response')
+    );
   }
 
-  start<M extends MethodName>(method: M, timeoutMs: number, onResponse: (response: ResponseOf<M>) => void): ClientCall<M> {
+  start<M extends MethodName>(
+    method: M,
+    timeoutMs: number,
+    onResponse: (response: ResponseOf<M>) => void,
+  ): ClientCall<M> {
     const channel = this.#connect();
-    if (channel === null) return { send: () => {}, cancel: () => {}, ended: Promise.resolve(unavailable('connection refused')) };
+    if (channel === null)
+      return {
+        send: () => {},
+        cancel: () => {},
+        ended: Promise.resolve(unavailable('connection refused')),
+      };
     const { requestSerialize, responseDeserialize } = grpcMethod(method);
     const { promise: ended, resolve } = Promise.withResolvers<EtcdError | null>();
     const { calls, socket } = channel;
@@ -78,9 +106,15 @@ export class SimEtcdClient {
       resolve(error);
     };
     const cancelTimer = this.#clock.after(timeoutMs, () => end(deadlineError()));
-    const receive = (message: Buffer): void => void (calls.has(end) && onResponse(responseDeserialize(message)));
+    const receive = (message: Buffer): void =>
+      void (calls.has(end) && onResponse(responseDeserialize(message)));
     const token = this.#machine.limitedToken?.token ?? SIM_TOKENS.client;
-    const headers = { method, token, timeoutMs, needsLeader: this.pinned?.needsLeader ?? this.#random.next() < 0.5 };
+    const headers = {
+      method,
+      token,
+      timeoutMs,
+      needsLeader: this.pinned?.needsLeader ?? this.#random.next() < 0.5,
+    };
     calls.add(end);
     socket.transmit(() => {
       node = channel.open?.(headers, { receive, end });
@@ -100,9 +134,12 @@ export class SimEtcdClient {
   #connect(): Channel | null {
     if (this.#channel !== null) return this.#channel;
     const { committedMembers, network, nodes } = this.#cluster;
-    const id = this.pinned?.node ?? committedMembers[this.#random.integer(0, committedMembers.length)];
-    // The reference model knows only one history, so it could not judge the answers of a node on a foreign folder.
-    const port = id === undefined || nodes.get(id)?.folder.isStranger !== false ? null : this.#ports.find(id);
+    const id =
+      this.pinned?.node ?? committedMembers[this.#random.integer(0, committedMembers.length)];
+    // The reference model knows only one history, so it could not judge the answers of a node on a
+    // foreign folder.
+    const port =
+      id === undefined || nodes.get(id)?.folder.isStranger !== false ? null : this.#ports.find(id);
     if (port === null) return null;
     const socket = network.ports.connect(this.#machine.simProcess, port.owner);
     const channel: Channel = { socket, open: null, calls: new Set() };

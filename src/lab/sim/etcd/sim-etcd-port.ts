@@ -1,6 +1,7 @@
 /**
- * The port for etcd's API on a simulated node. It stands in for the transports, gRPC and the gateway: messages travel as protocol
- * buffers over a simulated socket. Logins, admission control and all handlers are those of a real node.
+ * The port for etcd's API on a simulated node. It stands in for the transports, gRPC and the
+ * gateway: messages travel as protocol buffers over a simulated socket. Logins, admission control
+ * and all handlers are those of a real node.
  */
 import { grpcMethod, type MethodName } from '../../../store/etcd-proto/services.ts';
 import { EtcdApi } from '../../../store/net/etcd-api/api.ts';
@@ -66,11 +67,17 @@ export class SimEtcdPort implements EtcdListener {
 
   status(): EtcdApiStatus {
     const { calls, streams } = this.#api;
-    return { url: this.#options.url, connections: this.#connections.size, watches: streams.watches, calls: { ...calls } };
+    return {
+      url: this.#options.url,
+      connections: this.#connections.size,
+      watches: streams.watches,
+      calls: { ...calls },
+    };
   }
 
   replaceCredentials(): void {
-    for (const connection of this.#connections) if (connection.hasOutdatedToken) connection.destroy();
+    for (const connection of this.#connections)
+      if (connection.hasOutdatedToken) connection.destroy();
   }
 
   announceStop(): void {
@@ -110,7 +117,11 @@ export class SimEtcdPort implements EtcdListener {
     };
   }
 
-  async #respond(connection: EtcdConnection<NodeSocket>, headers: CallHeaders, served: ServedCall): Promise<void> {
+  async #respond(
+    connection: EtcdConnection<NodeSocket>,
+    headers: CallHeaders,
+    served: ServedCall,
+  ): Promise<void> {
     const { method, needsLeader, timeoutMs, token } = headers;
     const { clock } = this.#options;
     const caller = connection.login(token);
@@ -125,22 +136,39 @@ export class SimEtcdPort implements EtcdListener {
       onClose: (listener) => served.onClose(listener),
     };
     served.onClose(connection.track((error) => served.end(error)));
-    await (isStream(method) ? this.#serveStream(method, call, served) : this.#serveUnary(method, call, served));
+    await (isStream(method)
+      ? this.#serveStream(method, call, served)
+      : this.#serveUnary(method, call, served));
   }
 
   async #serveUnary(method: MethodName, call: Call, served: ServedCall): Promise<void> {
     const { requestDeserialize, responseSerialize: encode } = grpcMethod(method);
     const { value: message } = await served.read((bytes) => bytes).next();
     if (message === undefined) return;
-    const reservation = { bytes: message.length, isGranted: true, complete: () => {}, release: () => {} };
+    const reservation = {
+      bytes: message.length,
+      isGranted: true,
+      complete: () => {},
+      release: () => {},
+    };
     const send = (parts: readonly Buffer[]): void => served.send(Buffer.concat(parts));
-    await answerUnary(this.#api, call, { method, reservation, decode: () => requestDeserialize(message), encode, send });
+    await answerUnary(this.#api, call, {
+      method,
+      reservation,
+      decode: () => requestDeserialize(message),
+      encode,
+      send,
+    });
   }
 
   #serveStream(method: StreamMethod, call: Call, served: ServedCall): Promise<void> {
     const { requestDeserialize, responseSerialize } = grpcMethod(method);
     const send = (response: object): void => served.send(responseSerialize(response));
-    return this.#api.streams.serve(method, { requests: served.read(requestDeserialize), bufferedBytes: 0, send }, call);
+    return this.#api.streams.serve(
+      method,
+      { requests: served.read(requestDeserialize), bufferedBytes: 0, send },
+      call,
+    );
   }
 }
 

@@ -11,11 +11,19 @@ const MEMBER_WINDOWS: readonly Window[] = [
   'removed-leader',
 ];
 
-export function drawAimedFaults(options: SimOptions, draw: FaultRandomizer, endMs: number): readonly ScheduledSimFault[] {
+export function drawAimedFaults(
+  options: SimOptions,
+  draw: FaultRandomizer,
+  endMs: number,
+): readonly ScheduledSimFault[] {
   if (!options.aimsFaults) return [];
   const { random } = draw;
   const faults: ScheduledSimFault[] = [];
-  const aim = (when: Window, share: number, actions: readonly SimFaultAction[] = drawActions(draw)): void => {
+  const aim = (
+    when: Window,
+    share: number,
+    actions: readonly SimFaultAction[] = drawActions(draw),
+  ): void => {
     // Early, so that the window is likely to come afterwards.
     const atMs = Math.floor(random.next() * random.next() * endMs);
     if (random.next() < share) faults.push(...actions.map((action) => ({ ...action, atMs, when })));
@@ -38,14 +46,24 @@ export function drawAimedFaults(options: SimOptions, draw: FaultRandomizer, endM
   if (options.memberChanges === 0) return faults;
   for (const window of MEMBER_WINDOWS) aim(window, 0.6);
   for (const window of ['new-leader', 'uncommitted-configuration'] as const)
-    aim(window, 0.3, [{ kind: random.next() < 0.5 ? 'remove-member' : 'update-member', node: draw.target() }]);
+    aim(window, 0.3, [
+      { kind: random.next() < 0.5 ? 'remove-member' : 'update-member', node: draw.target() },
+    ]);
   // A learner may then know of its promotion without being able to store it.
   aim('joint-configuration', 0.3, [
     { kind: 'full-peers', node: 'trigger', forMs: draw.ms(300, 2_500) },
     { kind: 'crash', node: 'trigger', downMs: draw.ms(300, 2_500) },
   ]);
-  // The leader then has the only copy of the entry that removes it, and the other voter cannot win without it.
-  faults.push({ kind: 'split', node: 'trigger', keeps: 'none', forMs: draw.ms(600, 1_500), atMs: 0, when: 'removed-from-pair' });
+  // The leader then has the only copy of the entry that removes it, and the other voter cannot win
+  // without it.
+  faults.push({
+    kind: 'split',
+    node: 'trigger',
+    keeps: 'none',
+    forMs: draw.ms(600, 1_500),
+    atMs: 0,
+    when: 'removed-from-pair',
+  });
   // A leader completes its own removal only if no other node takes over.
   if (random.next() < 0.7) faults.push({ kind: 'lost-handover', forMs: endMs, atMs: 0 });
   return faults;
@@ -66,7 +84,14 @@ function drawActions(draw: FaultRandomizer): readonly SimFaultAction[] {
     [{ kind: 'split', node, keeps: draw.random.next() < 0.5 ? 'voters' : 'outgoing', forMs }],
     [
       { kind: 'snapshot', node },
-      { kind: 'crash-point', node, file: 'any', steps: draw.random.integer(5, 40), power: true, downMs },
+      {
+        kind: 'crash-point',
+        node,
+        file: 'any',
+        steps: draw.random.integer(5, 40),
+        power: true,
+        downMs,
+      },
     ],
   ];
   return choices[draw.random.integer(0, choices.length)] ?? [];

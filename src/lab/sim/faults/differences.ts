@@ -1,6 +1,6 @@
 /**
- * Simulated nodes with different configurations: processes with their own timeouts, and a node whose node.json has a wrong member
- * list.
+ * Simulated nodes with different configurations: processes with their own timeouts, and a node
+ * whose node.json has a wrong member list.
  */
 
 import type { NodeId } from '../../../base/brand.ts';
@@ -16,7 +16,10 @@ import {
 import type { SimNodeRaftSettings } from '../machine/node-settings.ts';
 
 export interface ConfigDifferences {
-  /** Unusual election timeouts: none, each process its own, or one node with three times the default. */
+  /**
+   * Unusual election timeouts: none, each process its own, or one node with three times the
+   * default.
+   */
   readonly timeouts: 'none' | 'each process' | NodeId;
   readonly wrongList: SimWrongMemberListFault | null;
   /** A node that runs a release from before the feature `lacks`, until it is updated. */
@@ -25,7 +28,10 @@ export interface ConfigDifferences {
   readonly usual?: Pick<SimNodeRaftSettings, 'heartbeatMs' | 'electionMs'>;
 }
 
-/** A simulated node with a wrong member list. About half of its processes start with `voters`, until the list is corrected. */
+/**
+ * A simulated node with a wrong member list. About half of its processes start with `voters`, until
+ * the list is corrected.
+ */
 export interface SimWrongMemberListFault {
   readonly node: NodeId;
   readonly voters: readonly NodeId[];
@@ -36,16 +42,22 @@ const ELECTIONS_MS = [200, LIMITS.electionMs, 1_500] as const;
 const USUAL = { heartbeatMs: LIMITS.heartbeatMs, electionMs: LIMITS.electionMs };
 
 /**
- * Draws configuration differences between simulated nodes. Timeouts differ more often in runs with leader leases, which depend on
- * them. Only one node has a wrong member list, so a majority refuses it. Uses its own random stream.
+ * Draws configuration differences between simulated nodes. Timeouts differ more often in runs with
+ * leader leases, which depend on them. Only one node has a wrong member list, so a majority refuses
+ * it. Uses its own random stream.
  */
-export function randomDifferences(seed: number, ids: readonly NodeId[], hasLeases: boolean): ConfigDifferences {
+export function randomDifferences(
+  seed: number,
+  ids: readonly NodeId[],
+  hasLeases: boolean,
+): ConfigDifferences {
   const random = createSeededRandom(seed).fork('differences');
   const differ = random.next() < (hasLeases ? 0.8 : 0.3);
   const node = ids[random.integer(0, ids.length)];
   const slow = random.next() < (hasLeases ? 0.75 : 0.3) ? node : undefined;
   const timeouts = differ ? (slow ?? 'each process') : 'none';
-  if (random.next() >= 0.15 || node === undefined || ids.length < 3) return { timeouts, wrongList: null };
+  if (random.next() >= 0.15 || node === undefined || ids.length < 3)
+    return { timeouts, wrongList: null };
   const others = ids.filter((id) => id !== node);
   const first = random.integer(0, others.length);
   const second = others[(first + 1) % others.length];
@@ -59,7 +71,9 @@ export function randomDifferences(seed: number, ids: readonly NodeId[], hasLease
 
 export function describeDifferences({ older, timeouts, wrongList }: ConfigDifferences): string {
   const lists =
-    wrongList === null ? [] : [`${wrongList.node} counts only ${wrongList.voters.join(', ')} in half of its processes`];
+    wrongList === null
+      ? []
+      : [`${wrongList.node} counts only ${wrongList.voters.join(', ')} in half of its processes`];
   return [
     `other timeouts: ${timeouts}`,
     ...lists,
@@ -83,8 +97,12 @@ export class SimNodeRaftSettingsSource {
   of(id: NodeId, life: number): SimNodeRaftSettings {
     const { older, timeouts, usual: common = USUAL, wrongList } = this.#differences;
     const random = this.#random.fork(`${id} ${life}`);
-    const pick = (choices: readonly number[], usual: number): number => choices[random.integer(0, choices.length)] ?? usual;
-    const own = { heartbeatMs: pick(HEARTBEATS_MS, USUAL.heartbeatMs), electionMs: pick(ELECTIONS_MS, USUAL.electionMs) };
+    const pick = (choices: readonly number[], usual: number): number =>
+      choices[random.integer(0, choices.length)] ?? usual;
+    const own = {
+      heartbeatMs: pick(HEARTBEATS_MS, USUAL.heartbeatMs),
+      electionMs: pick(ELECTIONS_MS, USUAL.electionMs),
+    };
     const slow = { ...USUAL, electionMs: 3 * USUAL.electionMs };
     const fixed = timeouts === id ? slow : common;
     const times = timeouts === 'each process' ? own : fixed;
@@ -92,9 +110,16 @@ export class SimNodeRaftSettingsSource {
     const listed = isWrong ? wrongList.voters : (this.#joined.get(id) ?? this.#ids);
     const lacks = older?.node === id && !this.#isCorrected ? older.lacks : null;
     // Releases 0.3.0 to 0.6.0 have each added one of these.
-    const recent: readonly (string | null)[] = [ETCD_RAFT_FEATURE, HISTORY_FEATURE, BATCH_FEATURE, ANY_KEYS_FEATURE];
+    const recent: readonly (string | null)[] = [
+      ETCD_RAFT_FEATURE,
+      HISTORY_FEATURE,
+      BATCH_FEATURE,
+      ANY_KEYS_FEATURE,
+    ];
     const missing = [lacks, ...recent.slice(recent.indexOf(lacks) + 1)];
-    const features = SUPPORTED_RAFT_FEATURES.filter((feature) => lacks === null || !missing.includes(feature));
+    const features = SUPPORTED_RAFT_FEATURES.filter(
+      (feature) => lacks === null || !missing.includes(feature),
+    );
     return {
       ...times,
       members: listed.map((member) => ({ id: member, url: `ws://${member}` })),

@@ -7,7 +7,12 @@ import type { RaftRole, RaftStatus } from '../../../store/raft/messages.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import type { SimNode } from '../machine/node.ts';
-import { describeSimFault, injectSimFault, type ScheduledSimFault, type SimFaultKind } from './faults.ts';
+import {
+  describeSimFault,
+  injectSimFault,
+  type ScheduledSimFault,
+  type SimFaultKind,
+} from './faults.ts';
 import { FolderOperator } from './folder-operator.ts';
 import type { SimFaultContext } from './kinds/descriptor.ts';
 import { LeaderChurn } from './leader-churn.ts';
@@ -44,7 +49,12 @@ export class SimFaultInjector {
       note,
       leaderChurn: new LeaderChurn(cluster, random),
       memberChanges: new SimMemberChangeInjector(cluster, note),
-      folders: new FolderOperator(cluster, random.fork('folders'), (delayMs, run) => this.#schedule(delayMs, run), note),
+      folders: new FolderOperator(
+        cluster,
+        random.fork('folders'),
+        (delayMs, run) => this.#schedule(delayMs, run),
+        note,
+      ),
       find: (target) => {
         if (target === 'trigger') return this.#trigger;
         return target === 'leader' ? cluster.leader() : (cluster.nodes.get(target) ?? null);
@@ -64,10 +74,15 @@ export class SimFaultInjector {
 
   schedule(faults: readonly ScheduledSimFault[]): void {
     for (const fault of faults)
-      this.#schedule(fault.atMs, () => (fault.when === undefined ? this.#inject(fault) : this.#armed.push(fault)));
+      this.#schedule(fault.atMs, () =>
+        fault.when === undefined ? this.#inject(fault) : this.#armed.push(fault),
+      );
   }
 
-  /** Messages arrive, disks work, quotas are lifted, clocks run alike and stopped nodes start. Flipped bits stay. */
+  /**
+   * Messages arrive, disks work, quotas are lifted, clocks run alike and stopped nodes start.
+   * Flipped bits stay.
+   */
   heal(): void {
     this.#healed = true;
     this.#options.note('sim', 'heal');
@@ -89,7 +104,8 @@ export class SimFaultInjector {
       node.setQuota(null);
       node.setBusy(false);
       node.resume();
-      if (node.disk.isDetached || (node.disk.isCorrupted && node.replica?.halted)) node.crash('it has lost files');
+      if (node.disk.isDetached || (node.disk.isCorrupted && node.replica?.halted))
+        node.crash('it has lost files');
       node.start();
       if (node.disk.isCorrupted) this.#restartIfHalted(node);
     }
@@ -109,7 +125,10 @@ export class SimFaultInjector {
     return this.#context.memberChanges.hasPendingRequest;
   }
 
-  /** Called when a simulated node has taken a new Raft role: some faults hit each new leader or candidate. */
+  /**
+   * Called when a simulated node has taken a new Raft role: some faults hit each new leader or
+   * candidate.
+   */
   began(id: NodeId, role: RaftRole): void {
     this.#context.leaderChurn.began(id, role);
   }
@@ -124,8 +143,15 @@ export class SimFaultInjector {
     const { referee } = this.#options.cluster;
     const hasCommitted = referee.isCommitted({ index: status.commitIndex, term: status.term });
     const configurations = referee.membership.heldBy(id);
-    const inside = windowsOfLeader({ status, replica, configurations, hasCommitted, isQuotaFull: node.isQuotaFull });
-    for (const window of inside) if (!this.#inside.get(node)?.includes(window)) this.#onWindow(node, window);
+    const inside = windowsOfLeader({
+      status,
+      replica,
+      configurations,
+      hasCommitted,
+      isQuotaFull: node.isQuotaFull,
+    });
+    for (const window of inside)
+      if (!this.#inside.get(node)?.includes(window)) this.#onWindow(node, window);
     this.#inside.set(node, inside);
   }
 

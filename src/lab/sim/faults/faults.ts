@@ -1,4 +1,7 @@
-/** All faults of the simulator as data: what breaks, where, when, and for how long. A schedule is a list of them. */
+/**
+ * All faults of the simulator as data: what breaks, where, when, and for how long. A schedule is a
+ * list of them.
+ */
 
 import { SIM_CLOCK_FAULTS } from './kinds/clock.ts';
 import { randomCrashOptions, SIM_PROCESS_FAULTS } from './kinds/crash.ts';
@@ -32,10 +35,16 @@ export type SimFaultAction = {
   [Kind in SimFaultKind]: { readonly kind: Kind } & OptionsOf<(typeof SIM_FAULTS)[Kind]>;
 }[SimFaultKind];
 
-/** A simulated fault and the virtual time in milliseconds at which it begins, or from which it waits for the window `when`. */
+/**
+ * A simulated fault and the virtual time in milliseconds at which it begins, or from which it waits
+ * for the window `when`.
+ */
 export type ScheduledSimFault = SimFaultAction & { readonly atMs: number; readonly when?: Window };
 
-/** The same descriptors as `SIM_FAULTS`, typed for kinds of simulated faults that are known at run time only. */
+/**
+ * The same descriptors as `SIM_FAULTS`, typed for kinds of simulated faults that are known at run
+ * time only.
+ */
 const DESCRIPTORS: Readonly<Record<SimFaultKind, AnySimFaultDescriptor>> = SIM_FAULTS;
 
 interface AnySimFaultDescriptor {
@@ -46,8 +55,9 @@ interface AnySimFaultDescriptor {
 export const SIM_FAULT_KINDS = Object.keys(SIM_FAULTS) as readonly SimFaultKind[];
 
 /**
- * Kinds of simulated faults of which each seed draws some. Schedules of their own add the other kinds (new-disks.ts, wrong-folders.ts,
- * nemesis.ts, member-changes.ts, aimed-faults.ts, short-pauses.ts).
+ * Kinds of simulated faults of which each seed draws some. Schedules of their own add the other
+ * kinds (new-disks.ts, wrong-folders.ts, nemesis.ts, member-changes.ts, aimed-faults.ts,
+ * short-pauses.ts).
  */
 export const RANDOM_SIM_FAULT_KINDS: readonly SimFaultKind[] = SIM_FAULT_KINDS.filter(
   (kind) => DESCRIPTORS[kind].draw !== undefined,
@@ -56,7 +66,9 @@ export const RANDOM_SIM_FAULT_KINDS: readonly SimFaultKind[] = SIM_FAULT_KINDS.f
 /** Draws a simulated fault of this kind, or a crash when a cluster of this size cannot have it. */
 export function randomFault(kind: SimFaultKind, draw: FaultRandomizer): SimFaultAction {
   const options = DESCRIPTORS[kind].draw?.(draw) ?? null;
-  return options === null ? { kind: 'crash', ...randomCrashOptions(draw) } : ({ kind, ...options } as SimFaultAction);
+  return options === null
+    ? { kind: 'crash', ...randomCrashOptions(draw) }
+    : ({ kind, ...options } as SimFaultAction);
 }
 
 export function injectSimFault(fault: SimFaultAction, context: SimFaultContext): void {
@@ -65,11 +77,14 @@ export function injectSimFault(fault: SimFaultAction, context: SimFaultContext):
 
 export function describeSimFault(fault: ScheduledSimFault): string {
   const { atMs, kind, ...options } = fault;
-  const words = Object.entries(options).map(([name, value]) => `${name} ${formatOptionValue(value)}`);
+  const words = Object.entries(options).map(
+    ([name, value]) => `${name} ${formatOptionValue(value)}`,
+  );
   return [`${(atMs / 1_000).toFixed(3)} s`, kind, ...words].join('  ');
 }
 
 function formatOptionValue(value: unknown): string {
-  if (Array.isArray(value)) return value.map((each) => (Array.isArray(each) ? each.join(',') : String(each))).join(' / ');
+  if (Array.isArray(value))
+    return value.map((each) => (Array.isArray(each) ? each.join(',') : String(each))).join(' / ');
   return typeof value === 'number' ? String(Math.round(value * 1_000) / 1_000) : String(value);
 }

@@ -24,14 +24,16 @@ const highest = (nodes: readonly SimNode[], of: 'term' | 'lastIndex'): number =>
 /** Nodes can tell two lives apart only once their disks hold the ids. */
 const hasLife = ({ parts }: SimNode): boolean => parts?.status().life !== undefined;
 
-/** A copy of a folder may hold an id that was lost with the original, before any peer had stored it. */
+/**
+ * A copy of a folder may hold an id that was lost with the original, before any peer had stored it.
+ */
 const haveOtherLives = (a: SimNode, b: SimNode): boolean =>
   hasLife(a) && hasLife(b) && a.parts?.status().life !== b.parts?.status().life;
 
 /**
- * Does to data folders what operators and machines do by mistake: restores old copies, starts clones, swaps two folders, and
- * boots without the volume. The faults in kinds/folder.ts call it. At the end of a run, `stopWrongNodes` and then
- * `returnFolders` put things right.
+ * Does to data folders what operators and machines do by mistake: restores old copies, starts
+ * clones, swaps two folders, and boots without the volume. The faults in kinds/folder.ts call it.
+ * At the end of a run, `stopWrongNodes` and then `returnFolders` put things right.
  */
 export class FolderOperator {
   readonly #cluster: SimCluster;
@@ -43,7 +45,12 @@ export class FolderOperator {
   readonly #volumes = new Map<SimNode, SimFolder>();
   readonly #strangers = new Set<SimNode>();
 
-  constructor(cluster: SimCluster, random: RandomSource, later: Later, note: (who: string, what: string) => void) {
+  constructor(
+    cluster: SimCluster,
+    random: RandomSource,
+    later: Later,
+    note: (who: string, what: string) => void,
+  ) {
     this.#cluster = cluster;
     this.#random = random;
     this.#later = later;
@@ -57,30 +64,46 @@ export class FolderOperator {
     this.#copies.set(node.id, [...(this.#copies.get(node.id) ?? []), node.folder.copy()]);
   }
 
-  /** `age` in [0, 1) chooses one of the node's copies. With `keepsFlag`, a copy of the first start gets --new-cluster again. */
+  /**
+   * `age` in [0, 1) chooses one of the node's copies. With `keepsFlag`, a copy of the first start
+   * gets --new-cluster again.
+   */
   restore(node: SimNode, age: number, downMs: number, keepsFlag: boolean): void {
     const copy = this.#copyOf(node, age);
     if (copy === null || !this.#isPlain(node) || !this.#cluster.canLoseDisks([node.id])) return;
     const isUnused = copy.durability.reach.term === 0;
     this.#install(node, copy, isUnused && !copy.isOfFirstStart ? 'own' : 'outdated');
     const isFlagged = keepsFlag && isUnused && copy.isOfFirstStart;
-    this.#later(downMs, () => (isFlagged && node.folder === copy ? node.startAsNew(true) : node.start()));
+    this.#later(downMs, () =>
+      isFlagged && node.folder === copy ? node.startAsNew(true) : node.start(),
+    );
   }
 
   /**
-   * Takes `nodes`, which may be a majority, back by a second in which the `absent` nodes are down. Once the old disks have been
-   * refused, the other nodes hang or reboot for a long time, and the absent ones return.
+   * Takes `nodes`, which may be a majority, back by a second in which the `absent` nodes are down.
+   * Once the old disks have been refused, the other nodes hang or reboot for a long time, and the
+   * absent ones return.
    */
-  rollBack(nodes: readonly SimNode[], absent: readonly SimNode[], silence: 'hang' | 'reboot'): void {
+  rollBack(
+    nodes: readonly SimNode[],
+    absent: readonly SimNode[],
+    silence: 'hang' | 'reboot',
+  ): void {
     const cluster = this.#cluster;
     const isReady = (): boolean =>
-      nodes.every((node) => this.#isPlain(node) && node.hasEntries) && cluster.canLoseDisks(nodes.map(({ id }) => id));
-    const areRefused = (): boolean => nodes.every(({ replica }) => replica?.halted?.cause === 'older-disk');
+      nodes.every((node) => this.#isPlain(node) && node.hasEntries) &&
+      cluster.canLoseDisks(nodes.map(({ id }) => id));
+    const areRefused = (): boolean =>
+      nodes.every(({ replica }) => replica?.halted?.cause === 'older-disk');
     const silenceWitnesses = (): void => {
-      for (const witness of [...cluster.nodes.values()].filter((node) => !nodes.includes(node) && !absent.includes(node))) {
+      for (const witness of [...cluster.nodes.values()].filter(
+        (node) => !nodes.includes(node) && !absent.includes(node),
+      )) {
         if (silence === 'hang') witness.pause();
         else witness.crash('it reboots');
-        this.#later(LONG_SILENCE_MS, () => (silence === 'hang' ? witness.resume() : witness.start()));
+        this.#later(LONG_SILENCE_MS, () =>
+          silence === 'hang' ? witness.resume() : witness.start(),
+        );
       }
       for (const node of absent) node.start();
     };
@@ -97,14 +120,21 @@ export class FolderOperator {
     });
   }
 
-  /** Starts a copy on a second machine. Unless its node.json names its new address, the peers cannot reach it. */
+  /**
+   * Starts a copy on a second machine. Unless its node.json names its new address, the peers cannot
+   * reach it.
+   */
   clone(node: SimNode, age: number, hasOwnAddress: boolean, forMs: number): void {
     const copy = this.#copyOf(node, age);
     const machine = `${node.id}-clone`;
     if (copy === null || [...this.#strangers].some((other) => other.machine === machine)) return;
     const { folders, network } = this.#cluster;
     copy.kind = 'clone';
-    const clone = this.#cluster.createStranger(node.id, copy, { network, machine, host: hasOwnAddress ? machine : node.id });
+    const clone = this.#cluster.createStranger(node.id, copy, {
+      network,
+      machine,
+      host: hasOwnAddress ? machine : node.id,
+    });
     folders.suspect(clone, copy.durability.reach, 0);
     this.#note(machine, 'starts with a copy of the folder');
     this.#run([clone], forMs);
@@ -113,7 +143,10 @@ export class FolderOperator {
   swap(a: SimNode, b: SimNode, forMs: number): void {
     if (![a, b].every((node) => this.#isPlain(node) && node.hasEntries)) return;
     for (const node of [a, b])
-      this.#volumes.set(node, this.#cluster.exchangeFolder(node, new SimFolder(node.id), 'its folder is swapped'));
+      this.#volumes.set(
+        node,
+        this.#cluster.exchangeFolder(node, new SimFolder(node.id), 'its folder is swapped'),
+      );
     for (const [node, other] of [
       [a, b],
       [b, a],
@@ -126,32 +159,45 @@ export class FolderOperator {
     this.#later(forMs, () => this.#mountVolumes([a, b]));
   }
 
-  /** The machine boots with an empty folder, which the leader may fill, and later boots again with its volume. */
+  /**
+   * The machine boots with an empty folder, which the leader may fill, and later boots again with
+   * its volume.
+   */
   unmount(node: SimNode, downMs: number, forMs: number): void {
     if (!this.#isPlain(node) || !this.#cluster.canLoseDisks([node.id])) return;
     this.#cluster.folders.watchReports();
-    this.#volumes.set(node, this.#cluster.exchangeFolder(node, new SimFolder(node.id), 'it boots without its volume'));
+    this.#volumes.set(
+      node,
+      this.#cluster.exchangeFolder(node, new SimFolder(node.id), 'it boots without its volume'),
+    );
     this.#cluster.referee.diskLost(node.id);
     this.#later(downMs, () => node.start());
     this.#later(downMs + forMs, () => this.#mountVolumes([node]));
   }
 
-  /** Takes the volume from under a running node. The node must notice, and is then started again with it. */
+  /**
+   * Takes the volume from under a running node. The node must notice, and is then started again
+   * with it.
+   */
   detach(node: SimNode): void {
     const { life, parts } = node;
     if (node.state !== 'up' || !this.#isPlain(node)) return;
     node.disk.detach();
     this.#later(NOTICE_MS, () => {
       if (node.life !== life || node.state === 'paused') return;
-      assert(parts?.replica.halted !== null, 'a node notices that its files are gone', () => node.id);
+      assert(
+        parts?.replica.halted !== null,
+        'a node notices that its files are gone',
+        () => node.id,
+      );
       node.crash('its volume is mounted again');
       node.start();
     });
   }
 
   /**
-   * All machines boot without their volumes, and begin a new life. It has `elections` more leaders, which raises its
-   * term. Then the volumes return, one every `gapMs`.
+   * All machines boot without their volumes, and begin a new life. It has `elections` more leaders,
+   * which raises its term. Then the volumes return, one every `gapMs`.
    */
   unmountAll(elections: number, gapMs: number): void {
     const nodes = [...this.#cluster.nodes.values()];
@@ -162,17 +208,22 @@ export class FolderOperator {
     for (const node of nodes) {
       const empty = new SimFolder(node.id);
       empty.kind = 'other-life';
-      this.#volumes.set(node, this.#cluster.exchangeFolder(node, empty, 'it boots without its volume'));
+      this.#volumes.set(
+        node,
+        this.#cluster.exchangeFolder(node, empty, 'it boots without its volume'),
+      );
     }
     for (const node of nodes) node.start();
     this.#liveAnotherLife(nodes, elections, gapMs);
   }
 
   /**
-   * A copy of the whole cluster runs by itself for `forMs`, and takes writes. Then `node` gets its folder from that copy.
+   * A copy of the whole cluster runs by itself for `forMs`, and takes writes. Then `node` gets its
+   * folder from that copy.
    *
-   * The nodes of `newDisks` lose their disks meanwhile, one after the other. That rehearsal is the hardest to tell from the real
-   * cluster: it stays in the same term, its log is longer, and the real leader is down when its folder arrives.
+   * The nodes of `newDisks` lose their disks meanwhile, one after the other. That rehearsal is the
+   * hardest to tell from the real cluster: it stays in the same term, its log is longer, and the
+   * real leader is down when its folder arrives.
    */
   rehearse(node: SimNode, forMs: number, newDisks: readonly SimNode[]): void {
     const cluster = this.#cluster;
@@ -194,12 +245,16 @@ export class FolderOperator {
     const waiting = [...newDisks];
     const step = (): void => {
       const lag = (of: 'term' | 'lastIndex'): number => highest(originals, of) - highest(cast, of);
-      this.#rehearseWrites(cast, keepsPace ? Math.min(MAX_REHEARSED_WRITES, lag('lastIndex') + MAX_REHEARSED_WRITES) : 1);
+      this.#rehearseWrites(
+        cast,
+        keepsPace ? Math.min(MAX_REHEARSED_WRITES, lag('lastIndex') + MAX_REHEARSED_WRITES) : 1,
+      );
       if (!keepsPace || lag('term') > 0) this.#changeLeader(cast);
       else if (lag('term') < 0) this.#changeLeader(originals);
       if (waiting[0] !== undefined && this.#replaceDisk(waiting[0])) waiting.shift();
     };
-    for (let atMs = REHEARSED_TERM_MS; atMs < forMs; atMs += REHEARSED_TERM_MS) this.#later(atMs, step);
+    for (let atMs = REHEARSED_TERM_MS; atMs < forMs; atMs += REHEARSED_TERM_MS)
+      this.#later(atMs, step);
     this.#later(forMs, () => {
       const folder = cast.find(({ id }) => id === node.id)?.folder;
       if (folder === undefined || !this.#isPlain(node) || !cluster.canLoseDisks([node.id])) return;
@@ -212,13 +267,23 @@ export class FolderOperator {
     });
   }
 
-  /** Whether a member has an outdated folder that the cluster should replace by itself, since all other members know better. */
+  /**
+   * Whether a member has an outdated folder that the cluster should replace by itself, since all
+   * other members know better.
+   */
   get expectsRefill(): boolean {
     const { committedMembers, folders, nodes } = this.#cluster;
     const all = committedMembers.flatMap((id) => nodes.get(id) ?? []);
     const canJudge = (peer: SimNode, node: SimNode): boolean =>
-      peer.folder.kind === 'own' && !folders.isMisled(peer) && folders.isWitness(peer, node) && !haveOtherLives(peer, node);
-    return all.some((node) => node.folder.kind === 'outdated' && all.every((peer) => peer === node || canJudge(peer, node)));
+      peer.folder.kind === 'own' &&
+      !folders.isMisled(peer) &&
+      folders.isWitness(peer, node) &&
+      !haveOtherLives(peer, node);
+    return all.some(
+      (node) =>
+        node.folder.kind === 'outdated' &&
+        all.every((peer) => peer === node || canJudge(peer, node)),
+    );
   }
 
   lacksVolume(node: SimNode): boolean {
@@ -230,18 +295,28 @@ export class FolderOperator {
     this.#strangers.clear();
   }
 
-  /** Stops the nodes with a wrong folder, and returns them. Until `returnFolders`, they do not start. */
+  /**
+   * Stops the nodes with a wrong folder, and returns them. Until `returnFolders`, they do not
+   * start.
+   */
   stopWrongNodes(): readonly SimNode[] {
     const wrong = [...this.#cluster.nodes.values()].filter(({ folder }) => folder.kind !== 'own');
     for (const node of wrong) node.disable('its folder is wrong');
     return wrong;
   }
 
-  /** Runs `trust` on the intact nodes that a rehearsal's folder has halted. It looks again later, since some may still be starting. */
+  /**
+   * Runs `trust` on the intact nodes that a rehearsal's folder has halted. It looks again later,
+   * since some may still be starting.
+   */
   trustMisledNodes(forMs = NOTICE_MS): void {
     const { folders, nodes, queue } = this.#cluster;
     for (const node of nodes.values())
-      if (folders.isMisled(node)) node.enter(node.life, () => void node.parts?.trustDisk().catch((error) => queue.fail(error)));
+      if (folders.isMisled(node))
+        node.enter(
+          node.life,
+          () => void node.parts?.trustDisk().catch((error) => queue.fail(error)),
+        );
     if (forMs > 0) queue.after(POLL_MS, () => this.trustMisledNodes(forMs - POLL_MS));
   }
 
@@ -260,7 +335,9 @@ export class FolderOperator {
     } else if (elections > 0) {
       this.#changeLeader(nodes);
       this.#later(POLL_MS, () => this.#liveAnotherLife(nodes, elections - 1, gapMs));
-    } else for (const [place, node] of nodes.entries()) this.#later(place * gapMs, () => this.#mountVolumes([node]));
+    } else
+      for (const [place, node] of nodes.entries())
+        this.#later(place * gapMs, () => this.#mountVolumes([node]));
   }
 
   #when(isReady: () => boolean, run: () => void): void {
@@ -270,13 +347,16 @@ export class FolderOperator {
 
   #rehearseWrites(cast: readonly SimNode[], count: number): void {
     const leader = cast.find(({ parts }) => parts?.replica.isLeader);
-    const put = (value: string): string => encodeKvCommand({ type: 'put', key: 'rehearsed', value, request: null });
+    const put = (value: string): string =>
+      encodeKvCommand({ type: 'put', key: 'rehearsed', value, request: null });
     for (let left = count; left > 0; left -= 1)
       leader?.parts?.replica.propose(
         put(`${this.#cluster.queue.now} ${left}`),
         simDeadlineFromNow(leader.clock, NOTICE_MS),
         (outcome) => {
-          if (outcome.ok) for (const { folder } of cast) folder.forkedAt = Math.min(folder.forkedAt, outcome.at.index);
+          if (outcome.ok)
+            for (const { folder } of cast)
+              folder.forkedAt = Math.min(folder.forkedAt, outcome.at.index);
         },
       );
   }
@@ -284,7 +364,8 @@ export class FolderOperator {
   /** Returns false if the cluster cannot spare the disk yet. */
   #replaceDisk(node: SimNode): boolean {
     const cluster = this.#cluster;
-    if (!this.#isPlain(node) || !cluster.isFilled() || !cluster.canLoseDisks([node.id])) return false;
+    if (!this.#isPlain(node) || !cluster.isFilled() || !cluster.canLoseDisks([node.id]))
+      return false;
     cluster.replaceDisk(node);
     node.start();
     return true;
@@ -319,12 +400,20 @@ export class FolderOperator {
   }
 
   /** Gives a node a folder that lacks some of its promises. */
-  #install(node: SimNode, folder: SimFolder, kind: FolderKind, copiedAt: DiskPosition = folder.durability.reach): void {
+  #install(
+    node: SimNode,
+    folder: SimFolder,
+    kind: FolderKind,
+    copiedAt: DiskPosition = folder.durability.reach,
+  ): void {
     folder.kind = kind;
     const replaced = this.#cluster.exchangeFolder(node, folder, 'its folder is replaced');
     this.#cluster.referee.diskLost(node.id);
     this.#cluster.folders.suspect(node, copiedAt, replaced.durability.reach.term);
-    this.#note(node.id, `gets a folder (${kind}) from term ${copiedAt.term}, index ${copiedAt.index}`);
+    this.#note(
+      node.id,
+      `gets a folder (${kind}) from term ${copiedAt.term}, index ${copiedAt.index}`,
+    );
   }
 
   #run(strangers: readonly SimNode[], forMs: number): void {
@@ -342,6 +431,11 @@ export class FolderOperator {
 
   /** One mistake at a time befalls a machine. */
   #isPlain(node: SimNode): boolean {
-    return node.folder.kind === 'own' && !node.disk.isCorrupted && !node.disk.isDetached && !this.#volumes.has(node);
+    return (
+      node.folder.kind === 'own' &&
+      !node.disk.isCorrupted &&
+      !node.disk.isDetached &&
+      !this.#volumes.has(node)
+    );
   }
 }

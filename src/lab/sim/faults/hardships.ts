@@ -1,6 +1,7 @@
 /**
- * Conditions of the disks that last longer than any fault. A healed cluster goes through one of them in some seeds, and must
- * continue to serve: faults that end after two seconds would hide a cluster that only waits for their end.
+ * Conditions of the disks that last longer than any fault. A healed cluster goes through one of
+ * them in some seeds, and must continue to serve: faults that end after two seconds would hide a
+ * cluster that only waits for their end.
  */
 import { majority } from '../../../base/majority.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
@@ -35,11 +36,18 @@ export interface HardshipContext {
 
 /** Uses its own random stream, so that the other draws of the seed do not change. */
 export function chooseHardship(seed: number): Hardship | null {
-  return HARDSHIPS[Math.floor(createSeededRandom(seed).fork('hardship').next() / SHARE_OF_EACH)] ?? null;
+  return (
+    HARDSHIPS[Math.floor(createSeededRandom(seed).fork('hardship').next() / SHARE_OF_EACH)] ?? null
+  );
 }
 
 /** All disks are slow, and the leader dies. Call it when the load is over. */
-export async function slowAllDisks({ cluster, expect, note, random }: HardshipContext): Promise<void> {
+export async function slowAllDisks({
+  cluster,
+  expect,
+  note,
+  random,
+}: HardshipContext): Promise<void> {
   const { referee, voters } = cluster;
   const leader = cluster.leader();
   if (leader === null || !hasSpareVoter(cluster)) return;
@@ -50,7 +58,11 @@ export async function slowAllDisks({ cluster, expect, note, random }: HardshipCo
   leader.disable('killed while all disks are slow');
   await expect('nodes with slow disks elect a leader', () => {
     const status = cluster.leader()?.replica?.coreStatus();
-    return status !== undefined && status.term > term && referee.isCommitted({ index: status.commitIndex, term: status.term });
+    return (
+      status !== undefined &&
+      status.term > term &&
+      referee.isCommitted({ index: status.commitIndex, term: status.term })
+    );
   });
   for (const { disk } of voters) disk.slow(null);
   leader.enable();
@@ -58,7 +70,13 @@ export async function slowAllDisks({ cluster, expect, note, random }: HardshipCo
 }
 
 /** All disks fill up, and later a bare majority gets room. */
-export async function fillAllDisks({ cluster, expectProgress, note, random, wait }: HardshipContext): Promise<void> {
+export async function fillAllDisks({
+  cluster,
+  expectProgress,
+  note,
+  random,
+  wait,
+}: HardshipContext): Promise<void> {
   const { voters } = cluster;
   if (!hasSpareVoter(cluster)) return;
   note('sim', 'all disks are full');
@@ -72,19 +90,33 @@ export async function fillAllDisks({ cluster, expectProgress, note, random, wait
   for (const { disk } of voters) disk.fill(false);
 }
 
-/** A bit flips among the snapshots of the running leader, and a follower loses its disk. Call it when the load is over. */
+/**
+ * A bit flips among the snapshots of the running leader, and a follower loses its disk. Call it
+ * when the load is over.
+ */
 export async function rotInUse({ cluster, expect, note, random }: HardshipContext): Promise<void> {
   const leader = cluster.leader();
   const follower = cluster.voters.find((voter) => voter !== leader);
   if (leader === null || follower === undefined || !hasSpareVoter(cluster)) return;
-  note(leader.id, `rot ${cluster.flipBit(leader, FILES_OF_SNAPSHOTS, random.next(), random.integer(0, 8))}`);
+  note(
+    leader.id,
+    `rot ${cluster.flipBit(leader, FILES_OF_SNAPSHOTS, random.next(), random.integer(0, 8))}`,
+  );
   cluster.replaceDisk(follower);
   cluster.queue.after(RESTART_MS, () => follower.start());
   await expect('a leader with a damaged file fills a new disk', () => cluster.hasConverged());
 }
 
-/** One disk never catches up with a steady writer, and a snapshot becomes due there. Call it when the load is over. */
-export async function writeSteadily({ cluster, expect, note, random }: HardshipContext): Promise<void> {
+/**
+ * One disk never catches up with a steady writer, and a snapshot becomes due there. Call it when
+ * the load is over.
+ */
+export async function writeSteadily({
+  cluster,
+  expect,
+  note,
+  random,
+}: HardshipContext): Promise<void> {
   const slow = cluster.voters[random.integer(0, cluster.voters.length)];
   if (slow === undefined || !hasSpareVoter(cluster)) return;
   note(slow.id, 'has a slow disk under a steady writer');
@@ -107,5 +139,9 @@ export async function writeSteadily({ cluster, expect, note, random }: HardshipC
 }
 
 function hasSpareVoter({ isSettled, voters }: SimCluster): boolean {
-  return isSettled && voters.length >= 3 && voters.every(({ keepsVote, state }: SimNode) => keepsVote && state === 'up');
+  return (
+    isSettled &&
+    voters.length >= 3 &&
+    voters.every(({ keepsVote, state }: SimNode) => keepsVote && state === 'up')
+  );
 }

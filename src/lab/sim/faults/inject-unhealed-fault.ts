@@ -1,11 +1,16 @@
 /**
- * Injects a fault into one simulated node after all other faults are healed. The other nodes must continue without changing their
- * leader (TigerBeetle's liveness mode; Cloudflare's outage of November 2020).
+ * Injects a fault into one simulated node after all other faults are healed. The other nodes must
+ * continue without changing their leader (TigerBeetle's liveness mode; Cloudflare's outage of
+ * November 2020).
  */
 
 import { majority } from '../../../base/majority.ts';
 import type { LinkFault } from '../../../store/fault/plan.ts';
-import { createLinkFault, createNodeIsolationFaults, toBidirectionalLinkFaults } from '../../../store/fault/presets.ts';
+import {
+  createLinkFault,
+  createNodeIsolationFaults,
+  toBidirectionalLinkFaults,
+} from '../../../store/fault/presets.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import type { SimNode } from '../machine/node.ts';
 import type { UnhealedSimNodeFault } from './unhealed-fault.ts';
@@ -13,14 +18,21 @@ import type { UnhealedSimNodeFault } from './unhealed-fault.ts';
 /** The longest wait, before the last fault, for all nodes to run and to repair their logs. */
 const RECOVERY_MS = 3_000;
 
-/** Waits until all nodes have recovered. Returns the healing function; null if the others would not be a majority. */
+/**
+ * Waits until all nodes have recovered. Returns the healing function; null if the others would not
+ * be a majority.
+ */
 export async function injectUnhealedSimFault(
   cluster: SimCluster,
   { kind, ofLeader, isHandedLead }: UnhealedSimNodeFault,
 ): Promise<(() => void) | null> {
   // A simulated node that repairs its log has no vote, so it does not count towards a majority.
-  const ableNow = () => cluster.voters.filter(({ replica }) => replica?.coreStatus().repairing === false);
-  await cluster.until(() => cluster.isSettled && ableNow().length === cluster.voters.length, RECOVERY_MS);
+  const ableNow = () =>
+    cluster.voters.filter(({ replica }) => replica?.coreStatus().repairing === false);
+  await cluster.until(
+    () => cluster.isSettled && ableNow().length === cluster.voters.length,
+    RECOVERY_MS,
+  );
   const nodes = cluster.voters;
   const able = ableNow();
   const leader = cluster.leader();

@@ -1,13 +1,16 @@
 /**
- * Changes the members of a simulated cluster as an operator would: asks the leader, and retries while there is no
- * leader or another change is in progress.
+ * Changes the members of a simulated cluster as an operator would: asks the leader, and retries
+ * while there is no leader or another change is in progress.
  */
 import { asMillis, type NodeId } from '../../../base/brand.ts';
 import type { MembershipChange } from '../../../store/raft/members/change.ts';
 import type { SimCluster } from '../machine/cluster.ts';
 import type { SimNode } from '../machine/node.ts';
 
-/** A change is requested again after this time if there was no leader, or another change was in progress. */
+/**
+ * A change is requested again after this time if there was no leader, or another change was in
+ * progress.
+ */
 const RETRY_MS = 400;
 const MAX_ATTEMPTS = 8;
 const TIMEOUT_MS = 2_000;
@@ -51,7 +54,9 @@ export class SimMemberChangeInjector {
   reuseName(): void {
     this.#request(
       () =>
-        this.#removed === null ? null : { type: 'add', id: this.#removed, url: `ws://${this.#removed}`, staysLearner: false },
+        this.#removed === null
+          ? null
+          : { type: 'add', id: this.#removed, url: `ws://${this.#removed}`, staysLearner: false },
       MAX_ATTEMPTS,
     );
   }
@@ -74,7 +79,8 @@ export class SimMemberChangeInjector {
     const leader = this.#cluster.leader();
     const change = changeOf();
     const again = (): void => {
-      if (attempts > 1) this.#cluster.queue.after(RETRY_MS, () => this.#request(changeOf, attempts - 1, isForced));
+      if (attempts > 1)
+        this.#cluster.queue.after(RETRY_MS, () => this.#request(changeOf, attempts - 1, isForced));
     };
     if (leader === null || change === null || leader.state !== 'up') {
       again();
@@ -85,7 +91,10 @@ export class SimMemberChangeInjector {
     leader.enter(leader.life, () => {
       const { replica } = leader;
       if (replica === null) return;
-      const noteOutcome = this.#cluster.referee.membership.refusals.requested(change, replica.coreStatus());
+      const noteOutcome = this.#cluster.referee.membership.refusals.requested(
+        change,
+        replica.coreStatus(),
+      );
       replica.members.change({
         change,
         isForced,
@@ -96,7 +105,9 @@ export class SimMemberChangeInjector {
           if (outcome.ok && change.type === 'remove') this.#removed = change.id;
           const word = outcome.ok ? 'done' : (outcome.refusal?.reason ?? outcome.error);
           this.#note('operator', `${change.type} ${change.id}: ${word}`);
-          const isOpen = !outcome.ok && (outcome.refusal === null || outcome.refusal.reason === 'change-under-way');
+          const isOpen =
+            !outcome.ok &&
+            (outcome.refusal === null || outcome.refusal.reason === 'change-under-way');
           if (isOpen && outcome.error !== 'UNKNOWN_OUTCOME') again();
         },
       });

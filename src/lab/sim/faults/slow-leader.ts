@@ -1,5 +1,6 @@
 /**
- * Simulated faults that expose a leader lease that is too long: a node with long election timeouts leads, and is then isolated.
+ * Simulated faults that expose a leader lease that is too long: a node with long election timeouts
+ * leads, and is then isolated.
  */
 import type { ConfigDifferences } from './differences.ts';
 import type { ScheduledSimFault } from './faults.ts';
@@ -7,8 +8,8 @@ import type { ScheduledSimFault } from './faults.ts';
 const ISOLATE_EVERY_MS = 3_000;
 
 /**
- * Replaces every second fault of a simulated run with leader leases and a slow node: the slow node leads and is cut off, which
- * exposes a lease that is too long.
+ * Replaces every second fault of a simulated run with leader leases and a slow node: the slow node
+ * leads and is cut off, which exposes a lease that is too long.
  */
 export function isolateSlowLeader(
   faults: readonly ScheduledSimFault[],
@@ -21,7 +22,13 @@ export function isolateSlowLeader(
     (_, count): readonly ScheduledSimFault[] => [
       { kind: 'transfer', node: timeouts, atMs: count * ISOLATE_EVERY_MS + 300 },
       { kind: 'transfer', node: timeouts, atMs: count * ISOLATE_EVERY_MS + 650 },
-      { kind: 'isolate', node: timeouts, clockRate: 1, forMs: 1_700, atMs: count * ISOLATE_EVERY_MS + 1_000 },
+      {
+        kind: 'isolate',
+        node: timeouts,
+        clockRate: 1,
+        forMs: 1_700,
+        atMs: count * ISOLATE_EVERY_MS + 1_000,
+      },
     ],
   );
   return [...faults.filter((_, index) => index % 2 === 0), ...isolations.flat()];

@@ -1,4 +1,7 @@
-/** Windows: states of a node that are so short or rare that a fault at a random time seldom hits them. */
+/**
+ * Windows: states of a node that are so short or rare that a fault at a random time seldom hits
+ * them.
+ */
 import type { RaftStatus } from '../../../store/raft/messages.ts';
 import type { Replica } from '../../../store/replica/replica.ts';
 import type { PendingSimDiskOperation } from '../../../store/storage/memory/memory-disk.ts';
@@ -15,10 +18,12 @@ export interface LeaderView {
 
 const LEADER_WINDOWS = {
   'new-leader': ({ hasCommitted }) => !hasCommitted,
-  'uncommitted-configuration': ({ configurations, status }) => (configurations.at(-1)?.index ?? 0) > status.commitIndex,
+  'uncommitted-configuration': ({ configurations, status }) =>
+    (configurations.at(-1)?.index ?? 0) > status.commitIndex,
   'joint-configuration': ({ status }) => status.configuration.outgoing.length > 0,
   'committed-joint': ({ configurations, status }) =>
-    (configurations.findLast(({ index }) => index <= status.commitIndex)?.configuration.outgoing.length ?? 0) > 0,
+    (configurations.findLast(({ index }) => index <= status.commitIndex)?.configuration.outgoing
+      .length ?? 0) > 0,
   'removed-leader': ({ status: { id, configuration } }) =>
     configuration.outgoing.length === 0 && !configuration.voters.includes(id),
   'removed-from-pair': ({
@@ -35,17 +40,21 @@ const LEADER_WINDOWS = {
     },
   }) => {
     const behind = peers.filter(
-      ({ id, matchIndex }) => matchIndex < commitIndex - LAG_ENTRIES && matchIndex > 0 && voters.includes(id),
+      ({ id, matchIndex }) =>
+        matchIndex < commitIndex - LAG_ENTRIES && matchIndex > 0 && voters.includes(id),
     );
     return behind.length > 0 && 2 * (behind.length + 1) >= voters.length;
   },
   'full-quota': ({ isQuotaFull }) => isQuotaFull,
   'large-revision': ({ replica }) => replica.machine.hasUnfinishedRevision,
   'expiring-lease': ({ replica: { leases, machine } }) =>
-    leases.isCounting && [...machine.leases.keys()].some((lease) => leases.remainingMs(lease) === null),
+    leases.isCounting &&
+    [...machine.leases.keys()].some((lease) => leases.remainingMs(lease) === null),
 } satisfies Record<string, (leader: LeaderView) => boolean>;
 
-/** A voter that lacks more committed entries than this is behind, and not just the last to answer. */
+/**
+ * A voter that lacks more committed entries than this is behind, and not just the last to answer.
+ */
 const LAG_ENTRIES = 3;
 
 type LeaderWindow = keyof typeof LEADER_WINDOWS;
@@ -66,12 +75,14 @@ export function windowsOfLeader(leader: LeaderView): readonly Window[] {
 
 /** The window between a step of a disk and the sync of its directory. */
 export function windowOfDisk({ operation, path }: PendingSimDiskOperation): Window | null {
-  if (operation === 'unlink' && path.includes('/wal/') && path.endsWith('.log')) return 'segment-deletion';
+  if (operation === 'unlink' && path.includes('/wal/') && path.endsWith('.log'))
+    return 'segment-deletion';
   return operation === 'rename' && path.includes('/snap/') ? 'snapshot-rename' : null;
 }
 
 export function sumWindowCounts(runs: readonly WindowCounts[]): WindowCounts {
-  const sum = (name: Window, part: 'reached' | 'hit'): number => runs.reduce((total, run) => total + run[name][part], 0);
+  const sum = (name: Window, part: 'reached' | 'hit'): number =>
+    runs.reduce((total, run) => total + run[name][part], 0);
   return Object.fromEntries(
     WINDOWS.map((name) => [name, { reached: sum(name, 'reached'), hit: sum(name, 'hit') }]),
   ) as WindowCounts;

@@ -1,6 +1,6 @@
 /**
- * The clocks of one simulated machine: a monotonic clock that can run at a wrong rate and leap ahead, and a wall clock
- * that can be set.
+ * The clocks of one simulated machine: a monotonic clock that can run at a wrong rate and leap
+ * ahead, and a wall clock that can be set.
  */
 import { asMillis, asWallClockTime, type Millis, type WallClockTime } from '../../../base/brand.ts';
 import type { CancelFunction } from '../../../store/replica/ports.ts';
@@ -11,7 +11,10 @@ const EPOCH_MS = 1_700_000_000_000;
 /** The rate of a stopped clock. With 0, its timers would have no time in the queue. */
 const STOPPED_RATE = 1e-6;
 
-/** A period in which a simulated monotonic clock ran at one rate. At virtual time `since` it showed `base`. */
+/**
+ * A period in which a simulated monotonic clock ran at one rate. At virtual time `since` it showed
+ * `base`.
+ */
 interface ClockPeriod {
   readonly since: number;
   readonly base: number;
@@ -29,7 +32,10 @@ interface Timer {
 export class SimClock {
   readonly #queue: EventQueue;
   #rate = 1;
-  /** The simulated monotonic clock showed `#base` at virtual time `#since`. Its later times are computed from these. */
+  /**
+   * The simulated monotonic clock showed `#base` at virtual time `#since`. Its later times are
+   * computed from these.
+   */
   #base: number;
   #since = 0;
   #wallOffsetMs = 0;
@@ -64,7 +70,12 @@ export class SimClock {
       run();
     };
     const cancel = this.#queue.after(this.virtual(localMs), fire);
-    const timer: Timer = { dueAt: this.now() + localMs, clockChanges: this.#earlier.length, fire, cancel };
+    const timer: Timer = {
+      dueAt: this.now() + localMs,
+      clockChanges: this.#earlier.length,
+      fire,
+      cancel,
+    };
     this.#timers.add(timer);
     return () => {
       this.#timers.delete(timer);
@@ -72,13 +83,19 @@ export class SimClock {
     };
   }
 
-  /** Ends the faults of the simulated monotonic clock: it runs at the correct rate, and timers that are set fire on time. */
+  /**
+   * Ends the faults of the simulated monotonic clock: it runs at the correct rate, and timers that
+   * are set fire on time.
+   */
   heal(): void {
     if (this.#rate !== 1) this.setRate(1);
     this.#resetTimers();
   }
 
-  /** Moves the monotonic clock ahead together with its timers, as if this time had passed here alone. */
+  /**
+   * Moves the monotonic clock ahead together with its timers, as if this time had passed here
+   * alone.
+   */
   skip(ms: number): void {
     this.leap(ms);
     this.jump(-ms);
@@ -104,7 +121,9 @@ export class SimClock {
     }
   }
 
-  /** Timers that are already set keep their virtual time, so by this clock they fire early or late. */
+  /**
+   * Timers that are already set keep their virtual time, so by this clock they fire early or late.
+   */
   setRate(rate: number): void {
     this.#rebase(this.now());
     this.#rate = rate;
@@ -121,7 +140,9 @@ export class SimClock {
   #at(time: number): number {
     const current: ClockPeriod = { since: this.#since, base: this.#base, rate: this.#rate };
     const { base, rate, since } =
-      time >= this.#since ? current : (this.#earlier.findLast((each) => each.since <= time) ?? current);
+      time >= this.#since
+        ? current
+        : (this.#earlier.findLast((each) => each.since <= time) ?? current);
     return base + (time - since) * rate;
   }
 

@@ -37,14 +37,23 @@ export interface SimClusterOptions {
   readonly nodes: number;
   readonly latencyMs: MillisecondRange;
   readonly distances?: Distances | null;
-  /** Whether a cut link also stops pings, reports and handshakes. Otherwise it drops only messages, as `fault` does. */
+  /**
+   * Whether a cut link also stops pings, reports and handshakes. Otherwise it drops only messages,
+   * as `fault` does.
+   */
   readonly cutsAreFirewalls?: boolean;
   readonly syncMs: MillisecondRange;
   readonly segmentBytes: number;
-  /** Whether several writes may have the same value, which then does not identify its write. Default: false. */
+  /**
+   * Whether several writes may have the same value, which then does not identify its write.
+   * Default: false.
+   */
   readonly valuesRepeat?: boolean;
   readonly quotaBytes?: number | null;
-  /** The nodes that shorten their log and their history for lack of memory (memory.ts). Default: none. */
+  /**
+   * The nodes that shorten their log and their history for lack of memory (memory.ts). Default:
+   * none.
+   */
   readonly littleMemory?: readonly string[] | undefined;
   /** A client machine logs in with the one that has its name. */
   readonly limitedTokens?: readonly AccessToken[];
@@ -60,7 +69,10 @@ export interface SimClusterOptions {
   readonly onRole?: (id: NodeId, role: RaftRole) => void;
   readonly onTurn?: (node: SimNode, status: RaftStatus) => void;
   readonly onDiskStep?: (node: SimNode, step: PendingSimDiskOperation) => void;
-  /** Called when the process of a simulated node has ended. `byItself`: it stopped because of an error and was not killed. */
+  /**
+   * Called when the process of a simulated node has ended. `byItself`: it stopped because of an
+   * error and was not killed.
+   */
   readonly onDown?: (node: SimNode, byItself: boolean) => void;
 }
 
@@ -79,7 +91,10 @@ const UNOBSERVED = {
 
 export class SimCluster {
   readonly queue = new EventQueue();
-  /** Checks the invariants of the simulated cluster. If one is violated, `step` throws an InvariantViolation. */
+  /**
+   * Checks the invariants of the simulated cluster. If one is violated, `step` throws an
+   * InvariantViolation.
+   */
   readonly referee: SimInvariantMonitor;
   readonly folders: FolderMonitor;
   /** Sees the calls of clients in each process that starts from now on. */
@@ -101,12 +116,24 @@ export class SimCluster {
   constructor(options: SimClusterOptions) {
     this.#options = options;
     this.#highestNumber = options.nodes;
-    this.referee = new SimInvariantMonitor(() => this.queue.now, options.valuesRepeat, options.replicaSettings);
+    this.referee = new SimInvariantMonitor(
+      () => this.queue.now,
+      options.valuesRepeat,
+      options.replicaSettings,
+    );
     this.network = this.#createNetwork();
-    this.folders = new FolderMonitor(this.network, (machine) => this.#nodes.get(asNodeId(machine)), this.referee);
+    this.folders = new FolderMonitor(
+      this.network,
+      (machine) => this.#nodes.get(asNodeId(machine)),
+      this.referee,
+    );
     const ids = createSimNodeIds(options.nodes);
     const differences = options.differences ?? ({ timeouts: 'none', wrongList: null } as const);
-    this.#settings = new SimNodeRaftSettingsSource(ids, differences, options.random.fork('settings'));
+    this.#settings = new SimNodeRaftSettingsSource(
+      ids,
+      differences,
+      options.random.fork('settings'),
+    );
     this.#nodes = new Map(ids.map((id) => [id, this.#createNode(id)]));
   }
 
@@ -115,7 +142,10 @@ export class SimCluster {
     return this.#nodes;
   }
 
-  /** Called before the first member change in the simulated cluster: from then on the voters may differ from the initial ones. */
+  /**
+   * Called before the first member change in the simulated cluster: from then on the voters may
+   * differ from the initial ones.
+   */
   expectMemberChange(): void {
     this.#membersMayChange = true;
   }
@@ -130,7 +160,9 @@ export class SimCluster {
 
   get committedMembers(): readonly NodeId[] {
     const { committed } = this.referee.membership;
-    return committed === null ? createSimNodeIds(this.#options.nodes) : listMemberIds(committed.configuration);
+    return committed === null
+      ? createSimNodeIds(this.#options.nodes)
+      : listMemberIds(committed.configuration);
   }
 
   addNode(id: NodeId): SimNode {
@@ -147,7 +179,10 @@ export class SimCluster {
     this.#nodes.delete(id);
   }
 
-  /** The members according to the configuration of the simulated leader; all nodes if there is no leader. */
+  /**
+   * The members according to the configuration of the simulated leader; all nodes if there is no
+   * leader.
+   */
   get members(): readonly SimNode[] {
     const configuration = this.leader()?.replica?.coreStatus().configuration;
     if (configuration === undefined) return [...this.#nodes.values()];
@@ -158,32 +193,59 @@ export class SimCluster {
   get isSettled(): boolean {
     const status = this.leader()?.replica?.coreStatus();
     if (status === undefined) return false;
-    const isCommitted = (this.referee.membership.heldBy(status.id).at(-1)?.index ?? 0) <= status.commitIndex;
-    return isCommitted && status.configuration.outgoing.length === 0 && status.configuration.voters.includes(status.id);
+    const isCommitted =
+      (this.referee.membership.heldBy(status.id).at(-1)?.index ?? 0) <= status.commitIndex;
+    return (
+      isCommitted &&
+      status.configuration.outgoing.length === 0 &&
+      status.configuration.voters.includes(status.id)
+    );
   }
 
-  /** A node may take itself for a voter because of a promotion that the leader's log does not have. */
+  /**
+   * A node may take itself for a voter because of a promotion that the leader's log does not have.
+   */
   get limitedTokens(): readonly AccessToken[] {
     return this.#options.limitedTokens ?? [];
   }
 
   get voters(): readonly SimNode[] {
     const learners = this.leader()?.replica?.coreStatus().configuration.learners ?? [];
-    return this.members.filter(({ id, replica }) => !learners.includes(id) && replica?.coreStatus().role !== 'learner');
+    return this.members.filter(
+      ({ id, replica }) => !learners.includes(id) && replica?.coreStatus().role !== 'learner',
+    );
   }
 
-  /** Whether a majority would keep intact disks without these, in each configuration that may be in force. */
+  /**
+   * Whether a majority would keep intact disks without these, in each configuration that may be in
+   * force.
+   */
   canSpareDisks(ids: readonly NodeId[]): boolean {
     if (!this.#membersMayChange) return true;
-    const statuses = [...this.#nodes.values()].flatMap(({ replica }) => replica?.coreStatus() ?? []);
-    // If all simulated nodes are down, the configuration is unknown, and these may be the disks of all voters.
+    const statuses = [...this.#nodes.values()].flatMap(
+      ({ replica }) => replica?.coreStatus() ?? [],
+    );
+    // If all simulated nodes are down, the configuration is unknown, and these may be the disks of
+    // all voters.
     if (statuses.length === 0) return false;
-    const intact = new Set(statuses.map(({ id }) => id).filter((id) => this.#nodes.get(id)?.keepsVote && !ids.includes(id)));
-    const halves = statuses.flatMap(({ configuration: { outgoing, voters } }) => [voters, outgoing]);
-    return halves.every((half) => half.length === 0 || 2 * half.filter((id) => intact.has(id)).length > half.length);
+    const intact = new Set(
+      statuses
+        .map(({ id }) => id)
+        .filter((id) => this.#nodes.get(id)?.keepsVote && !ids.includes(id)),
+    );
+    const halves = statuses.flatMap(({ configuration: { outgoing, voters } }) => [
+      voters,
+      outgoing,
+    ]);
+    return halves.every(
+      (half) => half.length === 0 || 2 * half.filter((id) => intact.has(id)).length > half.length,
+    );
   }
 
-  /** Whether the loss of these disks is what a seed means by it: that of a minority must leave a majority that can vote. */
+  /**
+   * Whether the loss of these disks is what a seed means by it: that of a minority must leave a
+   * majority that can vote.
+   */
   canLoseDisks(ids: readonly NodeId[]): boolean {
     const nodes = [...this.nodes.values()];
     const others = nodes.filter(({ id }) => !ids.includes(id));
@@ -192,8 +254,12 @@ export class SimCluster {
     const isMinority = (few: number): boolean => few <= Math.max(1, (nodes.length - 1) >> 1);
     const staysInScope = isMinority(nodes.length - withEntries) === isMinority(ids.length);
     if (withEntries === 0 || !staysInScope || !this.canSpareDisks(ids)) return false;
-    // A node that still repairs has no vote either, and a cluster must halt if these are a majority.
-    return !isMinority(ids.length) || 2 * others.filter(({ keepsVote }) => keepsVote).length >= nodes.length;
+    // A node that still repairs has no vote either, and a cluster must halt if these are a
+    // majority.
+    return (
+      !isMinority(ids.length) ||
+      2 * others.filter(({ keepsVote }) => keepsVote).length >= nodes.length
+    );
   }
 
   get elections(): number {
@@ -212,8 +278,15 @@ export class SimCluster {
     return this.#repairs;
   }
 
-  /** Starts all simulated nodes. By default they start at once, and an operator confirms that the cluster is new. */
-  start({ campaigns, delaysMs, isConfirmed }: SimClusterFirstStartPlan = SIM_IMMEDIATE_FIRST_START): void {
+  /**
+   * Starts all simulated nodes. By default they start at once, and an operator confirms that the
+   * cluster is new.
+   */
+  start({
+    campaigns,
+    delaysMs,
+    isConfirmed,
+  }: SimClusterFirstStartPlan = SIM_IMMEDIATE_FIRST_START): void {
     const nodes = [...this.nodes.values()];
     for (const [place, node] of nodes.entries()) {
       const delayMs = delaysMs[place] ?? 0;
@@ -225,17 +298,25 @@ export class SimCluster {
 
   /** Starts a process on a machine that is not a node. Its clock is always right. */
   clientHost(machine: string): DialHost {
-    return this.network.ports.dialHostOf(new SimProcess(machine, new SimClock(this.queue, 0), this.queue));
+    return this.network.ports.dialHostOf(
+      new SimProcess(machine, new SimClock(this.queue, 0), this.queue),
+    );
   }
 
-  /** Replaces a simulated machine by one with an empty disk. Messages still in transit from the old one are lost. */
+  /**
+   * Replaces a simulated machine by one with an empty disk. Messages still in transit from the old
+   * one are lost.
+   */
   replaceDisk(node: SimNode): void {
     this.#options.note(node.id, 'its disk is lost');
     this.exchangeFolder(node, new SimFolder(node.id), 'its disk is lost');
     this.referee.diskLost(node.id);
   }
 
-  /** `place` in [0, 1) is the position in the content of all matching files. Returns a description; null if they are empty. */
+  /**
+   * `place` in [0, 1) is the position in the content of all matching files. Returns a description;
+   * null if they are empty.
+   */
   flipBit(node: SimNode, files: RegExp, place: number, bit: number): string | null {
     const flipped = node.disk.rot(files, place, bit);
     if (flipped?.includes('/snap/') === true) {
@@ -259,10 +340,19 @@ export class SimCluster {
   createOtherNetwork(name: string): SimNetwork {
     const { latencyMs, random } = this.#options;
     const unobserved = { isFirewalled: () => false, onMessage: ignore, deliverLate: ignore };
-    return new SimNetwork({ queue: this.queue, random: random.fork(name), latencyMs, distances: null, ...unobserved });
+    return new SimNetwork({
+      queue: this.queue,
+      random: random.fork(name),
+      latencyMs,
+      distances: null,
+      ...unobserved,
+    });
   }
 
-  /** A machine that is not one of `nodes`, with the node.json of member `id`. `host` is the host of its own URL in that file. */
+  /**
+   * A machine that is not one of `nodes`, with the node.json of member `id`. `host` is the host of
+   * its own URL in that file.
+   */
   createStranger(
     id: NodeId,
     folder: SimFolder,
@@ -273,7 +363,9 @@ export class SimCluster {
       const settings = this.#settings.of(id, life);
       return {
         ...settings,
-        members: settings.members.map((member) => (member.id === id ? { id, url: simUrlOf(host) } : member)),
+        members: settings.members.map((member) =>
+          member.id === id ? { id, url: simUrlOf(host) } : member,
+        ),
       };
     };
     const options = this.#optionsOf(id);
@@ -303,7 +395,10 @@ export class SimCluster {
   async until(done: () => boolean, timeoutMs: number): Promise<boolean> {
     let steps = 0;
     // Calls `done` only at every eighth event, since it may inspect every simulated node.
-    return (await this.queue.advance(this.queue.now + timeoutMs, () => steps++ % 8 === 0 && done())) || done();
+    return (
+      (await this.queue.advance(this.queue.now + timeoutMs, () => steps++ % 8 === 0 && done())) ||
+      done()
+    );
   }
 
   /** Runs all events of the next `ms` of virtual time. */
@@ -311,12 +406,16 @@ export class SimCluster {
     await this.queue.advance(this.queue.now + ms, () => false);
   }
 
-  /** The leader with the highest term among the simulated nodes that consider themselves leader; null if there is none. */
+  /**
+   * The leader with the highest term among the simulated nodes that consider themselves leader;
+   * null if there is none.
+   */
   leader(): SimNode | null {
     let found: { readonly node: SimNode; readonly term: number } | null = null;
     for (const node of this.nodes.values()) {
       const { replica } = node;
-      if (replica?.isLeader && replica.term > (found?.term ?? -1)) found = { node, term: replica.term };
+      if (replica?.isLeader && replica.term > (found?.term ?? -1))
+        found = { node, term: replica.term };
     }
     return found?.node ?? null;
   }
@@ -329,7 +428,10 @@ export class SimCluster {
     return leader !== null && followers.length > members.length / 2;
   }
 
-  /** Whether the simulated cluster has a leader and every member has applied the same log, without a repair in progress. */
+  /**
+   * Whether the simulated cluster has a leader and every member has applied the same log, without a
+   * repair in progress.
+   */
   hasConverged(): boolean {
     const nodes = this.members;
     const [first] = nodes;
@@ -338,7 +440,11 @@ export class SimCluster {
       this.leader() !== null &&
       nodes.every(({ replica }) => {
         const status = replica?.coreStatus();
-        return replica?.appliedIndex === lastIndex && status?.lastIndex === lastIndex && !status?.repairing;
+        return (
+          replica?.appliedIndex === lastIndex &&
+          status?.lastIndex === lastIndex &&
+          !status?.repairing
+        );
       })
     );
   }
@@ -351,11 +457,16 @@ export class SimCluster {
     });
   }
 
-  /** Whether acknowledged entries may be lost: a majority has new disks, but another node has entries or repairs its log. */
+  /**
+   * Whether acknowledged entries may be lost: a majority has new disks, but another node has
+   * entries or repairs its log.
+   */
   mayHaveLostEntries(): boolean {
     const statuses = this.committedMembers.map((id) => this.nodes.get(id)?.replica?.coreStatus());
     const waiting = statuses.filter((status) => status?.waitsFor !== undefined);
-    const hadEntries = statuses.some((status) => status !== undefined && (status.lastIndex > 0 || hasDamagedLog(status)));
+    const hadEntries = statuses.some(
+      (status) => status !== undefined && (status.lastIndex > 0 || hasDamagedLog(status)),
+    );
     return waiting.length > statuses.length / 2 && hadEntries;
   }
 
@@ -381,7 +492,10 @@ export class SimCluster {
     });
   }
 
-  /** Corrects a wrong member list and updates an older release, with a restart, as an operator would. */
+  /**
+   * Corrects a wrong member list and updates an older release, with a restart, as an operator
+   * would.
+   */
   correctNodes(): void {
     const { older, wrongList } = this.#options.differences ?? {};
     this.#settings.correct();
@@ -400,18 +514,32 @@ export class SimCluster {
 
   isCut(from: string, to: string): boolean {
     return this.#links.some(
-      (rule) => cutsLink(rule) && (rule.from === '*' || rule.from === from) && (rule.to === '*' || rule.to === to),
+      (rule) =>
+        cutsLink(rule) &&
+        (rule.from === '*' || rule.from === from) &&
+        (rule.to === '*' || rule.to === to),
     );
   }
 
   #createNetwork(): SimNetwork {
-    const { cutsAreFirewalls = false, distances = null, random, latencyMs, note, onRecord } = this.#options;
+    const {
+      cutsAreFirewalls = false,
+      distances = null,
+      random,
+      latencyMs,
+      note,
+      onRecord,
+    } = this.#options;
     const network = new SimNetwork({
       queue: this.queue,
       random: random.fork('network'),
       latencyMs,
       distances,
-      isFirewalled: (from, to) => cutsAreFirewalls && this.#links.length > 0 && this.#areNodes(from, to) && this.isCut(from, to),
+      isFirewalled: (from, to) =>
+        cutsAreFirewalls &&
+        this.#links.length > 0 &&
+        this.#areNodes(from, to) &&
+        this.isCut(from, to),
       onMessage: (link, message) => {
         const { from, to } = link;
         this.folders.delivered(link, message);
@@ -420,12 +548,18 @@ export class SimCluster {
         if (!this.#isInHistory(from)) this.referee.membership.sent(message);
         else if (this.#isInHistory(to)) this.referee.features.delivered(message);
       },
-      deliverLate: (machine, message) => this.nodes.get(asNodeId(machine))?.replica?.peers.receive(message),
+      deliverLate: (machine, message) =>
+        this.nodes.get(asNodeId(machine))?.replica?.peers.receive(message),
     });
     network.onFrameSent = ({ from }, text) => this.#onFrameSent(from, text);
     if (onRecord === undefined) return network;
     const release = (message: RaftMessage): void => this.nodes.get(message.from)?.release(message);
-    network.flights = new SimFlights({ queue: this.queue, latency: () => network.latency(), release, onRecord });
+    network.flights = new SimFlights({
+      queue: this.queue,
+      latency: () => network.latency(),
+      release,
+      onRecord,
+    });
     return network;
   }
 
@@ -453,7 +587,14 @@ export class SimCluster {
   }
 
   #optionsOf(id: NodeId): SimNodeOptions {
-    const { random, syncMs, segmentBytes, snapshotPolicy = {}, replicaSettings, note } = this.#options;
+    const {
+      random,
+      syncMs,
+      segmentBytes,
+      snapshotPolicy = {},
+      replicaSettings,
+      note,
+    } = this.#options;
     return {
       id,
       queue: this.queue,
@@ -506,7 +647,10 @@ export class SimCluster {
     this.referee.restarted(id, recovered);
     if (recovered.damage === null) return;
     this.#repairs.begun += 1;
-    this.#options.note(id, `repairs its log from index ${recovered.damage.firstLost} on: ${recovered.damage.detail}`);
+    this.#options.note(
+      id,
+      `repairs its log from index ${recovered.damage.firstLost} on: ${recovered.damage.detail}`,
+    );
   }
 
   #onEvent(id: NodeId, event: RaftEvent): void {

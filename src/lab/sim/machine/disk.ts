@@ -1,4 +1,6 @@
-/** The disk of a simulated machine, which works in virtual time, with delays and injected errors. */
+/**
+ * The disk of a simulated machine, which works in virtual time, with delays and injected errors.
+ */
 
 import type { RandomSource } from '../../../base/random.ts';
 import type { FileReader } from '../../../store/node/data/file-reader.ts';
@@ -15,7 +17,10 @@ import type { SimFolder } from './sim-folder.ts';
 
 export type MillisecondRange = readonly [fromMs: number, toMs: number];
 
-/** A full disk still overwrites its files, unless its file system needs new blocks for that. Votes have a reserve for that case. */
+/**
+ * A full disk still overwrites its files, unless its file system needs new blocks for that. Votes
+ * have a reserve for that case.
+ */
 export type DiskFullness = 'in-place' | 'copy-on-write';
 export type DiskErrorCode = 'EIO' | 'ENOSPC';
 
@@ -31,9 +36,15 @@ export interface SimDiskOptions {
   readonly random: RandomSource;
   readonly syncMs: MillisecondRange;
   readonly now: () => number;
-  /** Runs a callback in the simulated process that requested the disk operation; if the process is paused, after the pause. */
+  /**
+   * Runs a callback in the simulated process that requested the disk operation; if the process is
+   * paused, after the pause.
+   */
   readonly enter: (run: () => void) => void;
-  /** Called when an operation of the simulated disk reaches the armed crash point. The process must end before that operation. */
+  /**
+   * Called when an operation of the simulated disk reaches the armed crash point. The process must
+   * end before that operation.
+   */
   readonly onCrashPoint: () => void;
   readonly onStep?: (step: PendingSimDiskOperation) => void;
 }
@@ -42,16 +53,25 @@ export class SimDisk {
   readonly #options: SimDiskOptions;
   readonly #config = new CrashableMemoryDisk();
   #folder: SimFolder;
-  /** The operations that the node has requested since its last start, and that were not carried out. */
+  /**
+   * The operations that the node has requested since its last start, and that were not carried out.
+   */
   readonly unfinished = new Set<PendingSimDiskOperation>();
   #stuck: PendingSimDiskOperation[] = [];
   #slowMs: MillisecondRange | null = null;
   #hung = false;
   #full: DiskFullness | null = null;
   #isDetached = false;
-  #failing: { readonly operation: SimDiskOperationKind; passed: number; readonly code: DiskErrorCode } | null = null;
+  #failing: {
+    readonly operation: SimDiskOperationKind;
+    passed: number;
+    readonly code: DiskErrorCode;
+  } | null = null;
   #crashPoint: { readonly files: RegExp; left: number } | null = null;
-  /** Whether an error was injected since the node's last start, so that the process may stop because of it. */
+  /**
+   * Whether an error was injected since the node's last start, so that the process may stop because
+   * of it.
+   */
   failed = false;
 
   constructor(options: SimDiskOptions, folder: SimFolder) {
@@ -66,8 +86,12 @@ export class SimDisk {
   readonly files: FileReader = {
     exists: (path) => !this.#isDetached && this.#memoryOf(path).exists(path),
     read: (path) => Buffer.from(this.#peek(path)),
-    stat: async (path) => ({ sizeBytes: this.#peek(path).length, inode: String(this.#memoryOf(path).inodeOf(path)) }),
-    readAt: async (path, position, count) => Buffer.concat([this.#peek(path).subarray(position, position + count)], count),
+    stat: async (path) => ({
+      sizeBytes: this.#peek(path).length,
+      inode: String(this.#memoryOf(path).inodeOf(path)),
+    }),
+    readAt: async (path, position, count) =>
+      Buffer.concat([this.#peek(path).subarray(position, position + count)], count),
   };
 
   get folder(): SimFolder {
@@ -95,9 +119,15 @@ export class SimDisk {
     return this.#memory;
   }
 
-  /** Whether the process may have been unable to replace this file of the data folder: it has met an error, or is still writing. */
+  /**
+   * Whether the process may have been unable to replace this file of the data folder: it has met an
+   * error, or is still writing.
+   */
   mayNotHaveStored(name: string): boolean {
-    return this.failed || [...this.unfinished].some(({ path }) => path.includes(name) || path === DATA_DIR);
+    return (
+      this.failed ||
+      [...this.unfinished].some(({ path }) => path.includes(name) || path === DATA_DIR)
+    );
   }
 
   slow(span: MillisecondRange | null): void {
@@ -116,7 +146,10 @@ export class SimDisk {
     this.#full = isFull ? fullness : null;
   }
 
-  /** Makes an operation of the simulated disk fail after `passed` more of its kind succeeded; null: none fails. */
+  /**
+   * Makes an operation of the simulated disk fail after `passed` more of its kind succeeded; null:
+   * none fails.
+   */
   failNext(operation: SimDiskOperationKind | null, passed = 0, code: DiskErrorCode = 'EIO'): void {
     this.#failing = operation === null ? null : { operation, passed, code };
   }
@@ -144,12 +177,17 @@ export class SimDisk {
     this.#replace(folder.memory);
   }
 
-  /** Hides the folder from the running process, as a lazy unmount does. Its writes still succeed. */
+  /**
+   * Hides the folder from the running process, as a lazy unmount does. Its writes still succeed.
+   */
   detach(): void {
     this.#isDetached = true;
   }
 
-  /** `index` in [0, 1) is the position in the content of all matching files. Returns a description; null if empty. */
+  /**
+   * `index` in [0, 1) is the position in the content of all matching files. Returns a description;
+   * null if empty.
+   */
   rot(which: RegExp, index: number, bit: number): string | null {
     const paths = this.paths(which);
     const sizes = paths.map((path) => endOfUse(this.#memory.peek(path)));
@@ -190,7 +228,8 @@ export class SimDisk {
     memory.shortWrite = bytesInFullSectors;
     memory.onStep = (step) => memory === this.#memory && this.#schedule(step);
     memory.now = this.#options.now;
-    memory.freeBytes = (_path, done) => done(null, this.#full === null ? Number.POSITIVE_INFINITY : 0);
+    memory.freeBytes = (_path, done) =>
+      done(null, this.#full === null ? Number.POSITIVE_INFINITY : 0);
     memory.fault = (operation, path, grows) => this.#fault(operation, path, grows);
     return memory;
   }
@@ -226,12 +265,15 @@ export class SimDisk {
     const span = operation === 'sync' || operation === 'syncDir' ? this.#options.syncMs : QUICK;
     return (
       drawMs(this.#options.random, span) +
-      (this.#slowMs === null || operation === 'close' ? 0 : drawMs(this.#options.random, this.#slowMs))
+      (this.#slowMs === null || operation === 'close'
+        ? 0
+        : drawMs(this.#options.random, this.#slowMs))
     );
   }
 
   #fault(operation: SimDiskOperationKind, path: string, grows: boolean): Error | null {
-    const copies = this.#full === 'copy-on-write' && operation === 'write' && path.includes('/wal/');
+    const copies =
+      this.#full === 'copy-on-write' && operation === 'write' && path.includes('/wal/');
     if (this.#full !== null && (grows || copies)) return this.#failure('ENOSPC');
     const failing = this.#failing;
     if (failing?.operation !== operation) return null;
@@ -254,4 +296,5 @@ function endOfUse(bytes: Buffer): number {
   return end;
 }
 
-export const drawMs = (random: RandomSource, [from, to]: MillisecondRange): number => from + random.next() * (to - from);
+export const drawMs = (random: RandomSource, [from, to]: MillisecondRange): number =>
+  from + random.next() * (to - from);

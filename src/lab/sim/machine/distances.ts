@@ -19,7 +19,10 @@ const CAPACITIES = [null, 125, 1_000] as const;
 const REGIONS = [0, 1, 2] as const;
 const ENVELOPE_BYTES = 150;
 
-/** `isDistant` overrides the draw. Uses its own random stream, so that the other draws of the seed do not change. */
+/**
+ * `isDistant` overrides the draw. Uses its own random stream, so that the other draws of the seed
+ * do not change.
+ */
 export function drawDistances(seed: number, isDistant: boolean | undefined): Distances | null {
   const random = createSeededRandom(seed).fork('distances');
   const isDrawn = random.next() < SHARE_OF_SEEDS;
@@ -36,15 +39,26 @@ export function drawDistances(seed: number, isDistant: boolean | undefined): Dis
     oneWayMs[from]?.splice(to, 1, thereMs);
     oneWayMs[to]?.splice(from, 1, totalMs - thereMs);
   }
-  const regions = Array.from({ length: 9 }, (_, index) => (index < 2 ? index : random.integer(0, REGIONS.length)));
-  return { roundTripMs, oneWayMs, regions, bytesPerMs: CAPACITIES[random.integer(0, CAPACITIES.length)] ?? null };
+  const regions = Array.from({ length: 9 }, (_, index) =>
+    index < 2 ? index : random.integer(0, REGIONS.length),
+  );
+  return {
+    roundTripMs,
+    oneWayMs,
+    regions,
+    bytesPerMs: CAPACITIES[random.integer(0, CAPACITIES.length)] ?? null,
+  };
 }
 
-/** How long a frame travels between two machines. Only those of nodes, whose names begin with n1, n2 and so on, are distant. */
+/**
+ * How long a frame travels between two machines. Only those of nodes, whose names begin with n1, n2
+ * and so on, are distant.
+ */
 export function delayOf(distances: Distances | null, from: string, to: string): number {
   if (distances === null) return 0;
   const { oneWayMs, regions } = distances;
-  const regionOf = (machine: string): number => regions[(Number(/^n(\d+)/.exec(machine)?.[1]) - 1) % regions.length] ?? -1;
+  const regionOf = (machine: string): number =>
+    regions[(Number(/^n(\d+)/.exec(machine)?.[1]) - 1) % regions.length] ?? -1;
   return oneWayMs[regionOf(from)]?.[regionOf(to)] ?? 0;
 }
 

@@ -1,4 +1,7 @@
-/** The queue of a simulation's events in virtual time. Events at the same time run in the order in which they were scheduled. */
+/**
+ * The queue of a simulation's events in virtual time. Events at the same time run in the order in
+ * which they were scheduled.
+ */
 import { TimeHeap, type TimeOrderedHeapItem } from '../../../base/time-heap.ts';
 import type { CancelFunction } from '../../../store/replica/ports.ts';
 
@@ -21,7 +24,11 @@ export class EventQueue {
   }
 
   after(delayMs: number, run: () => void): CancelFunction {
-    const scheduled: QueuedEvent = { at: this.#now + Math.max(0, delayMs), order: this.#order, run };
+    const scheduled: QueuedEvent = {
+      at: this.#now + Math.max(0, delayMs),
+      order: this.#order,
+      run,
+    };
     this.#order += 1;
     this.#heap.push(scheduled);
     return () => {
@@ -34,16 +41,24 @@ export class EventQueue {
     this.#now = Math.max(this.#now, time);
   }
 
-  /** Makes `advance` reject. Code that runs in a promise calls this, since the loop would not see what it throws. */
+  /**
+   * Makes `advance` reject. Code that runs in a promise calls this, since the loop would not see
+   * what it throws.
+   */
   fail(error: unknown): void {
     this.#failure ??= { error };
   }
 
   /**
-   * Runs events until `isDone`, or returns false when none is left up to the time `end`. After each event, all promises settle
-   * before time advances, so code that awaits runs in the same order in every run. `settle` replaces that wait.
+   * Runs events until `isDone`, or returns false when none is left up to the time `end`. After each
+   * event, all promises settle before time advances, so code that awaits runs in the same order in
+   * every run. `settle` replaces that wait.
    */
-  async advance(end: number, isDone: () => boolean, settle?: () => Promise<void>): Promise<boolean> {
+  async advance(
+    end: number,
+    isDone: () => boolean,
+    settle?: () => Promise<void>,
+  ): Promise<boolean> {
     // A caller in a timer or an I/O callback has its ticks served before its promises.
     await Promise.resolve();
     for (;;) {
@@ -54,7 +69,10 @@ export class EventQueue {
     }
   }
 
-  /** Runs the next simulated event and sets the virtual time to its time; returns false if there is none up to the time `end`. */
+  /**
+   * Runs the next simulated event and sets the virtual time to its time; returns false if there is
+   * none up to the time `end`.
+   */
   step(end: number): boolean {
     for (;;) {
       const next = this.#heap.first;

@@ -1,10 +1,19 @@
-/** The messages on their way between simulated nodes. It traces them, and lets a user deliver, drop, duplicate or hold each. */
+/**
+ * The messages on their way between simulated nodes. It traces them, and lets a user deliver, drop,
+ * duplicate or hold each.
+ */
 import { assert } from '../../../base/assert.ts';
 import type { NodeId } from '../../../base/brand.ts';
 import type { FlightVerb, InFlightMessage } from '../../../ops/cluster/trace/debugger.ts';
 import { Tracer, traceMessage } from '../../../store/node/trace/tracer.ts';
 import type { RaftMessage } from '../../../store/raft/messages.ts';
-import type { DropReason, MessageObserver, SentRecord, TracedMessage, TraceRecord } from '../../../store/replica/trace.ts';
+import type {
+  DropReason,
+  MessageObserver,
+  SentRecord,
+  TracedMessage,
+  TraceRecord,
+} from '../../../store/replica/trace.ts';
 import type { EventQueue } from './event-queue.ts';
 
 /** The way of one message through the network. */
@@ -24,11 +33,17 @@ interface TrackedFlight {
   /** Null while a link fault delays the message in its sender. */
   route: Route | null;
   arrivesAt: number | null;
-  /** `postponed`: it is due, but the gate does not admit it. `arrived`: it waits for the receiver's next turn. */
+  /**
+   * `postponed`: it is due, but the gate does not admit it. `arrived`: it waits for the receiver's
+   * next turn.
+   */
   state: 'flying' | 'held' | 'postponed' | 'arrived' | 'over';
 }
 
-/** The receiver's object names its flight. A second entry in a WeakMap for each message would cost a tenth of a replay. */
+/**
+ * The receiver's object names its flight. A second entry in a WeakMap for each message would cost a
+ * tenth of a replay.
+ */
 const FLIGHT = Symbol('flight');
 type ReceivedMessage = RaftMessage & { readonly [FLIGHT]?: TrackedFlight };
 
@@ -50,7 +65,10 @@ export class SimFlights {
   #nextId = 1;
   #gate: FlightGate | null = null;
   records = 0;
-  /** While true, records outside of elections are counted and not built. Nodes and messages behave the same. */
+  /**
+   * While true, records outside of elections are counted and not built. Nodes and messages behave
+   * the same.
+   */
   isCountingOnly = false;
 
   constructor(options: SimFlightsOptions) {
@@ -62,12 +80,21 @@ export class SimFlights {
       const { id, sentAt, state, arrivesAt } = tracked;
       const isHeld = state === 'held';
       if (state === 'arrived') return [];
-      const flight = { id, message: sentRecordOf(tracked).message, sentAt, arrivesAt: isHeld ? null : arrivesAt, isHeld };
+      const flight = {
+        id,
+        message: sentRecordOf(tracked).message,
+        sentAt,
+        arrivesAt: isHeld ? null : arrivesAt,
+        isHeld,
+      };
       return state === 'postponed' ? { ...flight, isPostponed: true } : flight;
     });
   }
 
-  /** From now on only these messages arrive, even if a link fault delays them. The others wait. Null admits all again. */
+  /**
+   * From now on only these messages arrive, even if a link fault delays them. The others wait. Null
+   * admits all again.
+   */
   admit(gate: FlightGate | null): void {
     if (gate === null && this.#gate === null) return;
     this.#gate = gate;
@@ -90,7 +117,8 @@ export class SimFlights {
         return sending === null ? this.#find(message)?.id : this.#nextId;
       },
       add: (record) => {
-        if (record.type === 'sent' && sending !== null) this.#byMessage.set(sending, this.#track(sending, record));
+        if (record.type === 'sent' && sending !== null)
+          this.#byMessage.set(sending, this.#track(sending, record));
         if (record.type === 'received') this.#open.delete(record.message.id ?? 0);
         this.#record(record);
       },
@@ -103,7 +131,8 @@ export class SimFlights {
         this.#byMessage.set(message, this.#track(message, null));
         this.records += 1;
       },
-      receiving: (message, status) => tracer.receiving(message, status) ?? (() => this.#countReceived(message)),
+      receiving: (message, status) =>
+        tracer.receiving(message, status) ?? (() => this.#countReceived(message)),
       happened: (event) => tracer.happened(event),
     };
   }
@@ -128,14 +157,27 @@ export class SimFlights {
     if (tracked !== undefined) this.#drop(tracked, reason);
   }
 
-  /** Called when the process of a node has ended, with the messages that it had not sent on or handled. */
+  /**
+   * Called when the process of a node has ended, with the messages that it had not sent on or
+   * handled.
+   */
   ended(node: NodeId, reason: string): void {
-    this.#record({ type: 'role', time: this.#options.queue.now, isElection: true, node, role: 'down', term: 0, reason });
+    this.#record({
+      type: 'role',
+      time: this.#options.queue.now,
+      isElection: true,
+      node,
+      role: 'down',
+      term: 0,
+      reason,
+    });
     for (const tracked of this.#open.values()) {
       const { message, route, state } = tracked;
       const isPostponed = state === 'postponed';
-      if (message.from === node && (route === null || isPostponed)) this.#drop(tracked, 'sender-down');
-      else if (message.to === node && (state === 'arrived' || isPostponed)) this.#drop(tracked, 'no-connection');
+      if (message.from === node && (route === null || isPostponed))
+        this.#drop(tracked, 'sender-down');
+      else if (message.to === node && (state === 'arrived' || isPostponed))
+        this.#drop(tracked, 'no-connection');
     }
   }
 
@@ -147,7 +189,8 @@ export class SimFlights {
     if (verb === 'drop' || verb === 'hold') return;
     if (tracked.route === null) this.#options.release(tracked.message);
     if (verb === 'deliver') this.#arrive(tracked);
-    else if (tracked.route !== null) this.#schedule(this.#copy(tracked), tracked.route, this.#options.latency());
+    else if (tracked.route !== null)
+      this.#schedule(this.#copy(tracked), tracked.route, this.#options.latency());
   }
 
   #find(message: ReceivedMessage): TrackedFlight | undefined {
@@ -161,7 +204,15 @@ export class SimFlights {
 
   #track(message: RaftMessage, sent: SentRecord | null): TrackedFlight {
     const sentAt = this.#options.queue.now;
-    const tracked: TrackedFlight = { id: this.#nextId++, message, sentAt, sent, route: null, arrivesAt: null, state: 'flying' };
+    const tracked: TrackedFlight = {
+      id: this.#nextId++,
+      message,
+      sentAt,
+      sent,
+      route: null,
+      arrivesAt: null,
+      state: 'flying',
+    };
     this.#open.set(tracked.id, tracked);
     return tracked;
   }
@@ -205,7 +256,12 @@ export class SimFlights {
   #drop(tracked: TrackedFlight, reason: DropReason): void {
     if (!this.#open.delete(tracked.id)) return;
     tracked.state = 'over';
-    this.#record({ ...sentRecordOf(tracked), type: 'dropped', time: this.#options.queue.now, reason });
+    this.#record({
+      ...sentRecordOf(tracked),
+      type: 'dropped',
+      time: this.#options.queue.now,
+      reason,
+    });
   }
 
   #record(record: TraceRecord): void {
@@ -215,6 +271,11 @@ export class SimFlights {
 }
 
 function sentRecordOf(tracked: TrackedFlight): SentRecord {
-  tracked.sent ??= { type: 'sent', time: tracked.sentAt, message: traceMessage(tracked.message, tracked.id), isElection: false };
+  tracked.sent ??= {
+    type: 'sent',
+    time: tracked.sentAt,
+    message: traceMessage(tracked.message, tracked.id),
+    isElection: false,
+  };
   return tracked.sent;
 }

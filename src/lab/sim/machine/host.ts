@@ -8,7 +8,13 @@ import type { NodeConfig } from '../../../store/node/config/config.ts';
 import type { LoadedNodeConfig } from '../../../store/node/config/load-config.ts';
 import { chooseInitialMembers, readMembersFile } from '../../../store/node/config/members-file.ts';
 import type { FileReader } from '../../../store/node/data/file-reader.ts';
-import type { EtcdApiHost, MemoryMonitor, NodeHost, NodeProbe, ProcessMonitor } from '../../../store/node/host.ts';
+import type {
+  EtcdApiHost,
+  MemoryMonitor,
+  NodeHost,
+  NodeProbe,
+  ProcessMonitor,
+} from '../../../store/node/host.ts';
 import type { NodeLogger } from '../../../store/node/log/node-log.ts';
 import { CONFIG_DIR, DATA_DIR, type SimDisk } from './disk.ts';
 import type { SimNodeRaftSettings } from './node-settings.ts';
@@ -17,17 +23,28 @@ import type { SimProcess } from './sim-process.ts';
 
 export const SIM_CLUSTER_ID = '0123456789abcdef0123456789abcdef';
 export const SIM_CLUSTER_NAME = 'virtual';
-export const SIM_TOKENS = { client: 'client-token', admin: 'admin-token', peer: 'peer-token' } as const;
+export const SIM_TOKENS = {
+  client: 'client-token',
+  admin: 'admin-token',
+  peer: 'peer-token',
+} as const;
 
-const ACCESS_TOKENS: readonly AccessToken[] = (['client', 'admin', 'peer'] as const).map((role) => ({
-  role,
-  name: role,
-  token: SIM_TOKENS[role],
-}));
+const ACCESS_TOKENS: readonly AccessToken[] = (['client', 'admin', 'peer'] as const).map(
+  (role) => ({
+    role,
+    name: role,
+    token: SIM_TOKENS[role],
+  }),
+);
 
 /** Nodes list a client under the name of its token. */
 export function createLimitedToken(name: string, rules: readonly KeyRule[]): AccessToken {
-  return { role: 'client', name, token: `limited-${name}`, limits: new TokenLimits({ name, rules }, `${name}-secret`) };
+  return {
+    role: 'client',
+    name,
+    token: `limited-${name}`,
+    limits: new TokenLimits({ name, rules }, `${name}-secret`),
+  };
 }
 
 const programVersion = lazyValue(readProgramVersion);
@@ -52,7 +69,16 @@ export interface SimHostParts {
   readonly etcdApi?: EtcdApiHost | undefined;
 }
 
-export function createSimHost({ self, ports, disk, random, probe, log, memory, etcdApi }: SimHostParts): NodeHost {
+export function createSimHost({
+  self,
+  ports,
+  disk,
+  random,
+  probe,
+  log,
+  memory,
+  etcdApi,
+}: SimHostParts): NodeHost {
   const { clock, dial } = ports.dialHostOf(self);
   const { port } = disk;
   const randomByte = (): string => random.integer(0, 256).toString(16).padStart(2, '0');
@@ -68,7 +94,11 @@ export function createSimHost({ self, ports, disk, random, probe, log, memory, e
     createRandom: () => random.fork(String(random.next())),
     randomHex: (bytes) => Array.from({ length: bytes }, randomByte).join(''),
     createLogger: () => log,
-    claimFolder: async () => ({ disk: port, stopRecording: async () => port, release: async () => {} }),
+    claimFolder: async () => ({
+      disk: port,
+      stopRecording: async () => port,
+      release: async () => {},
+    }),
     dial,
     listen: async (options) => ports.listen(self, options),
     // Code takes no virtual time, so no turn is long.
@@ -87,7 +117,9 @@ export interface SimNodeJson extends SimNodeRaftSettings {
   readonly readQuota: () => number | null;
 }
 
-/** What `loadNodeConfig` would return for this node.json, and for the members.json on the machine. */
+/**
+ * What `loadNodeConfig` would return for this node.json, and for the members.json on the machine.
+ */
 export function loadSimConfig(json: SimNodeJson, files: FileReader): LoadedNodeConfig {
   const { id, members, joins, heartbeatMs, electionMs, leaseReads, readQuota } = json;
   const config: NodeConfig = {
@@ -108,7 +140,11 @@ export function loadSimConfig(json: SimNodeJson, files: FileReader): LoadedNodeC
       return readQuota() ?? undefined;
     },
   };
-  const secrets = { tokens: SIM_TOKENS, accessTokens: [...ACCESS_TOKENS, ...(json.limitedTokens ?? [])], tls: null };
+  const secrets = {
+    tokens: SIM_TOKENS,
+    accessTokens: [...ACCESS_TOKENS, ...(json.limitedTokens ?? [])],
+    tls: null,
+  };
   return {
     config,
     dataDir: DATA_DIR,

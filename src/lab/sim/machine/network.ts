@@ -18,7 +18,10 @@ export interface SimNetworkOptions {
   readonly random: RandomSource;
   readonly latencyMs: MillisecondRange;
   readonly distances: Distances | null;
-  /** Whether a firewall drops all packets on a link. Faults that drop only Raft messages act in the sender instead. */
+  /**
+   * Whether a firewall drops all packets on a link. Faults that drop only Raft messages act in the
+   * sender instead.
+   */
   readonly isFirewalled: (from: string, to: string) => boolean;
   /** Called in the receiver's process before it gets a Raft message. */
   readonly onMessage: (link: SimLink, message: RaftMessage) => void;
@@ -26,27 +29,42 @@ export interface SimNetworkOptions {
   readonly deliverLate: (machine: string, message: RaftMessage) => void;
 }
 
-/** JSON text is the costliest step of a message, and every eighth is enough to find errors of the codec. */
+/**
+ * JSON text is the costliest step of a message, and every eighth is enough to find errors of the
+ * codec.
+ */
 const TEXT_EVERY = 8;
 /** Keeps the frames of a link in order, although the sums of their times are rounded. */
 const GAP_MS = 1e-6;
-/** A message that occupies its link for longer than this arrives in parts. A TLS record takes as long at 1 Mbit/s. */
+/**
+ * A message that occupies its link for longer than this arrives in parts. A TLS record takes as
+ * long at 1 Mbit/s.
+ */
 const PART_MS = 130;
 /** No router queues more than this. The rest waits in the sender's socket. */
 const MAX_QUEUED_MS = 5_000;
 const LARGE_UNITS = 64 * 1_024;
 
-/** The links between simulated machines. Like TCP, they deliver everything in order, unless a fault is injected. */
+/**
+ * The links between simulated machines. Like TCP, they deliver everything in order, unless a fault
+ * is injected.
+ */
 export class SimNetwork implements SimCarrier {
   readonly ports = new SimPorts(this);
   readonly #options: SimNetworkOptions;
-  /** Frames draw from a stream of their own, so that a ping does not change the way of any Raft message. */
+  /**
+   * Frames draw from a stream of their own, so that a ping does not change the way of any Raft
+   * message.
+   */
   readonly #frameRandom: RandomSource;
   readonly #links = new Map<string, SimLink>();
   readonly #withoutPower = new Set<string>();
   echo: { readonly probability: number; readonly delayMs: MillisecondRange } | null = null;
   losesHandovers = false;
-  /** The capacity of each connection between distant nodes for frames other than Raft messages, such as forwarded writes. */
+  /**
+   * The capacity of each connection between distant nodes for frames other than Raft messages, such
+   * as forwarded writes.
+   */
   frameBytesPerMs: number | null = null;
   /** A machine whose frames take no time, since its owner delays them itself. */
   instantMachine: string | null = null;
@@ -95,7 +113,10 @@ export class SimNetwork implements SimCarrier {
     });
   }
 
-  /** Encodes and decodes every Raft message, so that no two nodes share an object. Some also pass through JSON text. */
+  /**
+   * Encodes and decodes every Raft message, so that no two nodes share an object. Some also pass
+   * through JSON text.
+   */
   carry(message: RaftMessage, { link, other }: SimSocket): void {
     if (this.losesHandovers && message.type === 'timeout-now') return;
     const { queue, random } = this.#options;
@@ -107,7 +128,8 @@ export class SimNetwork implements SimCarrier {
       other.noteArrival();
       return link.epoch === epoch && other.owner?.isAlive === true;
     };
-    const deliver = (received: RaftMessage): void => other.owner?.enter(() => this.#deliver(received, other));
+    const deliver = (received: RaftMessage): void =>
+      other.owner?.enter(() => this.#deliver(received, other));
     const arrive = (): void => {
       if (isOpen()) deliver(decode());
     };
@@ -116,13 +138,18 @@ export class SimNetwork implements SimCarrier {
     const arriveInPart = (): void => {
       if (isOpen()) other.owner?.enter(other.receivePart);
     };
-    for (let leftMs = sendMs - PART_MS; leftMs > 0; leftMs -= PART_MS) queue.after(travelMs - leftMs, arriveInPart);
+    for (let leftMs = sendMs - PART_MS; leftMs > 0; leftMs -= PART_MS)
+      queue.after(travelMs - leftMs, arriveInPart);
     if (this.flights === null) queue.after(travelMs, arrive);
     else this.flights.carry(message, { isOpen, decode, deliver }, travelMs);
-    if (this.echo !== null && random.next() < this.echo.probability) queue.after(drawMs(random, this.echo.delayMs), arrive);
+    if (this.echo !== null && random.next() < this.echo.probability)
+      queue.after(drawMs(random, this.echo.delayMs), arrive);
   }
 
-  /** Called when a sender gives up its connection. What it has not sent yet no longer occupies a narrow link. */
+  /**
+   * Called when a sender gives up its connection. What it has not sent yet no longer occupies a
+   * narrow link.
+   */
   dropUnsent(link: SimLink): void {
     const { now } = this.#options.queue;
     if (link.distanceMs === 0 || link.busyUntil - now - link.extraMs <= MAX_QUEUED_MS) return;
@@ -130,7 +157,10 @@ export class SimNetwork implements SimCarrier {
     link.epoch += 1;
   }
 
-  /** Cuts a link in one direction until the returned function is called. Cuts may overlap. Raft messages on it are lost. */
+  /**
+   * Cuts a link in one direction until the returned function is called. Cuts may overlap. Raft
+   * messages on it are lost.
+   */
   sever(from: string, to: string): () => void {
     const link = this.link(from, to);
     link.cuts += 1;
@@ -181,7 +211,10 @@ export class SimNetwork implements SimCarrier {
     return drawMs(this.#options.random, this.#options.latencyMs);
   }
 
-  /** Raft must cope with any late message, so one that was echoed or held also arrives after its sender has hung up. */
+  /**
+   * Raft must cope with any late message, so one that was echoed or held also arrives after its
+   * sender has hung up.
+   */
   #deliver(message: RaftMessage, receiver: SimSocket): void {
     const isOpen = receiver.readyState === receiver.OPEN;
     if (!isOpen && !receiver.wasClosedByOther) {
@@ -199,15 +232,20 @@ export class SimNetwork implements SimCarrier {
 
   #travelMs(link: SimLink, latencyMs: number, sendMs: number): number {
     const { now } = this.#options.queue;
-    link.busyUntil = Math.max(now + latencyMs + link.distanceMs + link.extraMs, link.busyUntil + GAP_MS) + sendMs;
+    link.busyUntil =
+      Math.max(now + latencyMs + link.distanceMs + link.extraMs, link.busyUntil + GAP_MS) + sendMs;
     return link.busyUntil - now;
   }
 }
 
-/** Returns a function that decodes the message again. A large one always becomes a frame, whose size is checked. */
+/**
+ * Returns a function that decodes the message again. A large one always becomes a frame, whose size
+ * is checked.
+ */
 function encode(message: RaftMessage, asFrame: boolean): () => RaftMessage {
   const { from, to, type } = message;
-  const isLarge = type === 'append-request' && message.entries.some(({ data }) => data.length > LARGE_UNITS);
+  const isLarge =
+    type === 'append-request' && message.entries.some(({ data }) => data.length > LARGE_UNITS);
   if (!asFrame && !isLarge) {
     const { method, params } = encodeRaftMessage(message);
     return () => {
@@ -218,10 +256,19 @@ function encode(message: RaftMessage, asFrame: boolean): () => RaftMessage {
   }
   const frame = encodeRaftFrame(message);
   const bytes = Buffer.byteLength(frame);
-  assert(bytes <= LIMITS.peerFrameBytes, 'a message fits into a frame', () => ({ from, to, type, bytes }));
+  assert(bytes <= LIMITS.peerFrameBytes, 'a message fits into a frame', () => ({
+    from,
+    to,
+    type,
+    bytes,
+  }));
   return lazyValue(() => {
     const decoded = decodeRaftFrame(frame, from, to);
-    assert(decoded.ok && decoded.messages[0] !== undefined, 'what a node sends, its peer can read', () => decoded);
+    assert(
+      decoded.ok && decoded.messages[0] !== undefined,
+      'what a node sends, its peer can read',
+      () => decoded,
+    );
     return decoded.messages[0];
   });
 }

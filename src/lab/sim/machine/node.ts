@@ -31,7 +31,8 @@ import { SimFolder } from './sim-folder.ts';
 import { SimProcess } from './sim-process.ts';
 import { checkSynced } from './synced-files.ts';
 
-export type SimReplicaSettings = Pick<ReplicaOptions, 'limits' | 'applySlice' | 'leaseMs'> & Partial<SimReplicaResourceLimits>;
+export type SimReplicaSettings = Pick<ReplicaOptions, 'limits' | 'applySlice' | 'leaseMs'> &
+  Partial<SimReplicaResourceLimits>;
 
 export interface SimNodeOptions {
   readonly id: NodeId;
@@ -51,7 +52,10 @@ export interface SimNodeOptions {
   readonly replicaSettings: SimReplicaSettings;
   readonly callProbeOf: (node: SimNode) => CallProbe | null;
   readonly onRecovered: (node: SimNode, recovered: RecoveredNodeState) => void;
-  /** Whether a bit was flipped in a snapshot of any node. That node may find it much later, or send the snapshot on. */
+  /**
+   * Whether a bit was flipped in a snapshot of any node. That node may find it much later, or send
+   * the snapshot on.
+   */
   readonly mayGetDamagedSnapshot: () => boolean;
   readonly onSent: (node: SimNode, message: RaftMessage) => void;
   readonly onHalt: (node: SimNode, halt: Halt) => void;
@@ -61,11 +65,17 @@ export interface SimNodeOptions {
   readonly onTurn: (node: SimNode) => void;
   readonly onDiskStep: (node: SimNode, step: PendingSimDiskOperation) => void;
   readonly onEvent: (id: NodeId, event: RaftEvent) => void;
-  /** Called when a snapshot of the simulated node failed for an acceptable reason, such as an injected disk error. */
+  /**
+   * Called when a snapshot of the simulated node failed for an acceptable reason, such as an
+   * injected disk error.
+   */
   readonly onSnapshotError: (id: NodeId, error: Error) => void;
   /** Called when a snapshot has lost its history through an injected disk error. */
   readonly onHistoryLost: (error: Error) => void;
-  /** Called when the process of the simulated node has ended. `byItself`: it stopped because of an error and was not killed. */
+  /**
+   * Called when the process of the simulated node has ended. `byItself`: it stopped because of an
+   * error and was not killed.
+   */
   readonly onDown: (node: SimNode, why: string, byItself: boolean) => void;
 }
 
@@ -79,8 +89,9 @@ const POWER_LOST = 'power lost';
 export const TURN_MS = 0.05;
 
 /**
- * The machine of a simulated node. Each start is a new process, which `startNode` assembles as it does a real one. The machine
- * watches the node through a probe, and checks at each start that the disk has kept what it acknowledged.
+ * The machine of a simulated node. Each start is a new process, which `startNode` assembles as it
+ * does a real one. The machine watches the node through a probe, and checks at each start that the
+ * disk has kept what it acknowledged.
  */
 export class SimNode {
   readonly id: NodeId;
@@ -141,7 +152,9 @@ export class SimNode {
     return this.folder.kind === 'own' && this.folder.durability.hasEntries;
   }
 
-  /** Whether the node is certain to have its vote, also after a restart. Only a start finds bit rot. */
+  /**
+   * Whether the node is certain to have its vote, also after a restart. Only a start finds bit rot.
+   */
   get keepsVote(): boolean {
     const mayRepair = this.disk.isCorrupted || this.replica?.coreStatus().repairing === true;
     return this.folder.kind === 'own' && this.folder.durability.isWhole && !mayRepair;
@@ -167,7 +180,10 @@ export class SimNode {
     return this.folder.isStranger ? null : (this.#parts?.replica ?? null);
   }
 
-  /** Runs a callback in process number `life`: not at all if that process has ended, later if it is paused. */
+  /**
+   * Runs a callback in process number `life`: not at all if that process has ended, later if it is
+   * paused.
+   */
   enter(life: number, run: () => void): void {
     if (life === this.#life) this.#process?.enter(run);
   }
@@ -194,7 +210,8 @@ export class SimNode {
 
   start(): void {
     if (this.isRunning || this.#isDisabled) return;
-    const { id, limitedTokens, network, queue, random, replicaSettings, settingsOf, onLog } = this.#options;
+    const { id, limitedTokens, network, queue, random, replicaSettings, settingsOf, onLog } =
+      this.#options;
     const self = new SimProcess(this.machine, this.clock, queue);
     this.#life += 1;
     this.#process = self;
@@ -215,7 +232,8 @@ export class SimNode {
         : AMPLE_MEMORY,
       etcdApi: this.#options.etcdApiOf?.(self),
       probe: this.#createProbe(self, settings, lifeRandom.fork('raft')),
-      log: (_level, message, detail = {}) => self.isAlive && onLog(`logs: ${message} ${JSON.stringify(detail)}`),
+      log: (_level, message, detail = {}) =>
+        self.isAlive && onLog(`logs: ${message} ${JSON.stringify(detail)}`),
     });
     const json = {
       ...settings,
@@ -231,14 +249,18 @@ export class SimNode {
     this.#started.catch((error: Error) => this.#inPromise(self, () => this.#refuse(error)));
   }
 
-  /** Does what SIGTERM does to a node that is up: it finishes its calls and closes its files, and then its process ends. */
+  /**
+   * Does what SIGTERM does to a node that is up: it finishes its calls and closes its files, and
+   * then its process ends.
+   */
   async terminate(): Promise<void> {
     const life = this.#life;
     if (this.#stoppingLife === life) return;
     this.#stoppingLife = life;
     const running = await this.#started;
     await running?.drain();
-    if (life === this.#life) await running?.stop().catch((error: Error) => life === this.#life && this.#fatal(error));
+    if (life === this.#life)
+      await running?.stop().catch((error: Error) => life === this.#life && this.#fatal(error));
     if (life === this.#life) this.crash('stopped');
   }
 
@@ -251,7 +273,10 @@ export class SimNode {
     }
   }
 
-  /** With `random` as a stream of its own, election timeouts do not depend on what the rest of the node draws. */
+  /**
+   * With `random` as a stream of its own, election timeouts do not depend on what the rest of the
+   * node draws.
+   */
   #createProbe(self: SimProcess, settings: SimNodeRaftSettings, random: RandomSource): NodeProbe {
     const { network, queue } = this.#options;
     let flipsAtStart = 0;
@@ -266,11 +291,17 @@ export class SimNode {
           this.folder.checkRecovered(options.recovered, flipsAtStart);
           this.#options.onRecovered(this, options.recovered);
         });
-        return { ...options, random, ...this.#limitsOf(settings), ...this.#observersOf(self, options) };
+        return {
+          ...options,
+          random,
+          ...this.#limitsOf(settings),
+          ...this.#observersOf(self, options),
+        };
       },
       onAssembled: (parts) => {
         if (!self.isAlive) return;
-        if (settings.features?.includes(BATCH_FEATURE) === false) (parts.handlers as Map<string, unknown>).delete('kv.batch');
+        if (settings.features?.includes(BATCH_FEATURE) === false)
+          (parts.handlers as Map<string, unknown>).delete('kv.batch');
         this.#parts = parts;
         this.#firstStart = null;
         parts.faults.set(this.#plan);
@@ -298,14 +329,20 @@ export class SimNode {
     this.disk.afterProcessCrash();
   }
 
-  /** Cuts the power of the simulated machine. The disk keeps what was synced, and any part of the other changes. */
+  /**
+   * Cuts the power of the simulated machine. The disk keeps what was synced, and any part of the
+   * other changes.
+   */
   losePower(): void {
     if (this.isRunning) this.#end(POWER_LOST, false);
     this.#options.network.setPower(this.machine, false);
     this.disk.afterPowerLoss();
   }
 
-  /** At the armed crash point the process is killed, or with `power` the machine loses power. Then calls `onDown`. */
+  /**
+   * At the armed crash point the process is killed, or with `power` the machine loses power. Then
+   * calls `onDown`.
+   */
   whenCrashPoint(power: boolean, onDown: () => void): void {
     this.#atCrashPoint = () => {
       if (power) this.losePower();
@@ -364,13 +401,15 @@ export class SimNode {
   #limitsOf({ electionMs, features }: SimNodeRaftSettings): Partial<ReplicaOptions> {
     const { replicaSettings, snapshotPolicy } = this.#options;
     const { leaseMs } = replicaSettings;
-    const lease = leaseMs === undefined ? {} : { leaseMs: (leaseMs * electionMs) / LIMITS.electionMs };
+    const lease =
+      leaseMs === undefined ? {} : { leaseMs: (leaseMs * electionMs) / LIMITS.electionMs };
     return { ...replicaSettings, ...lease, snapshotPolicy, features };
   }
 
   /** Adds the simulator's checks to the ports and callbacks that the node has given its replica. */
   #observersOf(self: SimProcess, own: ReplicaOptions): Partial<ReplicaOptions> {
-    const { id, network, onDivergence, onEvent, onHalt, onHistoryLost, onSent, onSnapshotError } = this.#options;
+    const { id, network, onDivergence, onEvent, onHalt, onHistoryLost, onSent, onSnapshotError } =
+      this.#options;
     const { transport } = own;
     const { disk, folder } = this;
     return {
@@ -404,13 +443,19 @@ export class SimNode {
       },
       onHistoryLost: (error) => {
         const isInjected = 'code' in error && (error.code === 'EIO' || error.code === 'ENOSPC');
-        assert(isInjected || this.#mayBeDamaged, 'only a disk error loses the history of a snapshot', () => [id, error.message]);
+        assert(
+          isInjected || this.#mayBeDamaged,
+          'only a disk error loses the history of a snapshot',
+          () => [id, error.message],
+        );
         onHistoryLost(error);
       },
     };
   }
 
-  /** Each turn of the replica begins after a random time, and the invariants are checked after it. */
+  /**
+   * Each turn of the replica begins after a random time, and the invariants are checked after it.
+   */
   #replicaClockOf(self: SimProcess): ReplicaClock {
     const { queue, random, onTurn } = this.#options;
     return {
@@ -430,7 +475,8 @@ export class SimNode {
 
   /** Ends a simulated node whose disk failed. Any other error is a bug and ends the simulation. */
   #fatal(error: Error): void {
-    const isOfDisk = error instanceof StorageError || (this.folder.isBeingSetAside && 'code' in error);
+    const isOfDisk =
+      error instanceof StorageError || (this.folder.isBeingSetAside && 'code' in error);
     if (!isOfDisk || !this.disk.failed) throw error;
     this.crash(`stopped: ${error.message}`, true);
   }
@@ -439,14 +485,18 @@ export class SimNode {
     return this.disk.isCorrupted || this.#options.mayGetDamagedSnapshot();
   }
 
-  /** True after an injected error or a flipped bit, and for a snapshot that was deleted while it was being sent. */
+  /**
+   * True after an injected error or a flipped bit, and for a snapshot that was deleted while it was
+   * being sent.
+   */
   #mayFail(error: Error): boolean {
     return this.disk.failed || this.#mayBeDamaged || error instanceof MissingFileError;
   }
 
   /**
-   * Handles an error at the start of a simulated node. Only a disk error or a wrong folder may prevent it. Damaged data may not: bits are
-   * flipped on a minority only, so other nodes have the lost data.
+   * Handles an error at the start of a simulated node. Only a disk error or a wrong folder may
+   * prevent it. Damaged data may not: bits are flipped on a minority only, so other nodes have the
+   * lost data.
    */
   #refuse(error: Error): void {
     if (!(error instanceof StorageError)) throw error;
@@ -467,4 +517,5 @@ export class SimNode {
   }
 }
 
-export const simDeadlineFromNow = (clock: SimClock, timeoutMs: number): Millis => asMillis(clock.now() + timeoutMs);
+export const simDeadlineFromNow = (clock: SimClock, timeoutMs: number): Millis =>
+  asMillis(clock.now() + timeoutMs);

@@ -7,7 +7,8 @@ import { DurabilityChecker } from './durability-checker.ts';
 import { hasSyncedSnapshot } from './synced-files.ts';
 
 /**
- * What a folder is to the member on whose machine it lies. Only the simulator knows this; the node has to find out.
+ * What a folder is to the member on whose machine it lies. Only the simulator knows this; the node
+ * has to find out.
  *
  * - `own`: it holds all that the member has promised, or it is empty.
  * - `outdated`: it is an earlier state of the member's folder.
@@ -20,7 +21,10 @@ export type FolderKind = 'own' | 'outdated' | 'misplaced' | 'forked' | 'other-li
 
 const DAMAGED_SNAPSHOT = /^\/data\/quarantine\/.*\.snap$/;
 
-/** A data folder, with the record of what it has acknowledged. Both stay together when the folder is copied or moved. */
+/**
+ * A data folder, with the record of what it has acknowledged. Both stay together when the folder is
+ * copied or moved.
+ */
 export class SimFolder {
   kind: FolderKind = 'own';
   /** Replaced whenever a process ends. */
@@ -42,12 +46,18 @@ export class SimFolder {
     this.durability = new DurabilityChecker(member);
   }
 
-  /** Whether a node on this folder is outside the cluster's history. The monitors and the clients do not see such a node. */
+  /**
+   * Whether a node on this folder is outside the cluster's history. The monitors and the clients do
+   * not see such a node.
+   */
   get isStranger(): boolean {
     return this.kind === 'forked' || this.kind === 'other-life' || this.kind === 'clone';
   }
 
-  /** Whether an entry is durable. A received snapshot is durable before the log has restarted after it. */
+  /**
+   * Whether an entry is durable. A received snapshot is durable before the log has restarted after
+   * it.
+   */
   holds(index: number, term: Term | null): boolean {
     return this.durability.holds(index, term) || hasSyncedSnapshot(this.memory, index);
   }
@@ -63,9 +73,15 @@ export class SimFolder {
     return copy;
   }
 
-  /** Checks what a start has found. `flipsAtStart` were in the files before it began to read them. */
+  /**
+   * Checks what a start has found. `flipsAtStart` were in the files before it began to read them.
+   */
   checkRecovered(recovered: RecoveredNodeState, flipsAtStart: number): void {
-    assert(this.kind !== 'misplaced', 'a node does not start with the folder of another member', () => this.#member);
+    assert(
+      this.kind !== 'misplaced',
+      'a node does not start with the folder of another member',
+      () => this.#member,
+    );
     const damaged = this.memory.paths().filter((path) => DAMAGED_SNAPSHOT.test(path));
     if (this.isBeingSetAside) this.#startOver(recovered);
     else {

@@ -12,7 +12,11 @@ import {
 import { describeConnectError } from '../../../store/net/connect-problem.ts';
 import { ConnectionGate, type GateVerdict } from '../../../store/net/connection-gate.ts';
 import type { HandshakeRequest } from '../../../store/net/handshake-authenticator.ts';
-import { parseRelayPath, RELAY_FAILURE_HEADER, RELAY_HEADER } from '../../../store/net/relay-protocol.ts';
+import {
+  parseRelayPath,
+  RELAY_FAILURE_HEADER,
+  RELAY_HEADER,
+} from '../../../store/net/relay-protocol.ts';
 import { rememberConnectionFeatures } from '../../../store/net/rpc/connection-features.ts';
 import { flushQueuedWebSocketFrames } from '../../../store/net/rpc/frame-writer.ts';
 import type { ListenOptions, NodeListener } from '../../../store/node/host.ts';
@@ -31,17 +35,25 @@ interface Port {
 }
 
 /** The answer to a handshake; null if nothing listens. */
-type Answer = (GateVerdict & { readonly ok: false }) | { readonly ok: true; readonly headers: Record<string, string> } | null;
+type Answer =
+  | (GateVerdict & { readonly ok: false })
+  | { readonly ok: true; readonly headers: Record<string, string> }
+  | null;
 
 /**
- * Connects simulated processes. The host in a URL is the name of a machine, and each machine has one port. A handshake travels
- * there with the headers of a real one, and the node's own ConnectionGate judges it.
+ * Connects simulated processes. The host in a URL is the name of a machine, and each machine has
+ * one port. A handshake travels there with the headers of a real one, and the node's own
+ * ConnectionGate judges it.
  */
 export class SimPorts {
   /** Whether a machine finds the port of another one closed, although a node listens there. */
   isClosedTo: (from: string, to: string) => boolean = () => false;
   /** Calls `done` when a process has resolved the name of a machine, which may be never. */
-  resolveName: (owner: SimProcess, host: string, done: () => void) => void = (_owner, _host, done) => done();
+  resolveName: (owner: SimProcess, host: string, done: () => void) => void = (
+    _owner,
+    _host,
+    done,
+  ) => done();
   readonly #network: SimCarrier;
   readonly #ports = new Map<string, Port>();
   readonly #sockets = new Set<SimSocket>();
@@ -72,11 +84,16 @@ export class SimPorts {
     return {
       clock: owner.clock,
       dial: (options, take) =>
-        new Promise((resolve, reject) => this.#dial(owner, options, (socket) => resolve(take(socket)), reject)),
+        new Promise((resolve, reject) =>
+          this.#dial(owner, options, (socket) => resolve(take(socket)), reject),
+        ),
     };
   }
 
-  /** Opens a connection without a handshake, for another protocol than WebSocket. Returns the end of `owner`. */
+  /**
+   * Opens a connection without a handshake, for another protocol than WebSocket. Returns the end of
+   * `owner`.
+   */
   connect(owner: SimProcess, target: SimProcess): SimSocket {
     const near = this.#createConnection(owner, target.machine);
     this.#attach(near.other, target);
@@ -98,7 +115,8 @@ export class SimPorts {
   reset(a: string, b: string): void {
     for (const socket of [...this.#sockets]) {
       const { from, to } = socket.link;
-      if ((from === a && to === b) || (from === b && to === a)) socket.owner?.enter(() => socket.end());
+      if ((from === a && to === b) || (from === b && to === a))
+        socket.owner?.enter(() => socket.end());
     }
   }
 
@@ -118,7 +136,9 @@ export class SimPorts {
       near.terminate();
     };
     const abort = (): void => giveUp(unreachableNode(url, 'the connection was given up'));
-    const cancelTimeout = owner.clock.after(timeoutMs, () => giveUp(unreachableNode(url, `no answer within ${timeoutMs} ms`)));
+    const cancelTimeout = owner.clock.after(timeoutMs, () =>
+      giveUp(unreachableNode(url, `no answer within ${timeoutMs} ms`)),
+    );
     const settle = (): void => {
       isWaiting = false;
       cancelTimeout();
@@ -126,7 +146,10 @@ export class SimPorts {
     };
     let isWaiting = true;
     signal?.addEventListener('abort', abort);
-    near.on('close', () => isWaiting && giveUp(unreachableNode(url, 'it closed the connection (ECONNRESET)')));
+    near.on(
+      'close',
+      () => isWaiting && giveUp(unreachableNode(url, 'it closed the connection (ECONNRESET)')),
+    );
     const onAnswer = (answer: Answer): void => {
       if (!isWaiting) return;
       if (answer?.ok !== true) {
@@ -175,9 +198,13 @@ export class SimPorts {
       options.onAccept?.();
       const member = parseRelayPath(request.url);
       const direct = member === null ? request : { ...request, url: '/' };
-      const verdict = gate.judge(direct, { isClosing: this.#ports.get(owner.machine) !== port, takePlace: () => null });
+      const verdict = gate.judge(direct, {
+        isClosing: this.#ports.get(owner.machine) !== port,
+        takePlace: () => null,
+      });
       if (!verdict.ok) return answer(verdict);
-      if (member !== null && member !== options.self) return this.#relay(port, member, socket, direct, answer);
+      if (member !== null && member !== options.self)
+        return this.#relay(port, member, socket, direct, answer);
       answer({ ok: true, headers: verdict.identity.role === 'peer' ? {} : gate.clientHeaders });
       socket.readyState = socket.OPEN;
       accepted.add(socket);
@@ -197,7 +224,12 @@ export class SimPorts {
   ): void {
     const own = { [RELAY_HEADER]: options.self };
     const fail = (hint: string): void =>
-      answer({ ok: false, status: BAD_GATEWAY, hint, headers: { ...own, [RELAY_FAILURE_HEADER]: hint } });
+      answer({
+        ok: false,
+        status: BAD_GATEWAY,
+        hint,
+        headers: { ...own, [RELAY_FAILURE_HEADER]: hint },
+      });
     const url = options.memberUrl?.(asNodeId(member)) ?? null;
     if (url === null) {
       fail(`${member} is not a member`);
@@ -211,12 +243,20 @@ export class SimPorts {
       upstream.pipe(socket);
     };
     socket.pipe(upstream);
-    const repeated = { ...request, headers: { ...request.headers, host }, socket: { remoteAddress: owner.machine } };
+    const repeated = {
+      ...request,
+      headers: { ...request.headers, host },
+      socket: { remoteAddress: owner.machine },
+    };
     this.#network.transmit(upstream.link, () => this.#accept(upstream.other, repeated, onAnswer));
   }
 }
 
-function requestOf(machine: string, { host, pathname }: URL, options: WebSocketDialOptions): HandshakeRequest {
+function requestOf(
+  machine: string,
+  { host, pathname }: URL,
+  options: WebSocketDialOptions,
+): HandshakeRequest {
   const headers: Record<string, string> = { host };
   const rawHeaders = ['host', host];
   for (const [name, value] of Object.entries(handshakeHeadersOf(options))) {
@@ -226,7 +266,10 @@ function requestOf(machine: string, { host, pathname }: URL, options: WebSocketD
   return { method: 'GET', url: pathname, headers, rawHeaders, socket: { remoteAddress: machine } };
 }
 
-function errorOf({ url, onRefused }: WebSocketDialOptions, refusal: (GateVerdict & { readonly ok: false }) | null): Error {
+function errorOf(
+  { url, onRefused }: WebSocketDialOptions,
+  refusal: (GateVerdict & { readonly ok: false }) | null,
+): Error {
   if (refusal === null) return unreachableNode(url, describeConnectError(url, NOTHING_LISTENS));
   if (refusal.status === FORBIDDEN) onRefused?.(refusal.hint, refusal.headers);
   return (
@@ -236,4 +279,6 @@ function errorOf({ url, onRefused }: WebSocketDialOptions, refusal: (GateVerdict
   );
 }
 
-export const NOTHING_LISTENS = Object.assign(new Error('connection refused'), { code: 'ECONNREFUSED' });
+export const NOTHING_LISTENS = Object.assign(new Error('connection refused'), {
+  code: 'ECONNREFUSED',
+});

@@ -7,8 +7,9 @@ const SHORTEST_TIMER_MS = 1;
 const NEXT_TURN_MS = 0.01;
 
 /**
- * One process on a simulated machine, of a node or of a client. Its timers, its disk and its sockets call it only through
- * `enter`. So none of its code runs after it has ended, and everything waits while it is paused.
+ * One process on a simulated machine, of a node or of a client. Its timers, its disk and its
+ * sockets call it only through `enter`. So none of its code runs after it has ended, and everything
+ * waits while it is paused.
  */
 export class SimProcess {
   readonly machine: string;
@@ -23,7 +24,8 @@ export class SimProcess {
   constructor(machine: string, machineClock: SimClock, queue: EventQueue) {
     this.machine = machine;
     this.#machineClock = machineClock;
-    const after = (delayMs: number, run: () => void): CancelTimer => this.after(Math.max(SHORTEST_TIMER_MS, delayMs), run);
+    const after = (delayMs: number, run: () => void): CancelTimer =>
+      this.after(Math.max(SHORTEST_TIMER_MS, delayMs), run);
     this.clock = {
       now: () => machineClock.now(),
       wallTime: () => machineClock.wallTime(),
@@ -69,7 +71,10 @@ export class SimProcess {
     this.#runHeld();
   }
 
-  /** A busy process handles nothing, like a paused one. The two states are separate, so that one fault does not end the other. */
+  /**
+   * A busy process handles nothing, like a paused one. The two states are separate, so that one
+   * fault does not end the other.
+   */
   setBusy(isBusy: boolean): void {
     this.#isBusy = isBusy;
     this.#runHeld();

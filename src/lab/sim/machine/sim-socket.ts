@@ -48,9 +48,10 @@ type Listener = (...args: never[]) => void;
 type Frame = (receiver: SimSocket) => void;
 
 /**
- * One end of a simulated WebSocket. The ports (sim-ports.ts) create both ends when a process dials, and give each to its process.
- * Frames arrive in order, and wait while their link is cut. Raft messages take their own way through the network, on which
- * faults and the debugger can lose, repeat or hold each one.
+ * One end of a simulated WebSocket. The ports (sim-ports.ts) create both ends when a process dials,
+ * and give each to its process. Frames arrive in order, and wait while their link is cut. Raft
+ * messages take their own way through the network, on which faults and the debugger can lose,
+ * repeat or hold each one.
  */
 export class SimSocket implements FrameSocket {
   readonly OPEN = STATE.open;
@@ -103,7 +104,8 @@ export class SimSocket implements FrameSocket {
   send(text: string): void {
     if (this.owner?.isAlive === true) this.#network.onFrameSent(this.link, text);
     this.transmit((receiver) => {
-      if (receiver.#receiveMessage !== null && receiver.readyState === STATE.open) this.#network.onPeerFrame(this.link, text);
+      if (receiver.#receiveMessage !== null && receiver.readyState === STATE.open)
+        this.#network.onPeerFrame(this.link, text);
       receiver.#emit('message', Buffer.from(text), false);
     }, text.length);
   }
@@ -154,7 +156,10 @@ export class SimSocket implements FrameSocket {
     this.#emit('close', code, Buffer.from(reason));
   }
 
-  /** The system closes the sockets of a process that has ended. After a power loss, it does so when the next frame arrives. */
+  /**
+   * The system closes the sockets of a process that has ended. After a power loss, it does so when
+   * the next frame arrives.
+   */
   abandon(hasLostPower: boolean): void {
     this.readyState = STATE.closed;
     this.#closedBy = hasLostPower ? 'power-loss' : 'self';
@@ -172,14 +177,19 @@ export class SimSocket implements FrameSocket {
     this.#network.transmit(this.link, arrive, this.#stream, bytes);
   }
 
-  /** Called when anything reaches the machine of this end. A machine that does not know the connection resets it. */
+  /**
+   * Called when anything reaches the machine of this end. A machine that does not know the
+   * connection resets it.
+   */
   noteArrival(): void {
     if (this.#closedBy !== 'power-loss') return;
     this.#closedBy = 'self';
     this.#hangUp();
   }
 
-  /** From now on, frames are not read here but sent on `onward`, as a relaying node copies bytes. */
+  /**
+   * From now on, frames are not read here but sent on `onward`, as a relaying node copies bytes.
+   */
   pipe(onward: SimSocket): void {
     this.#onward = onward;
     if (this.readyState === STATE.closed) onward.terminate();

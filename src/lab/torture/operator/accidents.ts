@@ -1,11 +1,17 @@
-/** Accidents on machines: folders are cloned, reverted and deleted. Each ends with three running voters. */
+/**
+ * Accidents on machines: folders are cloned, reverted and deleted. Each ends with three running
+ * voters.
+ */
 import type { Operator } from './operator.ts';
 import { createCluster, electsLeader, lastNumber } from './steps.ts';
 
 /** The manual promises about a second. */
 const NOTICE_MS = 5_000;
 
-/** A moved node's old machine boots again, and would complete a majority that the node itself is not part of. */
+/**
+ * A moved node's old machine boots again, and would complete a majority that the node itself is not
+ * part of.
+ */
 export async function clone(op: Operator): Promise<void> {
   const [id, leader, absent] = op.draw();
   const leftover = `${id}-leftover`;
@@ -33,7 +39,10 @@ export async function clone(op: Operator): Promise<void> {
   op.site.start(leader);
 }
 
-/** A machine is reverted to an earlier disk, and first connects to a node that lags but has seen the newer one. */
+/**
+ * A machine is reverted to an earlier disk, and first connects to a node that lags but has seen the
+ * newer one.
+ */
 export async function revert(op: Operator): Promise<void> {
   const [id, lagging, intact] = op.draw();
   await saveDisk(op, id);
@@ -44,11 +53,16 @@ export async function revert(op: Operator): Promise<void> {
   revertDisk(op, id);
   op.site.start(id, lagging);
   if (await electsLeader(op, [id, lagging]))
-    throw new Error(`the reverted ${id} and ${lagging} elect a leader without the writes that only ${intact} has`);
+    throw new Error(
+      `the reverted ${id} and ${lagging} elect a leader without the writes that only ${intact} has`,
+    );
   op.site.start(intact);
 }
 
-/** The same while the lagging node is down, so that it cannot know. Writes are lost, and the intact node must keep them. */
+/**
+ * The same while the lagging node is down, so that it cannot know. Writes are lost, and the intact
+ * node must keep them.
+ */
 export async function rewind(op: Operator): Promise<void> {
   const [id, lagging, intact] = op.draw();
   await Promise.all([op.programs.stopWriters(), op.programs.stopWatchesAndLocks()]);
@@ -56,7 +70,10 @@ export async function rewind(op: Operator): Promise<void> {
   await saveDisk(op, id);
   await op.settle();
   const revision = await writeUnrecorded(op, 'lost');
-  await op.until(`${intact} does not apply a write`, async () => (await op.status(intact)).revision >= revision);
+  await op.until(
+    `${intact} does not apply a write`,
+    async () => (await op.status(intact)).revision >= revision,
+  );
   // A node stores how far it has committed only with its next entry.
   await writeUnrecorded(op, 'later');
   await op.stop(id, intact);
@@ -67,13 +84,25 @@ export async function rewind(op: Operator): Promise<void> {
   if (op.flip()) for (const each of [id, lagging]) await op.makeLeader(each);
   await writeUnrecorded(op, 'forked');
   op.site.start(intact);
-  // If both histories have the same term, their logs look equal, and only the hashes of the data differ.
-  const { id: stopped } = await op.until('two histories are merged, and no node stops serving', async () => {
-    const statuses = await Promise.all(op.members.map((each) => op.status(each)));
-    return statuses.find(({ divergence, halted }) => halted?.cause === 'log-conflict' || divergence?.stopped === true) ?? false;
-  });
+  // If both histories have the same term, their logs look equal, and only the hashes of the data
+  // differ.
+  const { id: stopped } = await op.until(
+    'two histories are merged, and no node stops serving',
+    async () => {
+      const statuses = await Promise.all(op.members.map((each) => op.status(each)));
+      return (
+        statuses.find(
+          ({ divergence, halted }) =>
+            halted?.cause === 'log-conflict' || divergence?.stopped === true,
+        ) ?? false
+      );
+    },
+  );
   const saved = await backUp(op, stopped);
-  if (saved < revision) throw new Error(`the backup of ${stopped} ends at revision ${saved}, before its write at ${revision}`);
+  if (saved < revision)
+    throw new Error(
+      `the backup of ${stopped} ends at revision ${saved}, before its write at ${revision}`,
+    );
   await op.stop(stopped);
   op.site.erase(stopped);
   op.site.start(stopped);
@@ -88,9 +117,16 @@ export async function erase(op: Operator): Promise<void> {
   await op.write();
   const hit = isEverywhere ? [id, absent, other] : [id];
   for (const each of hit) op.site.erase(each);
-  await op.until('writes are acknowledged into deleted files', async () => !(await op.tryWrite()), NOTICE_MS);
+  await op.until(
+    'writes are acknowledged into deleted files',
+    async () => !(await op.tryWrite()),
+    NOTICE_MS,
+  );
   for (const each of hit)
-    await op.until(`${each} does not say that its files are gone`, async () => (await op.status(each)).halted !== undefined);
+    await op.until(
+      `${each} does not say that its files are gone`,
+      async () => (await op.status(each)).halted !== undefined,
+    );
   if (!isEverywhere) {
     await op.stop(id);
     op.site.erase(id);
@@ -103,10 +139,16 @@ export async function erase(op: Operator): Promise<void> {
   await op.startPrograms();
 }
 
-/** Writes without recording the acknowledgement, since the write may be lost. Returns its revision. */
+/**
+ * Writes without recording the acknowledgement, since the write may be lost. Returns its revision.
+ */
 async function writeUnrecorded(op: Operator, key: string): Promise<number> {
   const client = op.programs.connect();
-  return (await op.until('a new client cannot write', () => client.put(key, '')).finally(() => client.close())).revision;
+  return (
+    await op
+      .until('a new client cannot write', () => client.put(key, ''))
+      .finally(() => client.close())
+  ).revision;
 }
 
 async function saveDisk(op: Operator, id: string): Promise<void> {

@@ -43,7 +43,10 @@ export class AckedWrites {
     this.#highest.set(name, value);
   }
 
-  /** Returns all violations. `read` reads the store; writes that are acknowledged meanwhile wait for the next check. */
+  /**
+   * Returns all violations. `read` reads the store; writes that are acknowledged meanwhile wait for
+   * the next check.
+   */
   async check(read: () => Promise<readonly KeyValue[]>): Promise<readonly string[]> {
     const due = this.#acks.filter((ack) => this.#survives.get(ack.cluster)?.(ack) ?? true);
     const stored = new Map((await read()).map((kv) => [kv.key, kv]));
@@ -51,7 +54,9 @@ export class AckedWrites {
     const twice = due.filter(({ key }) => (stored.get(key)?.version ?? 0) > 1);
     return [
       ...this.#violations,
-      ...(lost[0] === undefined ? [] : [`acknowledged writes are lost: ${lost.length}, first ${lost[0].key}`]),
+      ...(lost[0] === undefined
+        ? []
+        : [`acknowledged writes are lost: ${lost.length}, first ${lost[0].key}`]),
       ...twice.map(({ key }) => `${key} was written twice`),
     ];
   }

@@ -1,4 +1,7 @@
-/** The steps of which the manual's procedures consist. A step throws if the cluster does not do what the manual says. */
+/**
+ * The steps of which the manual's procedures consist. A step throws if the cluster does not do what
+ * the manual says.
+ */
 import { asNodeId } from '../../../base/brand.ts';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import type { RandomSource } from '../../../base/random.ts';
@@ -80,14 +83,17 @@ export class Operator {
 
   /** Repeats a command that fails, as the manual allows. Returns the output of all attempts. */
   async command(line: string, { writes = [], done }: CommandOptions = {}): Promise<string> {
-    const interruption = this.flip() ? { folders: writes, changes: this.#random.integer(1, MAX_CHANGES_BEFORE_KILL) } : null;
+    const interruption = this.flip()
+      ? { folders: writes, changes: this.#random.integer(1, MAX_CHANGES_BEFORE_KILL) }
+      : null;
     let output = '';
     for (let attempt = 1; ; attempt += 1) {
       const { exit, text } = await this.site.run(line, attempt === 1 ? interruption : null);
       output += text;
       if (exit === null) this.interruptions += 1;
       if (exit === 0 || (attempt > 1 && done?.test(text) === true)) return output;
-      if (attempt === COMMAND_ATTEMPTS) throw new Error(`${line} fails: ${text.trim().split('\n').at(-1)}`);
+      if (attempt === COMMAND_ATTEMPTS)
+        throw new Error(`${line} fails: ${text.trim().split('\n').at(-1)}`);
     }
   }
 
@@ -115,7 +121,8 @@ export class Operator {
   async makeLeader(id: string): Promise<void> {
     await this.until(`${id} does not become leader`, async () => {
       const { leader } = await this.status(id);
-      if (leader !== null && leader !== id) await this.#request(this.urlOf(leader), 'cluster.transferLeadership', { to: id });
+      if (leader !== null && leader !== id)
+        await this.#request(this.urlOf(leader), 'cluster.transferLeadership', { to: id });
       return leader === id;
     });
   }
@@ -136,7 +143,12 @@ export class Operator {
         const { configuration, leader, repairing, waitsFor } = await this.status(id);
         if (leader === null) throw new Error(waitsFor ?? 'it knows no leader');
         const { outgoing, voters } = configuration;
-        if (repairing || outgoing.length > 0 || !running.every((each) => voters.includes(asNodeId(each)))) return false;
+        if (
+          repairing ||
+          outgoing.length > 0 ||
+          !running.every((each) => voters.includes(asNodeId(each)))
+        )
+          return false;
         return this.#request(this.urlOf(id), 'kv.get', { key: 'probe' });
       });
     }
@@ -150,13 +162,19 @@ export class Operator {
       for (let i = 0; i < count; i += 1) await this.until('a new client cannot write', write);
       const { id } = await this.until('no lease is granted', () => client.grantLease(STEP_MS));
       ackedWrites.noteGrowing('lease id', id);
-      ackedWrites.noteGrowing('revision', (await this.until('a new client cannot read', () => client.get('probe'))).revision);
+      ackedWrites.noteGrowing(
+        'revision',
+        (await this.until('a new client cannot read', () => client.get('probe'))).revision,
+      );
     } finally {
       client.close();
     }
   }
 
-  /** A new client writes once. Returns whether the write was acknowledged; if so, the cluster must keep it. */
+  /**
+   * A new client writes once. Returns whether the write was acknowledged; if so, the cluster must
+   * keep it.
+   */
   async tryWrite(): Promise<boolean> {
     const { client, write } = this.programs.createWriter(false, TRY_MS);
     return write()
@@ -181,17 +199,26 @@ export class Operator {
     const client = this.programs.connect();
     const read = async (): Promise<readonly KeyValue[]> => {
       const all: KeyValue[] = [];
-      for await (const { kvs } of readRangePages(client, { prefix: ACKED_PREFIX }, { deadlineMs: STEP_MS, signal: this.signal }))
+      for await (const { kvs } of readRangePages(
+        client,
+        { prefix: ACKED_PREFIX },
+        { deadlineMs: STEP_MS, signal: this.signal },
+      ))
         all.push(...kvs);
       return all;
     };
     const found = await this.programs.ackedWrites.check(read).finally(() => client.close());
-    const violations = found.length > 0 ? found : await this.programs.checkWatchesAndLocks(this.signal);
+    const violations =
+      found.length > 0 ? found : await this.programs.checkWatchesAndLocks(this.signal);
     if (violations.length > 0) throw new Error(violations.join('; '));
   }
 
   /** Repeats `probe` while it rejects or returns false. */
-  async until<T>(violation: string, probe: () => Promise<T | false>, timeoutMs = STEP_MS): Promise<T> {
+  async until<T>(
+    violation: string,
+    probe: () => Promise<T | false>,
+    timeoutMs = STEP_MS,
+  ): Promise<T> {
     let cause = '';
     const attempt = async (): Promise<{ readonly value: T } | false> => {
       this.site.assertNoCrash();
@@ -227,7 +254,11 @@ export class Operator {
 
   async close(): Promise<void> {
     for (const connection of this.#connections.values()) connection.close();
-    await Promise.all([this.programs.stopWriters(), this.programs.stopWatchesAndLocks(), this.site.close()]);
+    await Promise.all([
+      this.programs.stopWriters(),
+      this.programs.stopWatchesAndLocks(),
+      this.site.close(),
+    ]);
   }
 
   async #request(url: string, method: string, params: object): Promise<unknown> {

@@ -55,7 +55,9 @@ async function reinstall(op: Operator): Promise<void> {
   op.site.install(lost);
   op.site.start(lagging);
   if (await electsLeader(op, [lost, lagging]))
-    throw new Error(`${lost} and ${lagging} elect a leader without the writes that only ${intact} has`);
+    throw new Error(
+      `${lost} and ${lagging} elect a leader without the writes that only ${intact} has`,
+    );
   op.site.start(intact);
 }
 
@@ -89,7 +91,11 @@ async function move(op: Operator): Promise<void> {
   await op.makeLeader(id);
   await op.prod(`member update ${id}=${await op.site.newAddress()}`);
   const hasHandedOver = async (): Promise<boolean> => (await op.status(other)).leader !== id;
-  await op.until(`${id} leads, but not at the address that new clients are given`, hasHandedOver, HANDOVER_MS);
+  await op.until(
+    `${id} leads, but not at the address that new clients are given`,
+    hasHandedOver,
+    HANDOVER_MS,
+  );
   await op.write();
   await op.stop(id);
   if (op.flip()) return op.site.install(id);
@@ -108,9 +114,15 @@ async function migrate(op: Operator): Promise<void> {
     op.site.start(id);
     await op.settle();
   }
-  await op.until('a running client does not ask for the members', op.programs.haveAll('memberLists'));
+  await op.until(
+    'a running client does not ask for the members',
+    op.programs.haveAll('memberLists'),
+  );
   await op.stop(leader);
-  await op.until('a running client does not follow the members to their new addresses', op.programs.haveAll('writes'));
+  await op.until(
+    'a running client does not follow the members to their new addresses',
+    op.programs.haveAll('writes'),
+  );
   op.site.start(leader);
 }
 
@@ -120,7 +132,10 @@ async function readdress(op: Operator): Promise<void> {
   await op.stop(...ids);
   const members = [];
   for (const id of ids) members.push({ id, url: `wss://${await op.site.newAddress()}/` });
-  writeFileSync(op.site.path('prod/access.json'), encodeConnectionConfig({ ...op.programs.access, members }));
+  writeFileSync(
+    op.site.path('prod/access.json'),
+    encodeConnectionConfig({ ...op.programs.access, members }),
+  );
   await op.prod('renew');
   for (const id of ids)
     op.site.copy(
@@ -149,7 +164,9 @@ async function credentials(op: Operator): Promise<void> {
   };
   await op.prod('renew');
   await distribute(`${tokens}\n${guest} guest\n`);
-  const connection = await op.until(`${id} refuses a new token`, () => op.dial(op.urlOf(id), guest));
+  const connection = await op.until(`${id} refuses a new token`, () =>
+    op.dial(op.urlOf(id), guest),
+  );
   await distribute(`${tokens}\n`);
   await op.until(`${id} keeps the connection of a removed token`, async () => !connection.open);
 }
@@ -178,14 +195,21 @@ async function recover(op: Operator): Promise<void> {
   await op.programs.stopWatchesAndLocks();
   await op.stop(...lost);
   const folder = `machines/${survivor}`;
-  const plan = await op.command(`recover ${folder} --yes`, { writes: [folder, `${folder}/data`], done: /needs no recovery/ });
+  const plan = await op.command(`recover ${folder} --yes`, {
+    writes: [folder, `${folder}/data`],
+    done: /needs no recovery/,
+  });
   const index = lastNumber(plan, /up to entry (\d+)/g);
   const term = lastNumber(plan, /of term (\d+)/g);
-  op.programs.ackedWrites.giveUp(op.programs.access.clusterId, (ack) => ack.index <= index && ack.term <= term);
+  op.programs.ackedWrites.giveUp(
+    op.programs.access.clusterId,
+    (ack) => ack.index <= index && ack.term <= term,
+  );
   op.site.start(survivor);
   await op.check();
   op.site.start(...lost);
-  for (const id of lost) await op.until(`${id} does not start`, async () => (await op.status(id)).leader !== null);
+  for (const id of lost)
+    await op.until(`${id} does not start`, async () => (await op.status(id)).leader !== null);
   const { exit } = await op.site.run('put mixed 1 --cluster ./prod');
   if (exit === 0) throw new Error('a command writes although two clusters answer');
   await op.prod(`sync ${survivor}`);
@@ -194,7 +218,10 @@ async function recover(op: Operator): Promise<void> {
   await grow(op);
 }
 
-/** One node grows to three. Its machine is then set up again: from a copy of its first folder, and from the operator's. */
+/**
+ * One node grows to three. Its machine is then set up again: from a copy of its first folder, and
+ * from the operator's.
+ */
 async function grow(op: Operator): Promise<void> {
   const [first = ''] = op.members;
   const copy = `machines/${first}-alone`;

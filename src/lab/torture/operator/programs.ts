@@ -1,11 +1,17 @@
-/** The applications of an operator run: real clients that write, watch and hold locks while the operator works. */
+/**
+ * The applications of an operator run: real clients that write, watch and hold locks while the
+ * operator works.
+ */
 import { readFileSync } from 'node:fs';
 import { RpcError } from '../../../base/errors.ts';
 import { pause } from '../../../base/wait.ts';
 import { type ClientOptions, ClusterClient } from '../../../client/cluster-client.ts';
 import type { NodeDialer } from '../../../client/connection.ts';
 import { dialNode } from '../../../client/dial.ts';
-import { type ConnectionConfig, operatorFolderPaths as paths } from '../../../ops/cluster/files/operator-folder.ts';
+import {
+  type ConnectionConfig,
+  operatorFolderPaths as paths,
+} from '../../../ops/cluster/files/operator-folder.ts';
 import { parseFirstAccessToken } from '../../../store/node/config/access-tokens.ts';
 import { parseRpcResult } from '../../../store/wire/check.ts';
 import { LongLivedClients } from '../long-lived-clients.ts';
@@ -36,7 +42,8 @@ export class Programs {
   #stops: (() => Promise<void>)[] = [];
   #clients: ClusterClient[] = [];
   #answered: readonly ResponseCounts[] = [];
-  #longLived: { readonly clients: LongLivedClients; readonly rest: () => Promise<void> } | null = null;
+  #longLived: { readonly clients: LongLivedClients; readonly rest: () => Promise<void> } | null =
+    null;
 
   constructor(operatorDir: string) {
     this.#dir = operatorDir;
@@ -64,7 +71,10 @@ export class Programs {
     });
   }
 
-  /** A client whose acknowledged writes are recorded. One that `ignoresIds` acts as clients up to release 0.2.0 do. */
+  /**
+   * A client whose acknowledged writes are recorded. One that `ignoresIds` acts as clients up to
+   * release 0.2.0 do.
+   */
   createWriter(ignoresIds = false, deadlineMs = CALL_MS): Writer {
     this.#writers += 1;
     const name = `client-${this.#writers}`;
@@ -74,10 +84,12 @@ export class Programs {
     const dial: NodeDialer = async (options) => {
       const connection = await this.#dial(options);
       // The witness does not depend on the client's own check of the cluster id.
-      const members = await connection.request('cluster.members', {}, withSlowdown(options.timeoutMs)).catch(() => {
-        connection.close();
-        throw new RpcError('NO_QUORUM');
-      });
+      const members = await connection
+        .request('cluster.members', {}, withSlowdown(options.timeoutMs))
+        .catch(() => {
+          connection.close();
+          throw new RpcError('NO_QUORUM');
+        });
       return {
         get open(): boolean {
           return connection.open;
@@ -86,7 +98,8 @@ export class Programs {
         close: () => connection.close(),
         request: async (method, params, timeoutMs) => {
           const result = await connection.request(method, params, timeoutMs);
-          if (method === 'kv.put') cluster = parseRpcResult('cluster.members', members).clusterId ?? '';
+          if (method === 'kv.put')
+            cluster = parseRpcResult('cluster.members', members).clusterId ?? '';
           if (method === 'cluster.members') answered.memberLists += 1;
           return result;
         },
@@ -103,7 +116,9 @@ export class Programs {
     return { client, answered, write };
   }
 
-  /** Starts the programs of a new cluster. The writers of a former one continue until `stopWriters`. */
+  /**
+   * Starts the programs of a new cluster. The writers of a former one continue until `stopWriters`.
+   */
   start(checkMs: number): void {
     const writers = [false, true].map((ignoresIds) => this.createWriter(ignoresIds));
     this.#answered = writers.map(({ answered }) => answered);
@@ -117,7 +132,10 @@ export class Programs {
     this.#longLived = { clients, rest: clients.work(withSlowdown(WRITE_PAUSE_MS)) };
   }
 
-  /** Returns a check of whether each long-lived writer has had another such call answered, apart from a write in flight. */
+  /**
+   * Returns a check of whether each long-lived writer has had another such call answered, apart
+   * from a write in flight.
+   */
   haveAll(calls: keyof ResponseCounts): () => Promise<boolean> {
     const inFlight = calls === 'writes' ? 1 : 0;
     const before = this.#answered.map((answered) => answered[calls] + inFlight);

@@ -1,4 +1,7 @@
-/** Plays the manual's procedures in a seeded order, and checks the cluster after each. The first violation ends the run. */
+/**
+ * Plays the manual's procedures in a seeded order, and checks the cluster after each. The first
+ * violation ends the run.
+ */
 import { appendFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
@@ -34,7 +37,8 @@ export async function runOperator(options: OperatorOptions): Promise<OperatorRep
   const startedAt = performance.now();
   mkdirSync(folder, { recursive: true });
   const root = mkdtempSync(join(folder, 'site-'));
-  const log = (line: string): void => appendFileSync(join(folder, 'steps.log'), `${new Date().toISOString()} ${line}\n`);
+  const log = (line: string): void =>
+    appendFileSync(join(folder, 'steps.log'), `${new Date().toISOString()} ${line}\n`);
   const op = new Operator(new Site(root, log, signal), createSeededRandom(seed), signal);
   const rounds = Math.ceil(options.steps / options.procedures.length);
   const schedule = Array.from({ length: rounds }, () => op.shuffle(options.procedures))
@@ -59,7 +63,14 @@ export async function runOperator(options: OperatorOptions): Promise<OperatorRep
   const withoutViolation = signal.aborted ? 'interrupted' : 'held';
   const verdict = violation === null ? withoutViolation : 'violated';
   const counts = { acked: op.programs.ackedWrites.size, interruptedCommands: op.interruptions };
-  const report = { seed, verdict, procedures, violation, ...counts, seconds: (performance.now() - startedAt) / 1_000 } as const;
+  const report = {
+    seed,
+    verdict,
+    procedures,
+    violation,
+    ...counts,
+    seconds: (performance.now() - startedAt) / 1_000,
+  } as const;
   writeFileSync(join(folder, 'report.json'), `${JSON.stringify(report, null, 2)}\n`);
   return report;
 }

@@ -1,8 +1,20 @@
-/** The machines of an operator run or a test. Each is a folder and a loopback port; nodes and commands are real processes. */
+/**
+ * The machines of an operator run or a test. Each is a folder and a loopback port; nodes and
+ * commands are real processes.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
-import { closeSync, cpSync, lstatSync, mkdirSync, openSync, readdirSync, rmSync, watch } from 'node:fs';
+import {
+  closeSync,
+  cpSync,
+  lstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  rmSync,
+  watch,
+} from 'node:fs';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { isPortFree } from '../../../ops/cluster/files/ports.ts';
@@ -65,7 +77,9 @@ export class Site {
       left -= 1;
       if (left === 0) child.kill('SIGKILL');
     };
-    const watchers = (interruption?.folders ?? []).map((folder) => watch(this.path(folder), onChange));
+    const watchers = (interruption?.folders ?? []).map((folder) =>
+      watch(this.path(folder), onChange),
+    );
     const child = spawn(locateRuntime(), [programFile(), ...line.split(' ')], {
       cwd: this.#root,
       env: this.env,
@@ -91,7 +105,8 @@ export class Site {
   /** Copies a node's folder, or some files of it, over what its machine has. */
   copy(id: string, files: readonly string[] = [''], from = `prod/${id}`): void {
     this.#log(`copy ${from}/${files.join(',')} to the machine of ${id}`);
-    for (const file of files) cpSync(this.path(from, file), this.path('machines', id, file), { recursive: true });
+    for (const file of files)
+      cpSync(this.path(from, file), this.path('machines', id, file), { recursive: true });
   }
 
   /** Makes the machine `to` an exact copy of the stopped machine `from`. */
@@ -107,7 +122,8 @@ export class Site {
   erase(id: string): void {
     this.#log(`delete the data of ${id}`);
     const data = this.path('machines', id, 'data');
-    for (const name of readdirSync(data)) rmSync(join(data, name), { recursive: true, force: true, maxRetries: 3 });
+    for (const name of readdirSync(data))
+      rmSync(join(data, name), { recursive: true, force: true, maxRetries: 3 });
   }
 
   /** Sets up a stopped node's machine from nothing, and starts the node. */
@@ -124,7 +140,13 @@ export class Site {
   }
 
   nodeCommand(id: string): readonly string[] {
-    return [process.execPath, programFile(), 'node', '--config', this.path('machines', id, 'node.json')];
+    return [
+      process.execPath,
+      programFile(),
+      'node',
+      '--config',
+      this.path('machines', id, 'node.json'),
+    ];
   }
 
   /** Runs a command as the process of the machine `id`. */

@@ -14,19 +14,28 @@ export async function createCluster(op: Operator, command: string, count: number
   rmSync(op.site.path('prod'), { recursive: true, force: true });
   const nodes: string[] = [];
   while (nodes.length < count) nodes.push(`--node ${op.newName()}=${await op.site.newAddress()}`);
-  await op.command(`${command} ${nodes.join(' ')} ${TIMING} --out prod`, { writes: ['.'], done: /is not empty/ });
+  await op.command(`${command} ${nodes.join(' ')} ${TIMING} --out prod`, {
+    writes: ['.'],
+    done: /is not empty/,
+  });
   for (const id of op.members) op.site.install(id);
   await op.settle();
 }
 
 export async function electsLeader(op: Operator, ids: readonly string[]): Promise<boolean> {
   const probe = async (): Promise<boolean> => {
-    const statuses = await Promise.all(ids.map((id) => op.until(`${id} does not start`, () => op.status(id))));
+    const statuses = await Promise.all(
+      ids.map((id) => op.until(`${id} does not start`, () => op.status(id))),
+    );
     return statuses.some(({ role }) => role === 'leader');
   };
   return (
     (await probe()) ||
-    (await poll(probe, { timeoutMs: withSlowdown(ELECTION_CHANCE_MS), intervalMs: 250, signal: op.signal })) === true
+    (await poll(probe, {
+      timeoutMs: withSlowdown(ELECTION_CHANCE_MS),
+      intervalMs: 250,
+      signal: op.signal,
+    })) === true
   );
 }
 

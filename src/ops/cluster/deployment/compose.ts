@@ -1,4 +1,7 @@
-/** A Compose file with a service for each node, and one that runs the operator's commands inside their network. */
+/**
+ * A Compose file with a service for each node, and one that runs the operator's commands inside
+ * their network.
+ */
 import { randomBytes } from 'node:crypto';
 import { isIP } from 'node:net';
 import { ClusterError } from '../../../base/cluster-error.ts';
@@ -23,10 +26,17 @@ export const OPERATOR_MOUNT = '/cluster';
 
 /** The ports differ, so that each node can publish its own. */
 export function composeMachines(count: number): readonly MachineAddress[] {
-  return Array.from({ length: count }, (_, at) => ({ id: `n${at + 1}`, host: `n${at + 1}`, port: FIRST_PORT + at }));
+  return Array.from({ length: count }, (_, at) => ({
+    id: `n${at + 1}`,
+    host: `n${at + 1}`,
+    port: FIRST_PORT + at,
+  }));
 }
 
-/** By default, Compose names the volumes after the folder, so two folders of one name would share them. */
+/**
+ * By default, Compose names the volumes after the folder, so two folders of one name would share
+ * them.
+ */
 export function createProjectName(clusterName: string): string {
   return `raftkv-${clusterName.toLowerCase().replace(/[^a-z0-9]+/g, '-')}-${randomBytes(3).toString('hex')}`;
 }
@@ -35,7 +45,8 @@ export function composeFiles(
   { configs, image }: DeploymentPlan,
   { project, rootless }: DeploymentOn<'compose'>,
 ): readonly DeploymentFile[] {
-  // The option z lets containers read a mount under SELinux. In an older folder, it would make `up` restart all nodes at once.
+  // The option z lets containers read a mount under SELinux. In an older folder, it would make `up`
+  // restart all nodes at once.
   const hasLabels = project !== undefined;
   const text = `${REWRITTEN}
 # Set the image in .env, and make other changes in compose.override.yaml.
@@ -76,13 +87,25 @@ function nodeService(config: NodeConfig, all: readonly NodeConfig[], hasLabels: 
   const { id, hostNames = [], listen, members } = config;
   const machines = members.map(machineOf);
   const host = machines.find((each) => each.id === id)?.host ?? id;
-  const isShared = machines.some((other) => other.id !== id && [other.id, other.host].includes(host));
+  const isShared = machines.some(
+    (other) => other.id !== id && [other.id, other.host].includes(host),
+  );
   if (isIP(host) !== 0 || host === 'localhost' || isShared)
-    throw new ClusterError(`With Compose, each node needs a host name of its own, such as ${id}=${id}:${listen.port}.`);
-  if (id === OPERATOR) throw new ClusterError(`With Compose, the name ${OPERATOR} is taken by the service that runs commands.`);
-  const portsOf = (node: NodeConfig): readonly number[] => [node.listen.port, ...(node.etcdApi ? [node.etcdApi.port] : [])];
+    throw new ClusterError(
+      `With Compose, each node needs a host name of its own, such as ${id}=${id}:${listen.port}.`,
+    );
+  if (id === OPERATOR)
+    throw new ClusterError(
+      `With Compose, the name ${OPERATOR} is taken by the service that runs commands.`,
+    );
+  const portsOf = (node: NodeConfig): readonly number[] => [
+    node.listen.port,
+    ...(node.etcdApi ? [node.etcdApi.port] : []),
+  ];
   // If several nodes use a port, the first one publishes it.
-  const published = portsOf(config).filter((port) => all.find((node) => portsOf(node).includes(port)) === config);
+  const published = portsOf(config).filter(
+    (port) => all.find((node) => portsOf(node).includes(port)) === config,
+  );
   const probe = `https.get('https://localhost:${listen.port}/readyz', { ca: fs.readFileSync('${CONFIG_DIR}/ca.crt') }, (response) => process.exit(response.statusCode === 200 ? 0 : 1))`;
   return `  ${yaml(id)}:
     <<: *container

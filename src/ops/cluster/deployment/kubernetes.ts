@@ -1,9 +1,10 @@
 /**
- * The objects for Kubernetes. kubernetes.yaml is written once, and belongs to the operator. kustomization.yaml adds what depends on
- * the members: the number of pods, the disruption budget, and a Secret that `kubectl apply -k` builds from the operator's folder.
+ * The objects for Kubernetes. kubernetes.yaml is written once, and belongs to the operator.
+ * kustomization.yaml adds what depends on the members: the number of pods, the disruption budget,
+ * and a Secret that `kubectl apply -k` builds from the operator's folder.
  *
- * A change of the pod template restarts every pod. So the template lists the files of all pods that a cluster can have, and marks
- * them as optional. The kubelet mounts those that the Secret has.
+ * A change of the pod template restarts every pod. So the template lists the files of all pods that
+ * a cluster can have, and marks them as optional. The kubelet mounts those that the Secret has.
  */
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -12,7 +13,15 @@ import { LIMITED_TOKEN_FILE } from '../../../store/node/config/access-tokens.ts'
 import type { NodeConfig } from '../../../store/node/config/config.ts';
 import { MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from '../files/machine-address.ts';
-import { CONFIG_DIR, type DeploymentFile, type DeploymentPlan, IMAGE_UID, REWRITTEN, STATE_DIR, yaml } from './layout.ts';
+import {
+  CONFIG_DIR,
+  type DeploymentFile,
+  type DeploymentPlan,
+  IMAGE_UID,
+  REWRITTEN,
+  STATE_DIR,
+  yaml,
+} from './layout.ts';
 import type { DeploymentOn } from './platform.ts';
 import { podOf } from './pod-names.ts';
 
@@ -21,7 +30,10 @@ type Members = NodeConfig['members'];
 const PORT = 7000;
 const MIB = 2 ** 20;
 const GIB = 2 ** 30;
-/** A pod's name is a node's name, which has at most 32 characters. This leaves room for the pod's number. */
+/**
+ * A pod's name is a node's name, which has at most 32 characters. This leaves room for the pod's
+ * number.
+ */
 const SET_NAME = /^[a-z](?:[a-z0-9-]{0,26}[a-z0-9])?$/;
 const NAMESPACE = /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/;
 const SHARED_FILES = ['ca.crt', 'client.token', 'admin.token', 'peer.token'] as const;
@@ -33,12 +45,17 @@ export interface StatefulSetName {
 }
 
 /** The addresses that Kubernetes gives to `count` pods, from the number `first` on. */
-export function podAddresses({ name, namespace }: StatefulSetName, count: number, first = 0): readonly MachineAddress[] {
+export function podAddresses(
+  { name, namespace }: StatefulSetName,
+  count: number,
+  first = 0,
+): readonly MachineAddress[] {
   if (!SET_NAME.test(name))
     throw new ClusterError(
       `"${name}" cannot name a StatefulSet. Give --name with up to 28 lower-case letters, digits and hyphens.`,
     );
-  if (!NAMESPACE.test(namespace)) throw new ClusterError(`"${namespace}" cannot name a namespace of Kubernetes.`);
+  if (!NAMESPACE.test(namespace))
+    throw new ClusterError(`"${namespace}" cannot name a namespace of Kubernetes.`);
   return Array.from({ length: count }, (_, at) => {
     const id = `${name}-${first + at}`;
     return { id, host: `${id}.${name}-peers.${namespace}.svc`, port: PORT };
@@ -47,7 +64,9 @@ export function podAddresses({ name, namespace }: StatefulSetName, count: number
 
 /** The names by which clients reach the Service. */
 export function serviceNames({ name, namespace }: StatefulSetName): readonly string[] {
-  return ['', `.${namespace}`, `.${namespace}.svc`, `.${namespace}.svc.cluster.local`].map((suffix) => name + suffix);
+  return ['', `.${namespace}`, `.${namespace}.svc`, `.${namespace}.svc.cluster.local`].map(
+    (suffix) => name + suffix,
+  );
 }
 
 export interface KubernetesOptions {
@@ -64,26 +83,47 @@ export function kubernetesFiles(
   if (config === undefined) return [];
   const set = { name: config.clusterName, namespace: deployment.namespace };
   return [
-    { path: 'kubernetes.yaml', text: objects(set, config, image, hasManualRollout), isEditable: true },
-    { path: 'kustomization.yaml', text: kustomization(set, config, deployment, hasLimitedTokens), isEditable: false },
+    {
+      path: 'kubernetes.yaml',
+      text: objects(set, config, image, hasManualRollout),
+      isEditable: true,
+    },
+    {
+      path: 'kustomization.yaml',
+      text: kustomization(set, config, deployment, hasLimitedTokens),
+      isEditable: false,
+    },
   ];
 }
 
-const formatPod = (machine: MachineAddress): string => `${podOf(machine.id)}=${formatHostAndPort(machine)}`;
+const formatPod = (machine: MachineAddress): string =>
+  `${podOf(machine.id)}=${formatHostAndPort(machine)}`;
 
-/** The pods from that of the first member to that of the last. `vacant` has the addresses of those without a member. */
+/**
+ * The pods from that of the first member to that of the last. `vacant` has the addresses of those
+ * without a member.
+ */
 function spanOf(
   set: StatefulSetName,
   members: Members,
 ): { first: number; pods: readonly MachineAddress[]; vacant: readonly string[] } {
-  const ordinals = members.flatMap(({ id }) => /-(\d{1,4})$/.exec(podOf(id))?.[1] ?? []).map(Number);
+  const ordinals = members
+    .flatMap(({ id }) => /-(\d{1,4})$/.exec(podOf(id))?.[1] ?? [])
+    .map(Number);
   const first = ordinals.length === 0 ? 0 : Math.min(...ordinals);
-  const pods = podAddresses(set, Math.max(members.length, ...ordinals.map((ordinal) => ordinal - first + 1)), first);
+  const pods = podAddresses(
+    set,
+    Math.max(members.length, ...ordinals.map((ordinal) => ordinal - first + 1)),
+    first,
+  );
   const present = members.map(machineOf).map(formatPod);
   return { first, pods, vacant: pods.map(formatPod).filter((pod) => !present.includes(pod)) };
 }
 
-/** Throws a ClusterError unless the StatefulSet can follow a member change. Gaps that a recovery has left may stay. */
+/**
+ * Throws a ClusterError unless the StatefulSet can follow a member change. Gaps that a recovery has
+ * left may stay.
+ */
 export function assertPodsFit(
   name: string,
   { fixedTemplate, namespace }: DeploymentOn<'kubernetes'>,
@@ -124,7 +164,9 @@ function kustomization(
     ? podAddresses(set, Math.max(LIMITS.maxNodes, first + pods.length)).map(({ id }) => id)
     : ids.map(podOf);
   const items = mounted.flatMap((pod) => [
-    ...sharedFiles(hasLimitedTokens || fixedTemplate).map((file) => `{ key: ${file}, path: ${pod}/${file} }`),
+    ...sharedFiles(hasLimitedTokens || fixedTemplate).map(
+      (file) => `{ key: ${file}, path: ${pod}/${file} }`,
+    ),
     ...OWN_FILES.map((file) => `{ key: ${pod}.${file}, path: ${pod}/${file} }`),
   ]);
   return `${REWRITTEN}
@@ -181,7 +223,8 @@ function objects(
   const name = yaml(set.name);
   const labels = `{ app.kubernetes.io/name: raftkv-tui, app.kubernetes.io/instance: ${name} }`;
   const ports = Object.entries({ raftkv: PORT, ...(etcdApi && { etcd: etcdApi.port }) });
-  const portList = (field: string): string => `[${ports.map(([id, port]) => `{ name: ${id}, ${field}: ${port} }`).join(', ')}]`;
+  const portList = (field: string): string =>
+    `[${ports.map(([id, port]) => `{ name: ${id}, ${field}: ${port} }`).join(', ')}]`;
   const probe = (path: string): string => `httpGet: { scheme: HTTPS, port: raftkv, path: ${path} }`;
   // docs/reference/operations.md explains these sizes.
   const memory = `${256 + Math.ceil((3 * quotaBytes) / MIB)}Mi`;

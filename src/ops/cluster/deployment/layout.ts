@@ -1,10 +1,15 @@
-/** What the files for systemd, Compose and Kubernetes have in common. The Dockerfile uses the same paths and user. */
+/**
+ * What the files for systemd, Compose and Kubernetes have in common. The Dockerfile uses the same
+ * paths and user.
+ */
 import type { NodeConfig } from '../../../store/node/config/config.ts';
 
 export const CONFIG_DIR = '/etc/raftkv';
 export const UNIT_FILE = '/etc/systemd/system/raftkv.service';
 export const EXECUTABLE_FILE = '/usr/local/bin/raftkv-tui';
-/** The volume or mount point. The data are one level down, so that their folder can be moved aside. */
+/**
+ * The volume or mount point. The data are one level down, so that their folder can be moved aside.
+ */
 export const STATE_DIR = '/var/lib/raftkv';
 export const DATA_DIR = `${STATE_DIR}/data`;
 /** The id of the user `node` in the image, and of its group. */
@@ -26,4 +31,5 @@ export interface DeploymentPlan {
 }
 
 /** JSON is valid YAML, and no name in quotes is mistaken for a number or a boolean. */
-export const yaml = (value: string | readonly string[]): string => JSON.stringify(value).replaceAll('","', '", "');
+export const yaml = (value: string | readonly string[]): string =>
+  JSON.stringify(value).replaceAll('","', '", "');

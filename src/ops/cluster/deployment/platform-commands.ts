@@ -1,4 +1,7 @@
-/** The shell lines that advice names. Those of systemd run on the node's machine, and those of Compose beside compose.yaml. */
+/**
+ * The shell lines that advice names. Those of systemd run on the node's machine, and those of
+ * Compose beside compose.yaml.
+ */
 import { quoteForUserShell } from '../../../base/text/quote.ts';
 import { CONFIG_DIR, DATA_DIR } from './layout.ts';
 import type { Deployment } from './platform.ts';
@@ -9,13 +12,22 @@ export interface PlatformCommands {
   /** Kubernetes starts pods by itself, so its command shows why they do not start. */
   start(ids: readonly string[]): string;
   restart(id: string): string;
-  /** Waits until the other nodes can serve without this one, and fails if they cannot. It precedes each planned restart. */
+  /**
+   * Waits until the other nodes can serve without this one, and fails if they cannot. It precedes
+   * each planned restart.
+   */
   canStop(id: string): string;
-  /** Restarts a node without its data. Kubernetes deletes the volume; the others keep the old folder. */
+  /**
+   * Restarts a node without its data. Kubernetes deletes the volume; the others keep the old
+   * folder.
+   */
   refill(id: string): string;
   /** Checks everything that the node's next start needs. */
   check(id: string): string;
-  /** Copies the data folder of a running node into `COPIES_FOLDER`. It runs on the operator's machine, and fails if the copy exists. */
+  /**
+   * Copies the data folder of a running node into `COPIES_FOLDER`. It runs on the operator's
+   * machine, and fails if the copy exists.
+   */
   copyData(id: string, place: OperatorPlace): string;
 }
 
@@ -28,7 +40,8 @@ interface OperatorPlace {
 /** The folder that advice gives to `recover --live`. */
 export const COPIES_FOLDER = 'disks';
 
-const makeCopyFolder = (id: string): string => `mkdir -p ${COPIES_FOLDER} && mkdir -m 700 ${COPIES_FOLDER}/${id}`;
+const makeCopyFolder = (id: string): string =>
+  `mkdir -p ${COPIES_FOLDER} && mkdir -m 700 ${COPIES_FOLDER}/${id}`;
 const copyWithTar = (id: string, remoteShell: string): string =>
   `${makeCopyFolder(id)} && ${remoteShell} tar -c -C ${DATA_DIR} . | tar -x -C ${COPIES_FOLDER}/${id}`;
 
@@ -41,7 +54,8 @@ export const SYSTEMD: PlatformCommands = {
   start: () => 'sudo systemctl start raftkv',
   restart: () => 'sudo systemctl restart raftkv',
   canStop: (id) => `sudo raftkv-tui ${canStop(id)} --cluster ${CONFIG_DIR}`,
-  refill: () => `sudo systemctl stop raftkv && sudo mv ${MOVE_ASIDE} && sudo systemctl start raftkv`,
+  refill: () =>
+    `sudo systemctl stop raftkv && sudo mv ${MOVE_ASIDE} && sudo systemctl start raftkv`,
   check: () => `sudo -u raftkv raftkv-tui ${checkIn(CONFIG_DIR)}`,
   copyData: (id, { host }) => copyWithTar(id, `ssh ${quoteForUserShell(host)} sudo`),
 };
@@ -55,20 +69,26 @@ const COMPOSE: PlatformCommands = {
     `docker compose stop ${id} && docker compose run --rm --entrypoint mv ${id} ${MOVE_ASIDE} && ${COMPOSE.start([id])}`,
   check: (id) => `docker compose run --rm ${id} ${checkIn(CONFIG_DIR)}`,
   copyData: (id, { operatorDir }) =>
-    copyWithTar(id, `docker compose --project-directory ${quoteForUserShell(operatorDir)} exec -T ${id}`),
+    copyWithTar(
+      id,
+      `docker compose --project-directory ${quoteForUserShell(operatorDir)} exec -T ${id}`,
+    ),
 };
 
 export function platformCommands(deployment: Deployment): PlatformCommands {
-  if (deployment.platform !== 'kubernetes') return deployment.platform === 'systemd' ? SYSTEMD : COMPOSE;
+  if (deployment.platform !== 'kubernetes')
+    return deployment.platform === 'systemd' ? SYSTEMD : COMPOSE;
   const kubectl = `kubectl -n ${deployment.namespace}`;
   const restart = (id: string): string => `${kubectl} delete pod ${podOf(id)}`;
   return {
     logs: (ids) => ids.map((id) => `${kubectl} logs --tail 50 ${podOf(id)}`).join('; '),
     start: (ids) => `${kubectl} describe pod ${ids.map(podOf).join(' ')}`,
     restart,
-    canStop: (id) => `${kubectl} exec ${podOf(id)} -- raftkv-tui ${canStop(id)} --cluster ${CONFIG_DIR}/${podOf(id)}`,
+    canStop: (id) =>
+      `${kubectl} exec ${podOf(id)} -- raftkv-tui ${canStop(id)} --cluster ${CONFIG_DIR}/${podOf(id)}`,
     refill: (id) => `${kubectl} delete pvc data-${podOf(id)} --wait=false && ${restart(id)}`,
-    check: (id) => `${kubectl} exec ${podOf(id)} -- raftkv-tui ${checkIn(`${CONFIG_DIR}/${podOf(id)}`)}`,
+    check: (id) =>
+      `${kubectl} exec ${podOf(id)} -- raftkv-tui ${checkIn(`${CONFIG_DIR}/${podOf(id)}`)}`,
     copyData: (id) => copyWithTar(id, `${kubectl} exec ${podOf(id)} --`),
   };
 }

@@ -1,4 +1,7 @@
-/** Reaches the nodes of a Compose folder from the machine that runs them, where their names do not resolve. */
+/**
+ * Reaches the nodes of a Compose folder from the machine that runs them, where their names do not
+ * resolve.
+ */
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import type { NodeDialer } from '../../../client/connection.ts';
 import { dialNode } from '../../../client/dial.ts';
@@ -8,11 +11,16 @@ import { OPERATOR_MOUNT } from './compose.ts';
 import { readDeployment } from './deployment.ts';
 
 export async function usesPublishedPorts(dir: string): Promise<boolean> {
-  return dir !== OPERATOR_MOUNT && (await readDeployment(dir).catch(() => null))?.platform === 'compose';
+  return (
+    dir !== OPERATOR_MOUNT && (await readDeployment(dir).catch(() => null))?.platform === 'compose'
+  );
 }
 
 /** The dialer for the members of an operator's folder. */
-export async function createFolderDialer(dir: string, dial: NodeDialer = dialNode): Promise<NodeDialer> {
+export async function createFolderDialer(
+  dir: string,
+  dial: NodeDialer = dialNode,
+): Promise<NodeDialer> {
   if (!(await usesPublishedPorts(dir))) return dial;
   const members = (await readConnectionConfig(dir)).members.map(({ url }) => new URL(url));
   return async (request) => {

@@ -1,4 +1,7 @@
-/** Warns if a rewritten file of the operator's folder would make its platform restart the nodes that already run. */
+/**
+ * Warns if a rewritten file of the operator's folder would make its platform restart the nodes that
+ * already run.
+ */
 import type { Deployment } from './platform.ts';
 import { platformCommands } from './platform-commands.ts';
 
@@ -14,14 +17,26 @@ export interface FileChange {
   readonly after: string;
 }
 
-export function describeRestarts(deployment: Deployment, name: string, { path, before, after }: FileChange): readonly string[] {
+export function describeRestarts(
+  deployment: Deployment,
+  name: string,
+  { path, before, after }: FileChange,
+): readonly string[] {
   const { canStop, restart, start } = platformCommands(deployment);
-  if (deployment.platform === 'compose' && path === 'compose.yaml' && hasChangedService(before, after))
+  if (
+    deployment.platform === 'compose' &&
+    path === 'compose.yaml' &&
+    hasChangedService(before, after)
+  )
     return [
       'compose.yaml has changed for existing nodes, so docker compose up without a name would restart them all at once.',
       `In its folder, apply it to one node at a time: ${canStop('NODE')} && ${start(['--wait', 'NODE'])}`,
     ];
-  if (deployment.platform !== 'kubernetes' || POD_TEMPLATE.exec(before)?.[0] === POD_TEMPLATE.exec(after)?.[0]) return [];
+  if (
+    deployment.platform !== 'kubernetes' ||
+    POD_TEMPLATE.exec(before)?.[0] === POD_TEMPLATE.exec(after)?.[0]
+  )
+    return [];
   return [
     'Applying this folder restarts every pod, even while another one is not ready.',
     `To prevent that, first run: kubectl -n ${deployment.namespace} patch statefulset ${name} -p ${PATCH_ON_DELETE}`,
@@ -31,5 +46,7 @@ export function describeRestarts(deployment: Deployment, name: string, { path, b
 
 function hasChangedService(before: string, after: string): boolean {
   const services = new Map(Array.from(before.matchAll(SERVICE), ([text, id]) => [id, text]));
-  return Array.from(after.matchAll(SERVICE)).some(([text, id]) => (services.get(id) ?? text) !== text);
+  return Array.from(after.matchAll(SERVICE)).some(
+    ([text, id]) => (services.get(id) ?? text) !== text,
+  );
 }

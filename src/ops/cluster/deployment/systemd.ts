@@ -1,8 +1,18 @@
-/** The unit of a node, and the script that installs it with the node's files. Both are written into each node's folder. */
+/**
+ * The unit of a node, and the script that installs it with the node's files. Both are written into
+ * each node's folder.
+ */
 import { isExecutable, locatePackageFile } from '../../../base/package-files.ts';
 import { quoteForScript } from '../../../base/text/quote.ts';
 import { INSTALL_SCRIPT, NODE_ARGUMENTS } from './install-script.ts';
-import { CONFIG_DIR, DATA_DIR, type DeploymentFile, type DeploymentPlan, EXECUTABLE_FILE, OPEN_FILES } from './layout.ts';
+import {
+  CONFIG_DIR,
+  DATA_DIR,
+  type DeploymentFile,
+  type DeploymentPlan,
+  EXECUTABLE_FILE,
+  OPEN_FILES,
+} from './layout.ts';
 
 export function systemdFiles({ configs }: DeploymentPlan): readonly DeploymentFile[] {
   return configs.flatMap(({ id }) => [
@@ -12,8 +22,11 @@ export function systemdFiles({ configs }: DeploymentPlan): readonly DeploymentFi
 }
 
 function unit(): string {
-  // The operator's own executable may lie in a home folder, and a service must not run a copy that was left at that path.
-  const paths = isExecutable() ? [EXECUTABLE_FILE] : [process.execPath, locatePackageFile('bin/raftkv-tui.js')];
+  // The operator's own executable may lie in a home folder, and a service must not run a copy that
+  // was left at that path.
+  const paths = isExecutable()
+    ? [EXECUTABLE_FILE]
+    : [process.execPath, locatePackageFile('bin/raftkv-tui.js')];
   const program = paths.map((path) => quoteForScript(path).replaceAll('%', '%%')).join(' ');
   return `[Unit]
 Description=raftkv-tui node

@@ -4,7 +4,10 @@ import type { ActiveFault, StoredFault } from '../driver.ts';
 
 export const MAX_ACTIVE_FAULTS = 64;
 export const MAX_FAULT_COMMAND_LENGTH = 512;
-/** Previous settings kept of a changed link fault, for `fault undo`. Beyond this, the oldest is dropped. */
+/**
+ * Previous settings kept of a changed link fault, for `fault undo`. Beyond this, the oldest is
+ * dropped.
+ */
 export const MAX_LINK_FAULT_UNDO_STEPS = 32;
 
 export function parseStoredFault(fault: StoredFault): ActiveFault {

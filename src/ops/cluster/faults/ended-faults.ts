@@ -1,4 +1,7 @@
-/** Keeps the list of ended faults, for the folder of a cluster, for simulated nodes and for recordings. */
+/**
+ * Keeps the list of ended faults, for the folder of a cluster, for simulated nodes and for
+ * recordings.
+ */
 
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { formatDuration, parseDuration } from '../../../base/text/duration.ts';
@@ -9,13 +12,25 @@ import { MAX_ACTIVE_FAULTS, parseStoredFault } from './active-fault.ts';
 const NO_ID = Number.MAX_SAFE_INTEGER;
 const STORED_VERBS = ['stall', 'rot', 'restart', 'start'] as const;
 
-/** A stall and a freeze have the effects of a pause. The others have those of a kill that is healed at once. */
-export function createBriefFault(verb: BriefFaultVerb, nodes: readonly NodeId[], since: number, lengthMs = 0): EndedFault {
+/**
+ * A stall and a freeze have the effects of a pause. The others have those of a kill that is healed
+ * at once.
+ */
+export function createBriefFault(
+  verb: BriefFaultVerb,
+  nodes: readonly NodeId[],
+  since: number,
+  lengthMs = 0,
+): EndedFault {
   const length = verb === 'stall' ? ` ${formatDuration(lengthMs)}` : '';
   const command = `${verb === 'freeze' ? 'a pause of' : verb} ${nodes.join(',')}${length}`;
   const kind = verb === 'stall' || verb === 'freeze' ? 'pause' : 'kill';
   const until = since + lengthMs;
-  return { ...parseStoredFault({ id: NO_ID, kind, command, nodes, since, until, owner: 'cli' }), until, verb };
+  return {
+    ...parseStoredFault({ id: NO_ID, kind, command, nodes, since, until, owner: 'cli' }),
+    until,
+    verb,
+  };
 }
 
 /** Completes a fault from `ended-faults.json`, which has the verb only in the command. */
@@ -24,7 +39,10 @@ export function parseEndedFault(fault: ActiveFault): EndedFault {
   return { ...fault, until: fault.until ?? fault.since, ...(verb && { verb }) };
 }
 
-/** The faults that end at the time `until`, when the active ones change. A fault can end for only some of its nodes. */
+/**
+ * The faults that end at the time `until`, when the active ones change. A fault can end for only
+ * some of its nodes.
+ */
 export function findEndedFaults(
   before: readonly ActiveFault[],
   after: readonly Pick<ActiveFault, 'id' | 'nodes'>[],
@@ -37,12 +55,23 @@ export function findEndedFaults(
   });
 }
 
-export const addEndedFaults = (ended: readonly EndedFault[], added: readonly EndedFault[]): readonly EndedFault[] =>
+export const addEndedFaults = (
+  ended: readonly EndedFault[],
+  added: readonly EndedFault[],
+): readonly EndedFault[] =>
   added.length === 0 ? ended : [...ended, ...added].slice(-MAX_ACTIVE_FAULTS);
 
 /** A recording has a stall or bit rot only as an event. */
 export function parseBriefFault({ kind, text, time }: ClusterEvent): readonly EndedFault[] {
-  const [, verb, names = '', length = '0'] = /^(stall|rot) (\S+)(?: (\d{1,6}(?:ms|s|m)))?$/.exec(text) ?? [];
+  const [, verb, names = '', length = '0'] =
+    /^(stall|rot) (\S+)(?: (\d{1,6}(?:ms|s|m)))?$/.exec(text) ?? [];
   if (kind !== 'fault' || (verb !== 'stall' && verb !== 'rot')) return [];
-  return [createBriefFault(verb, names.split(',').map(asNodeId), time, parseDuration(length, Number.POSITIVE_INFINITY))];
+  return [
+    createBriefFault(
+      verb,
+      names.split(',').map(asNodeId),
+      time,
+      parseDuration(length, Number.POSITIVE_INFINITY),
+    ),
+  ];
 }

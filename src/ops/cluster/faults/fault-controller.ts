@@ -1,4 +1,7 @@
-/** Injects and heals faults. Each fault is written to the ledger before it is injected, so that any process can heal it. */
+/**
+ * Injects and heals faults. Each fault is written to the ledger before it is injected, so that any
+ * process can heal it.
+ */
 
 import { randomInt } from 'node:crypto';
 import type { NodeId } from '../../../base/brand.ts';
@@ -6,7 +9,11 @@ import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
 import { createSeededRandom, type RandomSource } from '../../../base/random.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
-import { type ClientFaultAction, isClientFaultAction, NO_CLIENT_FAULTS } from '../../../store/fault/client-faults.ts';
+import {
+  type ClientFaultAction,
+  isClientFaultAction,
+  NO_CLIENT_FAULTS,
+} from '../../../store/fault/client-faults.ts';
 import {
   buildFaultRules,
   type ClusterFaultKind,
@@ -14,9 +21,17 @@ import {
   type LastingFaultAction,
   listNodesAffectedByFault,
 } from '../../../store/fault/cluster-faults.ts';
-import { type ActiveFaultRules, isSelective, NO_ACTIVE_FAULT_RULES } from '../../../store/fault/plan.ts';
+import {
+  type ActiveFaultRules,
+  isSelective,
+  NO_ACTIVE_FAULT_RULES,
+} from '../../../store/fault/plan.ts';
 import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../store/fault/plan-limits.ts';
-import type { LogCorruptionFaultAction, PowerLossFaultAction, ProcessFaultAction } from '../../../store/fault/process-faults.ts';
+import type {
+  LogCorruptionFaultAction,
+  PowerLossFaultAction,
+  ProcessFaultAction,
+} from '../../../store/fault/process-faults.ts';
 import type { ClusterActionResult, EndedFault, NodeProcessState, RepairAction } from '../driver.ts';
 import { MAX_ACTIVE_FAULTS } from './active-fault.ts';
 import { createBriefFault } from './ended-faults.ts';
@@ -37,12 +52,21 @@ type RuleAction = Exclude<LastingFaultAction, ProcessFaultAction | PowerLossFaul
 /** Kinds of fault that keep a node's process down until they are healed. */
 const DOWN_KINDS: readonly ClusterFaultKind[] = ['kill', 'power-loss'];
 
-/** The faults of clients that a node's release applies. `selective` ones select writes or have a seed. */
+/**
+ * The faults of clients that a node's release applies. `selective` ones select writes or have a
+ * seed.
+ */
 export type ClientFaultSupport = 'none' | 'plain' | 'selective';
 
-/** The machines of a cluster, real or simulated. They store the ledger and apply what the controller decides. */
+/**
+ * The machines of a cluster, real or simulated. They store the ledger and apply what the controller
+ * decides.
+ */
 export interface FaultHost {
-  /** Accepts any fault on a node in any state, without limits. Scenario files rely on this in virtual time. */
+  /**
+   * Accepts any fault on a node in any state, without limits. Scenario files rely on this in
+   * virtual time.
+   */
   readonly isLenient?: boolean;
   /** Runs `work` while no other controller changes the ledger. */
   lock<T>(work: () => Promise<T>): Promise<T>;
@@ -54,7 +78,10 @@ export interface FaultHost {
   members(): Promise<readonly NodeId[]>;
   state(node: NodeId): Promise<NodeProcessState>;
   /** Resolves with the id of the process, if it has one. */
-  control(node: NodeId, verb: 'start' | 'stop' | 'kill' | 'pause' | 'resume'): Promise<number | null>;
+  control(
+    node: NodeId,
+    verb: 'start' | 'stop' | 'kill' | 'pause' | 'resume',
+  ): Promise<number | null>;
   /** Drops unsynced changes from the disk of a killed node. */
   losePower(node: NodeId, random: RandomSource): Promise<void>;
   /** Flips bits in the log of a killed node, and describes where. */
@@ -103,10 +130,15 @@ export class FaultController {
   repair(action: RepairAction, onStarted?: StartListener): Promise<ClusterActionResult> {
     if (action.type === 'heal') return this.heal(action.fault, onStarted);
     if (action.type === 'undo') return this.undo(onStarted);
-    return action.type === 'restart' ? this.restart(action.nodes, onStarted) : this.resume(action.nodes);
+    return action.type === 'restart'
+      ? this.restart(action.nodes, onStarted)
+      : this.resume(action.nodes);
   }
 
-  /** Starts nodes that are down, and restarts the others. Ends their kill, power-loss and pause faults. */
+  /**
+   * Starts nodes that are down, and restarts the others. Ends their kill, power-loss and pause
+   * faults.
+   */
   restart(nodes: readonly NodeId[], onStarted?: StartListener): Promise<ClusterActionResult> {
     return this.#withLock(async (ledger) => {
       await this.#host.assertCanStart?.(nodes);
@@ -127,7 +159,8 @@ export class FaultController {
     return this.#withLock(async (ledger) => {
       const states = await this.#states(nodes);
       const paused = nodes.filter((node) => this.#host.isLenient || states.get(node) === 'paused');
-      if (paused.length === 0) throw new ClusterError(`${describe(nodes, states)}: there is nothing to resume.`);
+      if (paused.length === 0)
+        throw new ClusterError(`${describe(nodes, states)}: there is nothing to resume.`);
       const left = removeNodesFromLedger(ledger, nodes, ['pause']);
       await this.#host.write(left);
       await Promise.all(paused.map((node) => this.#host.control(node, 'resume')));
@@ -140,7 +173,9 @@ export class FaultController {
     return this.#withLock(async (ledger) => {
       if (id !== null && !ledger.faults.some((fault) => fault.id === id)) {
         const active = ledger.faults.map((fault) => fault.id).join(', ');
-        throw new ClusterError(`There is no active fault ${id}${active === '' ? '' : `; active faults: ${active}`}.`);
+        throw new ClusterError(
+          `There is no active fault ${id}${active === '' ? '' : `; active faults: ${active}`}.`,
+        );
       }
       const result = await this.#end(ledger, (fault) => id === null || fault.id === id, onStarted);
       const notes = ledger.faults.length === 0 ? await this.#describeDownNodes() : [];
@@ -158,24 +193,38 @@ export class FaultController {
     return [`${down.join(', ')} ${advice} with: ${this.#host.startCommand(down)}`];
   }
 
-  /** Heals the newest fault of the cluster, or restores its previous setting if it is a changed link fault. */
+  /**
+   * Heals the newest fault of the cluster, or restores its previous setting if it is a changed link
+   * fault.
+   */
   undo(onStarted?: StartListener): Promise<ClusterActionResult> {
     return this.#withLock(async (ledger) => {
       const newest = ledger.faults.at(-1);
       if (newest === undefined)
-        throw new ClusterError('No fault is active: there is nothing to undo. To take back a change to keys, use revert.');
-      return (await this.#takeBack(ledger, newest)) ?? this.#end(ledger, (fault) => fault === newest, onStarted);
+        throw new ClusterError(
+          'No fault is active: there is nothing to undo. To take back a change to keys, use revert.',
+        );
+      return (
+        (await this.#takeBack(ledger, newest)) ??
+        this.#end(ledger, (fault) => fault === newest, onStarted)
+      );
     });
   }
 
-  /** Restores the previous setting of a changed link fault. Returns null if there is none, or if that setting has expired. */
+  /**
+   * Restores the previous setting of a changed link fault. Returns null if there is none, or if
+   * that setting has expired.
+   */
   async #takeBack(ledger: FaultLedger, newest: LedgerEntry): Promise<ClusterActionResult | null> {
     const former = restorePreviousLinkFault(ledger, newest, this.#host.now());
     if (former === null) return null;
     await this.#host.write(former.ledger);
     const unreached = await this.#push(former.ledger);
     const faults = [newest, ...former.ledger.faults.slice(-1)];
-    return { ...describeFaults(faults, unreached, ([from, to]) => `undid ${from}: back to ${to}`), fault: former.id };
+    return {
+      ...describeFaults(faults, unreached, ([from, to]) => `undid ${from}: back to ${to}`),
+      fault: former.id,
+    };
   }
 
   endOwner(owner: string): Promise<ClusterActionResult> {
@@ -189,11 +238,16 @@ export class FaultController {
     return faults.some(due) ? this.#withLock((ledger) => this.#end(ledger, due)) : null;
   }
 
-  /** Ends this console's pauses of nodes that were resumed or killed from outside. A script may still want to heal its own. */
+  /**
+   * Ends this console's pauses of nodes that were resumed or killed from outside. A script may
+   * still want to heal its own.
+   */
   endOvertakenPauses(): Promise<void> {
     return this.#withLock(async (ledger) => {
       const isOwn = (owner: string): boolean => owner === this.#owner && owner !== 'cli';
-      const own = ledger.faults.flatMap(({ kind, nodes, owner }) => (kind === 'pause' && isOwn(owner) ? nodes : []));
+      const own = ledger.faults.flatMap(({ kind, nodes, owner }) =>
+        kind === 'pause' && isOwn(owner) ? nodes : [],
+      );
       const states = await this.#states(own);
       const overtaken = own.filter((node) => states.get(node) !== 'paused');
       if (overtaken.length === 0) return;
@@ -212,20 +266,34 @@ export class FaultController {
 
   async #kill(ledger: FaultLedger, action: ProcessFaultAction): Promise<ClusterActionResult> {
     const states = await this.#states(action.nodes);
-    const alive = action.nodes.filter((node) => this.#host.isLenient || states.get(node) !== 'down');
+    const alive = action.nodes.filter(
+      (node) => this.#host.isLenient || states.get(node) !== 'down',
+    );
     if (alive.length === 0) throw new ClusterError(`${describe(action.nodes, states)} already.`);
     const fault = this.#record('kill', `kill ${alive.join(',')}`, alive, action.forMs);
-    const next = addFaultToLedger(removeNodesFromLedger(ledger, alive, [...DOWN_KINDS, 'pause']), fault);
+    const next = addFaultToLedger(
+      removeNodesFromLedger(ledger, alive, [...DOWN_KINDS, 'pause']),
+      fault,
+    );
     await this.#host.write(next.ledger);
     const pids = await Promise.all(alive.map((node) => this.#host.control(node, 'kill')));
     return { text: `killed ${withPids(alive, pids)}`, fault: next.id };
   }
 
-  /** Kills all nodes before it changes any disk, so that no node runs on after another has lost power. */
-  async #losePower(ledger: FaultLedger, { nodes, seed, forMs }: PowerLossFaultAction): Promise<ClusterActionResult> {
+  /**
+   * Kills all nodes before it changes any disk, so that no node runs on after another has lost
+   * power.
+   */
+  async #losePower(
+    ledger: FaultLedger,
+    { nodes, seed, forMs }: PowerLossFaultAction,
+  ): Promise<ClusterActionResult> {
     for (const node of nodes) await this.#host.assertCanLosePower?.(node);
     const fault = this.#record('power-loss', `power-loss ${nodes.join(',')}`, nodes, forMs);
-    const next = addFaultToLedger(removeNodesFromLedger(ledger, nodes, [...DOWN_KINDS, 'pause']), fault);
+    const next = addFaultToLedger(
+      removeNodesFromLedger(ledger, nodes, [...DOWN_KINDS, 'pause']),
+      fault,
+    );
     await this.#host.write(next.ledger);
     await Promise.all(nodes.map((node) => this.#host.control(node, 'kill')));
     const random = createSeededRandom(seed ?? randomInt(2 ** 32));
@@ -233,11 +301,16 @@ export class FaultController {
     return { text: `power lost on ${nodes.join(', ')}`, fault: next.id };
   }
 
-  /** Flips bits in the nodes' logs and restarts them. No command heals this fault; the cluster may repair the logs. */
+  /**
+   * Flips bits in the nodes' logs and restarts them. No command heals this fault; the cluster may
+   * repair the logs.
+   */
   rot(action: LogCorruptionFaultAction, voters: readonly NodeId[]): Promise<ClusterActionResult> {
     return this.#withLock(async (ledger) => {
       await this.#host.assertCanStart?.(action.nodes);
-      const rotten = [...new Set([...ledger.rotten, ...action.nodes])].filter((node) => this.#nodes.includes(node));
+      const rotten = [...new Set([...ledger.rotten, ...action.nodes])].filter((node) =>
+        this.#nodes.includes(node),
+      );
       if (!this.#host.isLenient) refuseMajority(rotten, voters, action.force);
       await this.#host.recordEnded([createBriefFault('rot', action.nodes, this.#host.now())]);
       await this.#host.write({
@@ -264,7 +337,8 @@ export class FaultController {
   async #pause(ledger: FaultLedger, action: ProcessFaultAction): Promise<ClusterActionResult> {
     const states = await this.#states(action.nodes);
     const up = action.nodes.filter((node) => this.#host.isLenient || states.get(node) === 'up');
-    if (up.length === 0) throw new ClusterError(`${describe(action.nodes, states)}: there is nothing to pause.`);
+    if (up.length === 0)
+      throw new ClusterError(`${describe(action.nodes, states)}: there is nothing to pause.`);
     const fault = this.#record('pause', `pause ${up.join(',')}`, up, action.forMs);
     const next = addFaultToLedger(removeNodesFromLedger(ledger, up, ['pause']), fault);
     await this.#host.write(next.ledger);
@@ -275,8 +349,16 @@ export class FaultController {
   async #setRules(ledger: FaultLedger, action: RuleAction): Promise<ClusterActionResult> {
     if (isClientFaultAction(action)) await this.#assertKnowClientFaults(action);
     const command = formatFaultCommand(action);
-    const record = this.#record(action.type, command, listNodesAffectedByFault(action), action.forMs);
-    const whole = { ...record, ...buildFaultRules(action, this.#nodes, record.until, `${ledger.nextId}-${record.since}`) };
+    const record = this.#record(
+      action.type,
+      command,
+      listNodesAffectedByFault(action),
+      action.forMs,
+    );
+    const whole = {
+      ...record,
+      ...buildFaultRules(action, this.#nodes, record.until, `${ledger.nextId}-${record.since}`),
+    };
     const changes = action.type === 'link' && action.instead === true;
     const next = changes ? addOrReplaceLinkFault(ledger, whole) : addFaultToLedger(ledger, whole);
     if (!this.#host.isLenient) refuseTooMany(combineActiveFaultRules(next.ledger));
@@ -286,15 +368,22 @@ export class FaultController {
     return { text: `${command} (${unreached})`, unreached, fault: next.id };
   }
 
-  /** All nodes must know these faults: the leader cannot tell the calls that an older follower forwards from a client's own. */
+  /**
+   * All nodes must know these faults: the leader cannot tell the calls that an older follower
+   * forwards from a client's own.
+   */
   async #assertKnowClientFaults(action: ClientFaultAction): Promise<void> {
     if (this.#host.clientFaultSupport === undefined) throw new ClusterError(NO_CLIENT_FAULTS);
     const states = await this.#states(this.#nodes);
     const running = this.#nodes.filter((node) => states.get(node) === 'up');
     // A node that does not answer is asked again before it is sent the rules.
-    const answers = await Promise.all(running.map((node) => this.#host.clientFaultSupport?.(node).catch(() => null)));
+    const answers = await Promise.all(
+      running.map((node) => this.#host.clientFaultSupport?.(node).catch(() => null)),
+    );
     const selects = buildFaultRules(action, this.#nodes, null).clients?.some(isSelective) === true;
-    const older = running.filter((_, at) => answers[at] === 'none' || (selects && answers[at] === 'plain'));
+    const older = running.filter(
+      (_, at) => answers[at] === 'none' || (selects && answers[at] === 'plain'),
+    );
     const what = selects ? '--prefix, --method, --nth and --seed' : 'Faults of clients';
     if (older.length > 0)
       throw new ClusterError(
@@ -302,10 +391,23 @@ export class FaultController {
       );
   }
 
-  #record(kind: LedgerEntry['kind'], command: string, nodes: readonly NodeId[], forMs: number | null): Omit<LedgerEntry, 'id'> {
+  #record(
+    kind: LedgerEntry['kind'],
+    command: string,
+    nodes: readonly NodeId[],
+    forMs: number | null,
+  ): Omit<LedgerEntry, 'id'> {
     const since = this.#host.now();
     const until = forMs === null ? null : since + forMs;
-    return { kind, command, nodes: [...nodes], ...NO_ACTIVE_FAULT_RULES, since, until, owner: this.#owner };
+    return {
+      kind,
+      command,
+      nodes: [...nodes],
+      ...NO_ACTIVE_FAULT_RULES,
+      since,
+      until,
+      owner: this.#owner,
+    };
   }
 
   /** Paused nodes are resumed first, since they cannot receive a new fault plan. */
@@ -319,28 +421,39 @@ export class FaultController {
     const left = removeFaultsFromLedger(ledger, ended);
     const hasFault = (node: NodeId, kinds: readonly ClusterFaultKind[]): boolean =>
       left.faults.some(({ kind, nodes }) => kinds.includes(kind) && nodes.includes(node));
-    const affected = (kinds: readonly ClusterFaultKind[], holding: readonly ClusterFaultKind[]): readonly NodeId[] =>
-      [...new Set(over.filter(({ kind }) => kinds.includes(kind)).flatMap(({ nodes }) => nodes))].filter(
-        (node) => !hasFault(node, holding),
-      );
+    const affected = (
+      kinds: readonly ClusterFaultKind[],
+      holding: readonly ClusterFaultKind[],
+    ): readonly NodeId[] =>
+      [
+        ...new Set(over.filter(({ kind }) => kinds.includes(kind)).flatMap(({ nodes }) => nodes)),
+      ].filter((node) => !hasFault(node, holding));
     const resumed = affected(['pause'], ['pause']);
     const endedAt = this.#host.now();
     await Promise.all(resumed.map((node) => this.#host.control(node, 'resume')));
     await this.#host.write(left, endedAt);
-    const ruled = over.some(({ links, disks, clocks, clients = [] }) => [links, disks, clocks, clients].flat().length > 0);
+    const ruled = over.some(
+      ({ links, disks, clocks, clients = [] }) => [links, disks, clocks, clients].flat().length > 0,
+    );
     const unreached = await this.#push(left, ruled ? this.#nodes : resumed);
-    // Healing a fault also restarts the nodes that are down because of it. Disk faults are included, since a node stops by itself
-    // when its disk fails.
+    // Healing a fault also restarts the nodes that are down because of it. Disk faults are
+    // included, since a node stops by itself when its disk fails.
     const states = await this.#states(affected([...DOWN_KINDS, 'disk'], DOWN_KINDS));
     const down = [...states].flatMap(([node, state]) => (state === 'down' ? [node] : []));
     if (down.length > 0) await this.#host.assertCanStart?.();
     await Promise.all(down.map((node) => this.#host.control(node, 'start')));
     // A disk fault that is still active may rightly keep its node from starting.
     onStarted?.(down.filter((node) => !hasFault(node, ['disk'])));
-    return { ...describeFaults(over, unreached, (names) => `healed ${names.join(', ')}`), fault: null };
+    return {
+      ...describeFaults(over, unreached, (names) => `healed ${names.join(', ')}`),
+      fault: null,
+    };
   }
 
-  /** Sends the fault plan to those of the nodes that run. Describes the ones that did not receive it; empty if all did. */
+  /**
+   * Sends the fault plan to those of the nodes that run. Describes the ones that did not receive
+   * it; empty if all did.
+   */
   async #push(ledger: FaultLedger, wanted: readonly NodeId[] = this.#nodes): Promise<string> {
     const states = await this.#states(wanted);
     const nodes = wanted.filter((node) => states.get(node) === 'up');
@@ -374,7 +487,11 @@ function describeFaults(
   return label === text ? { text } : { text, label };
 }
 
-function refuseMajority(damaged: readonly NodeId[], voters: readonly NodeId[], force: boolean): void {
+function refuseMajority(
+  damaged: readonly NodeId[],
+  voters: readonly NodeId[],
+  force: boolean,
+): void {
   const rotten = damaged.filter((node) => voters.includes(node));
   const count = voters.length;
   if (force || rotten.length <= count - majority(count)) return;
@@ -384,7 +501,11 @@ function refuseMajority(damaged: readonly NodeId[], voters: readonly NodeId[], f
 }
 
 function refuseTooMany({ links, disks, clocks }: ActiveFaultRules): void {
-  if (links.length <= MAX_LINK_FAULT_RULES && disks.length <= MAX_NODE_FAULT_RULES && clocks.length <= MAX_NODE_FAULT_RULES)
+  if (
+    links.length <= MAX_LINK_FAULT_RULES &&
+    disks.length <= MAX_NODE_FAULT_RULES &&
+    clocks.length <= MAX_NODE_FAULT_RULES
+  )
     return;
   throw new ClusterError(
     `All faults together may have ${MAX_LINK_FAULT_RULES} rules for links and ${MAX_NODE_FAULT_RULES} each for disks and clocks: heal some first.`,
@@ -392,7 +513,9 @@ function refuseTooMany({ links, disks, clocks }: ActiveFaultRules): void {
 }
 
 function withPids(nodes: readonly NodeId[], pids: readonly (number | null)[]): string {
-  return nodes.map((node, index) => (pids[index] == null ? node : `${node} (pid ${pids[index]})`)).join(', ');
+  return nodes
+    .map((node, index) => (pids[index] == null ? node : `${node} (pid ${pids[index]})`))
+    .join(', ');
 }
 
 function describe(nodes: readonly NodeId[], states: ReadonlyMap<NodeId, NodeProcessState>): string {

@@ -6,11 +6,18 @@ import { saveLastCopies } from '../saving/last-copies.ts';
 import { readLedger } from './ledger.ts';
 import { withLocalFaults } from './local-faults.ts';
 
-/** Heals the faults of a console that has ended. With `stopNodes`, stops all nodes, which also ends all faults. */
-export async function cleanUpClusterAfterConsole(dir: string, owner: string, stopNodes: boolean): Promise<void> {
+/**
+ * Heals the faults of a console that has ended. With `stopNodes`, stops all nodes, which also ends
+ * all faults.
+ */
+export async function cleanUpClusterAfterConsole(
+  dir: string,
+  owner: string,
+  stopNodes: boolean,
+): Promise<void> {
   await withLocalFaults(dir, owner, async (faults) => {
-    // Stopping the nodes also resumes paused ones and ends all faults. Healing the faults first would restart killed
-    // nodes for nothing.
+    // Stopping the nodes also resumes paused ones and ends all faults. Healing the faults first
+    // would restart killed nodes for nothing.
     if (stopNodes) await saveAndStop(dir);
     else await faults.endOwner(owner);
   });

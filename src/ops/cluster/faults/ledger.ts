@@ -1,4 +1,7 @@
-/** `faults.json`: the active faults of a cluster, from all owners. `ended-faults.json` is a second ledger in the same format. */
+/**
+ * `faults.json`: the active faults of a cluster, from all owners. `ended-faults.json` is a second
+ * ledger in the same format.
+ */
 
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -24,7 +27,10 @@ const LEDGER_BYTES = 1_048_576;
 const MAX_NAMED_HITS = 5;
 type ReplacedFault = Pick<LedgerEntry, 'command' | 'links' | 'until'>;
 
-/** An active fault with the rules that the nodes apply. Faults of processes, such as `kill`, have no rules. */
+/**
+ * An active fault with the rules that the nodes apply. Faults of processes, such as `kill`, have no
+ * rules.
+ */
 export interface LedgerEntry extends StoredFault, ActiveFaultRules {
   /** Previous settings of this changed link fault, newest last. `undo` restores them one by one. */
   readonly replaced?: readonly ReplacedFault[] | undefined;
@@ -32,7 +38,10 @@ export interface LedgerEntry extends StoredFault, ActiveFaultRules {
 
 export interface FaultLedger {
   readonly nextId: number;
-  /** Nodes whose logs a fault has ever damaged. They must stay a minority, or acknowledged writes could be lost. */
+  /**
+   * Nodes whose logs a fault has ever damaged. They must stay a minority, or acknowledged writes
+   * could be lost.
+   */
   readonly rotten: readonly NodeId[];
   /** The active faults of a cluster, in the order of injection. */
   readonly faults: readonly LedgerEntry[];
@@ -40,12 +49,18 @@ export interface FaultLedger {
 
 export const EMPTY_LEDGER: FaultLedger = { nextId: 1, rotten: [], faults: [] };
 
-/** Reads and validates the fault ledger. Returns an empty one if the file is missing, or empty or torn after a power failure. */
-export const readLedger = (dir: string): Promise<FaultLedger> => readLedgerFile(clusterFilePaths.faults(dir));
+/**
+ * Reads and validates the fault ledger. Returns an empty one if the file is missing, or empty or
+ * torn after a power failure.
+ */
+export const readLedger = (dir: string): Promise<FaultLedger> =>
+  readLedgerFile(clusterFilePaths.faults(dir));
 
 /** These faults only improve advice, so no command fails because they cannot be read or written. */
 export async function readEndedFaults(dir: string): Promise<readonly EndedFault[]> {
-  const { faults } = await readLedgerFile(clusterFilePaths.endedFaults(dir)).catch(() => EMPTY_LEDGER);
+  const { faults } = await readLedgerFile(clusterFilePaths.endedFaults(dir)).catch(
+    () => EMPTY_LEDGER,
+  );
   return faults.map((fault) => parseEndedFault(toActiveFault(fault)));
 }
 
@@ -58,73 +73,111 @@ export async function recordEndedFaults(dir: string, added: readonly EndedFault[
     ...NO_ACTIVE_FAULT_RULES,
   }));
   const text = `${JSON.stringify({ ...EMPTY_LEDGER, faults })}\n`;
-  await replacePrivateFile(clusterFilePaths.endedFaults(dir), text, { durable: false }).catch(() => {});
+  await replacePrivateFile(clusterFilePaths.endedFaults(dir), text, { durable: false }).catch(
+    () => {},
+  );
 }
 
 async function readLedgerFile(path: string): Promise<FaultLedger> {
   const text = await readPrivateFile(path, LEDGER_BYTES);
   if (text === null) return EMPTY_LEDGER;
-  const { activeFaultLedgerSchema, parseJsonFileTextOrNull } = await import('../files/file-schemas.ts');
+  const { activeFaultLedgerSchema, parseJsonFileTextOrNull } = await import(
+    '../files/file-schemas.ts'
+  );
   const whole = parseJsonFileTextOrNull(activeFaultLedgerSchema(), text);
   if (whole === null) return EMPTY_LEDGER;
   const { nextId, rotten, faults } = whole;
   return {
     nextId,
     rotten: rotten.map(asNodeId),
-    faults: faults.map((fault) => withSelectiveRules({ ...fault, nodes: fault.nodes.map(asNodeId) })),
+    faults: faults.map((fault) =>
+      withSelectiveRules({ ...fault, nodes: fault.nodes.map(asNodeId) }),
+    ),
   };
 }
 
 /**
- * Release 0.4.0 takes a ledger with unknown fields as empty. A selective rule is therefore stored as one that has no effect, which
- * that release can list and heal. The fault's command has all that is needed to build the rule again.
+ * Release 0.4.0 takes a ledger with unknown fields as empty. A selective rule is therefore stored
+ * as one that has no effect, which that release can list and heal. The fault's command has all that
+ * is needed to build the rule again.
  */
 function toStoredRule(rule: ClientFault): ClientFault {
   const { id, client, nodes, until } = rule;
-  return isSelective(rule) ? { id, client, nodes, until, effect: 'lose-reply', share: 0, count: null } : rule;
+  return isSelective(rule)
+    ? { id, client, nodes, until, effect: 'lose-reply', share: 0, count: null }
+    : rule;
 }
 
 function withSelectiveRules(fault: LedgerEntry): LedgerEntry {
   const [stored] = fault.clients ?? [];
   if (stored?.effect !== 'lose-reply' || stored.share > 0) return fault;
-  const { clients } = buildFaultRules(parseFault(fault.kind, fault.command, fault.nodes), [], stored.until, stored.id);
+  const { clients } = buildFaultRules(
+    parseFault(fault.kind, fault.command, fault.nodes),
+    [],
+    stored.until,
+    stored.id,
+  );
   return { ...fault, clients };
 }
 
 /**
- * Writes the fault ledger, and the fault plan that nodes read when they start. The caller must hold the cluster's lock.
+ * Writes the fault ledger, and the fault plan that nodes read when they start. The caller must hold
+ * the cluster's lock.
  *
- * Active faults end with a power failure, but damaged logs must be remembered: otherwise the logs of a majority could
- * be damaged one after the other. So the ledger is synced to disk only if it names damaged logs.
+ * Active faults end with a power failure, but damaged logs must be remembered: otherwise the logs
+ * of a majority could be damaged one after the other. So the ledger is synced to disk only if it
+ * names damaged logs.
  */
-export async function writeLedger(dir: string, ledger: FaultLedger, endedAt = Date.now()): Promise<void> {
-  // This comes first, and readers read it last, so that they find each fault in at least one of the two files.
-  await recordEndedFaults(dir, findEndedFaults((await readLedger(dir)).faults.map(toActiveFault), ledger.faults, endedAt));
+export async function writeLedger(
+  dir: string,
+  ledger: FaultLedger,
+  endedAt = Date.now(),
+): Promise<void> {
+  // This comes first, and readers read it last, so that they find each fault in at least one of the
+  // two files.
+  await recordEndedFaults(
+    dir,
+    findEndedFaults((await readLedger(dir)).faults.map(toActiveFault), ledger.faults, endedAt),
+  );
   const durable = ledger.rotten.length > 0;
   const { clients, ...plan } = combineActiveFaultRules(ledger);
   const clientPlan = join(dir, CLIENT_PLAN_FILE);
-  const faults = ledger.faults.map((fault) => ({ ...fault, clients: fault.clients?.map(toStoredRule) }));
+  const faults = ledger.faults.map((fault) => ({
+    ...fault,
+    clients: fault.clients?.map(toStoredRule),
+  }));
   await Promise.all([
     replacePrivateFile(clusterFilePaths.plan(dir), `${JSON.stringify(plan)}\n`, { durable: false }),
     clients === undefined
       ? rm(clientPlan, { force: true })
       : replacePrivateFile(clientPlan, `${JSON.stringify(clients)}\n`, { durable: false }),
-    replacePrivateFile(clusterFilePaths.faults(dir), `${JSON.stringify({ ...ledger, faults }, null, 2)}\n`, { durable }),
+    replacePrivateFile(
+      clusterFilePaths.faults(dir),
+      `${JSON.stringify({ ...ledger, faults }, null, 2)}\n`,
+      { durable },
+    ),
   ]);
 }
 
-/** Removes all active faults from the ledger. The caller must undo their effects on processes and links. */
+/**
+ * Removes all active faults from the ledger. The caller must undo their effects on processes and
+ * links.
+ */
 export async function clearLedger(dir: string): Promise<void> {
   const ledger = await readLedger(dir);
   if (ledger.faults.length > 0) await writeLedger(dir, { ...ledger, faults: [] });
-  // No fault is active, so a fault plan that is left over is deleted: nodes would apply its rules at their next start, and no
-  // command could heal them.
+  // No fault is active, so a fault plan that is left over is deleted: nodes would apply its rules
+  // at their next start, and no command could heal them.
   else await rm(clusterFilePaths.plan(dir), { force: true });
   await rm(clusterFilePaths.endedFaults(dir), { force: true });
-  for (const name of [CLIENT_PLAN_FILE, LOST_REPLIES_FOLDER]) await rm(join(dir, name), { force: true, recursive: true });
+  for (const name of [CLIENT_PLAN_FILE, LOST_REPLIES_FOLDER])
+    await rm(join(dir, name), { force: true, recursive: true });
 }
 
-/** Converts an active fault from the fault ledger for the cluster status, which does not show the rules that the nodes apply. */
+/**
+ * Converts an active fault from the fault ledger for the cluster status, which does not show the
+ * rules that the nodes apply.
+ */
 export function toActiveFault({
   links: _,
   disks: _disks,
@@ -134,7 +187,10 @@ export function toActiveFault({
   ...fault
 }: LedgerEntry): ActiveFault {
   const former = replaced.at(-1);
-  return parseStoredFault({ ...fault, ...(former && { former: { command: former.command, until: former.until } }) });
+  return parseStoredFault({
+    ...fault,
+    ...(former && { former: { command: former.command, until: former.until } }),
+  });
 }
 
 /** Returns the active faults, with the replies that each counted `lose-reply` has lost. */
@@ -146,17 +202,24 @@ export async function readActiveFaults(dir: string): Promise<readonly ActiveFaul
       const rule = countedRuleOf(fault);
       if (rule === undefined) return toActiveFault(fault);
       const lost = claimsOf(rule, claims).slice((rule.nth ?? 1) - 1);
-      const hits = (await readClaims(dir, lost.slice(-MAX_NAMED_HITS))).filter((write) => write !== '');
+      const hits = (await readClaims(dir, lost.slice(-MAX_NAMED_HITS))).filter(
+        (write) => write !== '',
+      );
       return { ...toActiveFault(fault), lostReplies: lost.length, hits };
     }),
   );
 }
 
-function countedRuleOf({ clients }: LedgerEntry): Extract<ClientFault, { effect: 'lose-reply' }> | undefined {
-  return clients?.filter((rule) => rule.effect === 'lose-reply').find(({ count }) => count !== null);
+function countedRuleOf({
+  clients,
+}: LedgerEntry): Extract<ClientFault, { effect: 'lose-reply' }> | undefined {
+  return clients
+    ?.filter((rule) => rule.effect === 'lose-reply')
+    .find(({ count }) => count !== null);
 }
 
-const listClaims = (dir: string): Promise<readonly string[]> => readdir(join(dir, LOST_REPLIES_FOLDER)).catch(() => []);
+const listClaims = (dir: string): Promise<readonly string[]> =>
+  readdir(join(dir, LOST_REPLIES_FOLDER)).catch(() => []);
 
 /** A rule's files are numbered from 1 without a gap. */
 function claimsOf({ id }: ClientFault, claims: readonly string[]): readonly string[] {
@@ -166,7 +229,8 @@ function claimsOf({ id }: ClientFault, claims: readonly string[]): readonly stri
 /** A node of release 0.4.0 leaves its files empty. */
 async function readClaims(dir: string, names: readonly string[]): Promise<readonly string[]> {
   const writes: string[] = [];
-  for (const name of names) writes.push(await readFile(join(dir, LOST_REPLIES_FOLDER, name), 'utf8').catch(() => ''));
+  for (const name of names)
+    writes.push(await readFile(join(dir, LOST_REPLIES_FOLDER, name), 'utf8').catch(() => ''));
   return writes;
 }
 
@@ -185,19 +249,30 @@ export function addFaultToLedger(
   fault: Omit<LedgerEntry, 'id'>,
 ): { readonly ledger: FaultLedger; readonly id: number } {
   const id = ledger.nextId;
-  return { ledger: { ...ledger, nextId: id + 1, faults: [...ledger.faults, { id, ...fault }] }, id };
+  return {
+    ledger: { ...ledger, nextId: id + 1, faults: [...ledger.faults, { id, ...fault }] },
+    id,
+  };
 }
 
-/** Adds a link fault to the ledger. It replaces the newest fault on the same link, whose setting is kept for `undo`. */
+/**
+ * Adds a link fault to the ledger. It replaces the newest fault on the same link, whose setting is
+ * kept for `undo`.
+ */
 export function addOrReplaceLinkFault(
   ledger: FaultLedger,
   fault: Omit<LedgerEntry, 'id'>,
 ): { readonly ledger: FaultLedger; readonly id: number } {
-  const rules = (links: LedgerEntry['links']): string => links.map(({ from, to }) => `${from}>${to}`).join(' ');
-  const old = ledger.faults.findLast(({ kind, links }) => kind === 'link' && rules(links) === rules(fault.links));
+  const rules = (links: LedgerEntry['links']): string =>
+    links.map(({ from, to }) => `${from}>${to}`).join(' ');
+  const old = ledger.faults.findLast(
+    ({ kind, links }) => kind === 'link' && rules(links) === rules(fault.links),
+  );
   if (old === undefined) return addFaultToLedger(ledger, fault);
   const { command, links, until } = old;
-  const replaced = [...(old.replaced ?? []), { command, links, until }].slice(-MAX_LINK_FAULT_UNDO_STEPS);
+  const replaced = [...(old.replaced ?? []), { command, links, until }].slice(
+    -MAX_LINK_FAULT_UNDO_STEPS,
+  );
   return addFaultToLedger(
     removeFaultsFromLedger(ledger, (each) => each === old),
     { ...fault, replaced },
@@ -214,23 +289,37 @@ export function restorePreviousLinkFault(
   const former = replaced.at(-1);
   if (former === undefined || (former.until !== null && former.until <= now)) return null;
   const left = removeFaultsFromLedger(ledger, (each) => each === changed);
-  return addFaultToLedger(left, { ...rest, ...former, since: now, replaced: replaced.slice(0, -1) });
+  return addFaultToLedger(left, {
+    ...rest,
+    ...former,
+    since: now,
+    replaced: replaced.slice(0, -1),
+  });
 }
 
-export function removeFaultsFromLedger(ledger: FaultLedger, ended: (fault: LedgerEntry) => boolean): FaultLedger {
+export function removeFaultsFromLedger(
+  ledger: FaultLedger,
+  ended: (fault: LedgerEntry) => boolean,
+): FaultLedger {
   return { ...ledger, faults: ledger.faults.filter((fault) => !ended(fault)) };
 }
 
-/** Also removes faults that have no node left. The commands of the others then name only the remaining nodes. */
+/**
+ * Also removes faults that have no node left. The commands of the others then name only the
+ * remaining nodes.
+ */
 export function removeNodesFromLedger(
   ledger: FaultLedger,
   nodes: readonly NodeId[],
   kinds: readonly ClusterFaultKind[],
 ): FaultLedger {
   const faults = ledger.faults.flatMap((fault) => {
-    if (!kinds.includes(fault.kind) || !fault.nodes.some((node) => nodes.includes(node))) return [fault];
+    if (!kinds.includes(fault.kind) || !fault.nodes.some((node) => nodes.includes(node)))
+      return [fault];
     const left = fault.nodes.filter((node) => !nodes.includes(node));
-    return left.length === 0 ? [] : [{ ...fault, nodes: left, command: `${fault.kind} ${left.join(',')}` }];
+    return left.length === 0
+      ? []
+      : [{ ...fault, nodes: left, command: `${fault.kind} ${left.join(',')}` }];
   });
   return { ...ledger, faults };
 }

@@ -11,14 +11,25 @@ import { assertFoldersPresent } from '../launch/lost-files.ts';
 import { assertNoRunningClusterCopy } from '../launch/other-copy.ts';
 import { adviseStart, assertCanStartAgain, findProgramProblem } from '../launch/restart-check.ts';
 import { createLocalClusterClient } from '../local-client.ts';
-import { findNodeProcess, killNode, pauseNode, resumeNode, stopNode } from '../processes/processes.ts';
+import {
+  findNodeProcess,
+  killNode,
+  pauseNode,
+  resumeNode,
+  stopNode,
+} from '../processes/processes.ts';
 import { FaultController, type FaultHost } from './fault-controller.ts';
 import { readLedger, recordEndedFaults, writeLedger } from './ledger.ts';
 import { corruptNodeLog } from './log-corruption.ts';
 import { type NodeAccess, proxiedMemberAccess, storeNodeAccess } from './node-access.ts';
 import { readDiskOperationLog, simulatePowerLoss } from './power-loss.ts';
 
-export function localFaults(dir: string, file: ClusterConfig, owner: string, access: NodeAccess): FaultController {
+export function localFaults(
+  dir: string,
+  file: ClusterConfig,
+  owner: string,
+  access: NodeAccess,
+): FaultController {
   const { start, repairCommand, ...rules } = access;
   const host: FaultHost = {
     lock: (work) => withClusterFolderLock(dir, work),
@@ -26,10 +37,12 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, acc
     write: (ledger, endedAt) => writeLedger(dir, ledger, endedAt),
     recordEnded: (faults) => recordEndedFaults(dir, faults),
     now: () => Date.now(),
-    members: async () => ((await readClusterConfig(dir)) ?? file).nodes.map(({ id }) => asNodeId(id)),
+    members: async () =>
+      ((await readClusterConfig(dir)) ?? file).nodes.map(({ id }) => asNodeId(id)),
     state: async (node) => (await findNodeProcess(dir, node)).state,
     control: async (node, verb) => {
-      if (verb === 'start') return start(node).catch((error: unknown) => explainFailedStart(dir, node, error));
+      if (verb === 'start')
+        return start(node).catch((error: unknown) => explainFailedStart(dir, node, error));
       if (verb === 'stop') return stopNode(dir, node).then(() => null);
       return { kill: killNode, pause: pauseNode, resume: resumeNode }[verb](dir, node);
     },
@@ -40,7 +53,8 @@ export function localFaults(dir: string, file: ClusterConfig, owner: string, acc
     assertCanStart: async (restarted = []) => {
       assertFoldersPresent(dir, restarted, repairCommand);
       const config = await readClusterConfig(dir);
-      if (config !== null) await assertNoRunningClusterCopy(dir, config, await findMemberProcesses(dir, config));
+      if (config !== null)
+        await assertNoRunningClusterCopy(dir, config, await findMemberProcesses(dir, config));
       await assertCanStartAgain(dir, restarted);
     },
     startCommand: (nodes) => cliCommandForCluster(dir, `fault restart ${nodes.join(',')}`),
@@ -64,7 +78,8 @@ export async function withLocalFaults<T>(
 ): Promise<T> {
   const file = await readClusterConfig(dir);
   if (file === null) throw new ClusterError(`The cluster in ${dir} no longer exists.`);
-  if (file.engine === 'etcd') return work(localFaults(dir, file, owner, proxiedMemberAccess(dir, file)), file);
+  if (file.engine === 'etcd')
+    return work(localFaults(dir, file, owner, proxiedMemberAccess(dir, file)), file);
   const admin = await createLocalClusterClient(dir, file, 'admin');
   try {
     return await work(localFaults(dir, file, owner, storeNodeAccess(dir, admin)), file);

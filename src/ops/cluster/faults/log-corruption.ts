@@ -9,8 +9,15 @@ import { clusterFilePaths } from '../files/directory.ts';
 
 const MAX_BITS = 8;
 
-/** Flips 1 to 8 bits in the used part of one log segment and describes where. Rejects with a ClusterError if the log is empty. */
-export async function corruptNodeLog(dir: string, id: string, random: RandomSource): Promise<string> {
+/**
+ * Flips 1 to 8 bits in the used part of one log segment and describes where. Rejects with a
+ * ClusterError if the log is empty.
+ */
+export async function corruptNodeLog(
+  dir: string,
+  id: string,
+  random: RandomSource,
+): Promise<string> {
   const folder = join(clusterFilePaths.data(dir, id), 'wal');
   const names = (await readdir(folder)).filter((name) => parseLogSegmentNumber(name) !== null);
   const name = names[random.integer(0, Math.max(1, names.length))];
@@ -28,8 +35,8 @@ export async function corruptNodeLog(dir: string, id: string, random: RandomSour
   } finally {
     await file.close();
   }
-  // The log of disk operations is deleted, since replaying it would undo the flipped bits. The node starts a new one with a copy
-  // of its current files.
+  // The log of disk operations is deleted, since replaying it would undo the flipped bits. The node
+  // starts a new one with a copy of its current files.
   await rm(clusterFilePaths.operations(dir, id), { force: true });
   return `${bits} bit${bits === 1 ? '' : 's'} of wal/${name}`;
 }

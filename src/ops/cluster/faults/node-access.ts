@@ -1,4 +1,6 @@
-/** How the fault controller starts the nodes of each engine, and how the rules of faults reach them. */
+/**
+ * How the fault controller starts the nodes of each engine, and how the rules of faults reach them.
+ */
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
@@ -26,7 +28,10 @@ export interface NodeAccess extends Pick<FaultHost, 'push' | 'clientFaultSupport
   readonly repairCommand: RepairCommand;
 }
 
-/** A node that does not answer in time gets the plan with the next change, or from a file when it starts. */
+/**
+ * A node that does not answer in time gets the plan with the next change, or from a file when it
+ * starts.
+ */
 const PUSH_MS = 1_500;
 /** A process that was just killed may still hold its port. */
 const PORT_RELEASE_MS = 2_000;
@@ -74,7 +79,10 @@ export function proxiedMemberAccess(dir: string, file: ClusterConfig): NodeAcces
       await assertClientPortFree(file, node);
       await writeEtcdConfigs(dir, file, [node]);
       const { pid } = await spawnNodeProcess(dir, node);
-      const [problem] = [...(await inTurn(connectMembers)), ...(await findFailedEtcdStarts(dir, [node]))];
+      const [problem] = [
+        ...(await inTurn(connectMembers)),
+        ...(await findFailedEtcdStarts(dir, [node])),
+      ];
       if (problem !== undefined) throw new ClusterError(`${problem.node} ${problem.reason}`);
       return pid;
     },
@@ -83,9 +91,16 @@ export function proxiedMemberAccess(dir: string, file: ClusterConfig): NodeAcces
   };
 }
 
-/** A member of etcd answers only once it reaches a quorum, so its start cannot be awaited like that of a node of this store. */
+/**
+ * A member of etcd answers only once it reaches a quorum, so its start cannot be awaited like that
+ * of a node of this store.
+ */
 async function assertClientPortFree({ nodes }: ClusterConfig, node: NodeId): Promise<void> {
   const member = nodes.find(({ id }) => id === node);
-  if (member === undefined || (await poll(() => isPortFree(member.port), { timeoutMs: PORT_RELEASE_MS }))) return;
+  if (
+    member === undefined ||
+    (await poll(() => isPortFree(member.port), { timeoutMs: PORT_RELEASE_MS }))
+  )
+    return;
   throw new ClusterError(`${node} ${portProblem(member, null).reason}`);
 }

@@ -1,4 +1,7 @@
-/** Replays a node's log of disk operations on the simulator's disk model, which determines what data a power loss may leave. */
+/**
+ * Replays a node's log of disk operations on the simulator's disk model, which determines what data
+ * a power loss may leave.
+ */
 
 import { assert } from '../../../base/assert.ts';
 import { realClock } from '../../../base/clock.ts';
@@ -25,17 +28,26 @@ export async function decodeInTurns(log: Buffer): Promise<readonly DiskOperation
   }
 }
 
-/** Replays all recorded disk operations of a node on a simulated disk. Rejects if the records contradict each other. */
-export async function replayDiskOperations(records: readonly DiskOperationRecord[]): Promise<CrashableMemoryDisk> {
+/**
+ * Replays all recorded disk operations of a node on a simulated disk. Rejects if the records
+ * contradict each other.
+ */
+export async function replayDiskOperations(
+  records: readonly DiskOperationRecord[],
+): Promise<CrashableMemoryDisk> {
   const replay = new Replay(finishedSyncs(records));
   for (const [i, record] of records.entries()) {
     replay.step(record);
-    if ((i + 1) % RECORDS_PER_TURN === 0) await new Promise<void>((resolve) => realClock.nextTurn(resolve));
+    if ((i + 1) % RECORDS_PER_TURN === 0)
+      await new Promise<void>((resolve) => realClock.nextTurn(resolve));
   }
   return replay.disk;
 }
 
-/** Ids of completed syncs, as `life/id`. `life` counts the node's starts, since ids restart with each process. */
+/**
+ * Ids of completed syncs, as `life/id`. `life` counts the node's starts, since ids restart with
+ * each process.
+ */
 function finishedSyncs(records: readonly DiskOperationRecord[]): ReadonlySet<string> {
   const ended = new Set<string>();
   let life = 0;
@@ -88,19 +100,26 @@ class Replay {
   }
 
   #stepInFile(
-    operation: Extract<DiskOperation, { readonly op: 'write' | 'truncate' | 'sync' | 'syncDir' | 'synced' }>,
+    operation: Extract<
+      DiskOperation,
+      { readonly op: 'write' | 'truncate' | 'sync' | 'syncDir' | 'synced' }
+    >,
     bytes: Buffer,
   ): void {
     switch (operation.op) {
       case 'write':
-        this.#file(operation.file).write(restoreTrailingZeros(bytes, operation.size), operation.at, failIf);
+        this.#file(operation.file).write(
+          restoreTrailingZeros(bytes, operation.size),
+          operation.at,
+          failIf,
+        );
         break;
       case 'truncate':
         this.#file(operation.file).truncate(operation.size, failIf);
         break;
       case 'sync':
-        // A disk sync that never completed guarantees nothing. A completed one covers only the writes before its start, so it
-        // takes effect at the record of its start.
+        // A disk sync that never completed guarantees nothing. A completed one covers only the
+        // writes before its start, so it takes effect at the record of its start.
         if (this.#hasEnded(operation.id)) this.#file(operation.file).sync(failIf);
         break;
       case 'syncDir':
@@ -124,12 +143,17 @@ class Replay {
 
   #file(number: number): DiskFile {
     const file = this.#files.get(number);
-    assert(file !== undefined, 'an operation log opens a file before it uses it', () => ({ number }));
+    assert(file !== undefined, 'an operation log opens a file before it uses it', () => ({
+      number,
+    }));
     return file;
   }
 }
 
-/** Converts a path relative to the node's data folder to one on the simulated disk, whose paths begin with `/`. */
+/**
+ * Converts a path relative to the node's data folder to one on the simulated disk, whose paths
+ * begin with `/`.
+ */
 function at(path: string): string {
   assert(!path.split('/').includes('..'), 'a path stays in its directory', () => ({ path }));
   return path === '' ? '' : `/${path}`;

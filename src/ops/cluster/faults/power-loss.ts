@@ -1,4 +1,7 @@
-/** Simulates a power loss on a killed node: replaces its data folder with what the disk may have kept. */
+/**
+ * Simulates a power loss on a killed node: replaces its data folder with what the disk may have
+ * kept.
+ */
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ClusterError, systemErrorCodeOf } from '../../../base/cluster-error.ts';
@@ -9,10 +12,15 @@ import { cliCommandForCluster, findUnusedClusterDir } from '../files/home.ts';
 import { decodeInTurns, replayDiskOperations } from './operation-replay.ts';
 
 /**
- * Simulates a power loss on the disk of a stopped node. Synced data are kept; `random` decides which other changes
- * survive, torn at sector boundaries. Rejects with a ClusterError if the node has no log of disk operations.
+ * Simulates a power loss on the disk of a stopped node. Synced data are kept; `random` decides
+ * which other changes survive, torn at sector boundaries. Rejects with a ClusterError if the node
+ * has no log of disk operations.
  */
-export async function simulatePowerLoss(dir: string, id: string, random: RandomSource): Promise<void> {
+export async function simulatePowerLoss(
+  dir: string,
+  id: string,
+  random: RandomSource,
+): Promise<void> {
   const disk = await replayDiskOperations(await decodeInTurns(await readDiskOperationLog(dir, id)));
   const left = disk.afterPowerLoss(random);
   const data = clusterFilePaths.data(dir, id);
@@ -23,8 +31,8 @@ export async function simulatePowerLoss(dir: string, id: string, random: RandomS
     await mkdir(dirname(join(draft, path)), { recursive: true, mode: 0o700 });
     await writeFile(join(draft, path), left.peek(path), { mode: 0o600 });
   }
-  // The log of disk operations is deleted after the simulated power loss. The node's next one begins with a copy of the remaining
-  // files, which then count as durable.
+  // The log of disk operations is deleted after the simulated power loss. The node's next one
+  // begins with a copy of the remaining files, which then count as durable.
   await rm(clusterFilePaths.operations(dir, id));
   const old = `${data}.lost`;
   await rename(data, old);

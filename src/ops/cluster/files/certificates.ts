@@ -27,11 +27,20 @@ export interface CertificateWithKey {
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 const DAY_MS = 86_400_000;
-/** Validity of certificates and their authority, in days. Nothing renews them automatically, and an expired one stops a node. */
+/**
+ * Validity of certificates and their authority, in days. Nothing renews them automatically, and an
+ * expired one stops a node.
+ */
 const VALID_DAYS = 3_650;
-/** New certificates are valid from one day in the past, so that machines whose clocks are slow accept them. */
+/**
+ * New certificates are valid from one day in the past, so that machines whose clocks are slow
+ * accept them.
+ */
 const CLOCK_TOLERANCE_MS = DAY_MS;
-/** Names for this machine itself. Every node certificate includes them, since a node is also called from its own machine. */
+/**
+ * Names for this machine itself. Every node certificate includes them, since a node is also called
+ * from its own machine.
+ */
 const LOOPBACK_NAMES: readonly string[] = ['localhost', '127.0.0.1', '::1'];
 
 export async function createCertificateAuthority(clusterName: string): Promise<CertificateWithKey> {
@@ -50,7 +59,10 @@ export async function createCertificateAuthority(clusterName: string): Promise<C
   return { certificate: certificate.toString('pem'), key: await exportKey(keys.privateKey) };
 }
 
-/** Extends the authority's certificate. Name and key stay, so the old and the new one vouch for the same nodes. */
+/**
+ * Extends the authority's certificate. Name and key stay, so the old and the new one vouch for the
+ * same nodes.
+ */
 export async function renewAuthority(authority: CertificateWithKey): Promise<string> {
   const { subjectName, publicKey, extensions } = new X509Certificate(authority.certificate);
   const certificate = await X509CertificateGenerator.create({
@@ -66,7 +78,10 @@ export async function renewAuthority(authority: CertificateWithKey): Promise<str
 }
 
 export function isSignedBy(certificate: string | null, authority: string): boolean {
-  return certificate !== null && new ParsedCertificate(certificate).verify(new ParsedCertificate(authority).publicKey);
+  return (
+    certificate !== null &&
+    new ParsedCertificate(certificate).verify(new ParsedCertificate(authority).publicKey)
+  );
 }
 
 /** Whether a node can serve at `host` with this certificate. */
@@ -74,24 +89,35 @@ export function isUsable({ certificate, key }: CertificateWithKey, host: string)
   if (!belongTogether(certificate, key)) return false;
   const parsed = new ParsedCertificate(certificate);
   return (
-    parsed.validToDate.getTime() > Date.now() && (isIP(host) === 0 ? parsed.checkHost(host) : parsed.checkIP(host)) !== undefined
+    parsed.validToDate.getTime() > Date.now() &&
+    (isIP(host) === 0 ? parsed.checkHost(host) : parsed.checkIP(host)) !== undefined
   );
 }
 
-/** Issues a certificate for client and server use. It names the node, which peers check, and its hosts, which clients check. */
+/**
+ * Issues a certificate for client and server use. It names the node, which peers check, and its
+ * hosts, which clients check.
+ */
 export function issueNodeCertificate(
   authority: CertificateWithKey,
   node: string,
   ...hosts: readonly string[]
 ): Promise<CertificateWithKey> {
-  const names = [...new Set([node, ...hosts.map((host) => host.replace(/^\[|\]$/g, '')), ...LOOPBACK_NAMES])];
+  const names = [
+    ...new Set([node, ...hosts.map((host) => host.replace(/^\[|\]$/g, '')), ...LOOPBACK_NAMES]),
+  ];
   return issue(authority, subjectOf(node), [
     new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
-    new SubjectAlternativeNameExtension(names.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }))),
+    new SubjectAlternativeNameExtension(
+      names.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value })),
+    ),
   ]);
 }
 
-/** Issues a certificate for a client of etcd's API. It has no alternative name, so it cannot pass for a node. */
+/**
+ * Issues a certificate for a client of etcd's API. It has no alternative name, so it cannot pass
+ * for a node.
+ */
 export function issueClientCertificate(
   authority: CertificateWithKey,
   name: string,
@@ -101,7 +127,11 @@ export function issueClientCertificate(
   return issue(authority, subject, [new ExtendedKeyUsageExtension([ExtendedKeyUsage.clientAuth])]);
 }
 
-async function issue(authority: CertificateWithKey, subject: JsonName, uses: readonly Extension[]): Promise<CertificateWithKey> {
+async function issue(
+  authority: CertificateWithKey,
+  subject: JsonName,
+  uses: readonly Extension[],
+): Promise<CertificateWithKey> {
   const issuer = new X509Certificate(authority.certificate);
   const keys = await generateKeys();
   const certificate = await X509CertificateGenerator.create({

@@ -5,7 +5,8 @@ import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
 
 export const mayHoldLog = (dataDir: string): boolean => mayHoldFiles(join(dataDir, 'wal'));
 
-export const mayHoldData = (dataDir: string): boolean => mayHoldLog(dataDir) || mayHoldFiles(join(dataDir, 'snap'));
+export const mayHoldData = (dataDir: string): boolean =>
+  mayHoldLog(dataDir) || mayHoldFiles(join(dataDir, 'snap'));
 
 /** A folder that cannot be listed may hold anything. */
 function mayHoldFiles(folder: string): boolean {

@@ -1,4 +1,7 @@
-/** Creates, reads and deletes the folder of a local cluster. Everything read from the folder is validated. */
+/**
+ * Creates, reads and deletes the folder of a local cluster. Everything read from the folder is
+ * validated.
+ */
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
@@ -14,12 +17,20 @@ import {
   removeFolder,
   rename,
 } from '../../../base/file-system.ts';
-import { LIMITED_TOKEN_FILE, MAX_TOKEN_FILE_BYTES, parseFirstAccessToken } from '../../../store/node/config/access-tokens.ts';
+import {
+  LIMITED_TOKEN_FILE,
+  MAX_TOKEN_FILE_BYTES,
+  parseFirstAccessToken,
+} from '../../../store/node/config/access-tokens.ts';
 import type { NodeConfig } from '../../../store/node/config/config.ts';
 import { etcdApiConfigOf } from './etcd-api.ts';
 import type { ClusterConfig } from './file-schemas.ts';
 import { cliCommandForCluster, clusterDirPath, isClusterName } from './home.ts';
-import { isOperatorFolder, refuseOperatorFolder, refuseToDeleteAuthority } from './operator-guard.ts';
+import {
+  isOperatorFolder,
+  refuseOperatorFolder,
+  refuseToDeleteAuthority,
+} from './operator-guard.ts';
 import {
   assertPrivateDir,
   createPrivateDir,
@@ -41,8 +52,12 @@ export const clusterFilePaths = {
   endedFaults: (dir: string) => join(dir, 'ended-faults.json'),
   plan: (dir: string) => join(dir, 'plan.json'),
   savedMemory: (dir: string) => join(dir, 'saved-memory.json'),
-  /** The guard of an attached console keeps this file open, which must not keep `rm` from removing the cluster. */
-  guardLog: (dir: string) => (CAN_MOVE_OPEN_FOLDERS ? join(dir, 'guard.log') : join(tmpdir(), 'raftkv-guard.log')),
+  /**
+   * The guard of an attached console keeps this file open, which must not keep `rm` from removing
+   * the cluster.
+   */
+  guardLog: (dir: string) =>
+    CAN_MOVE_OPEN_FOLDERS ? join(dir, 'guard.log') : join(tmpdir(), 'raftkv-guard.log'),
   proxy: (dir: string) => join(dir, 'proxy.json'),
   proxyLog: (dir: string) => join(dir, 'proxy.log'),
   node: (dir: string, id: string) => join(dir, id),
@@ -55,25 +70,32 @@ export const clusterFilePaths = {
   data: (dir: string, id: string) => join(dir, id, 'data'),
 } as const;
 
-/** Atomic; throws if the name is taken. The folder survives a power failure only after `fsyncClusterDir`. */
+/**
+ * Atomic; throws if the name is taken. The folder survives a power failure only after
+ * `fsyncClusterDir`.
+ */
 export async function createClusterDir(home: string, config: ClusterConfig): Promise<string> {
   if (isDeviceName(config.name))
-    throw new ClusterError(`Windows reserves the name '${config.name}' for a device. Choose another one.`);
+    throw new ClusterError(
+      `Windows reserves the name '${config.name}' for a device. Choose another one.`,
+    );
   await ensureClustersHome(home);
   const dir = clusterDirPath(home, config.name);
   const draft = join(home, `.new-${config.name}-${randomBytes(6).toString('hex')}`);
   await createPrivateDir(draft);
   try {
     await Promise.all([
-      ...ROLES.map((role) => createPrivateFile(clusterFilePaths.token(draft, role), createAccessToken())),
+      ...ROLES.map((role) =>
+        createPrivateFile(clusterFilePaths.token(draft, role), createAccessToken()),
+      ),
       createPrivateFile(clusterFilePaths.cluster(draft), textOf(config)),
       ...config.nodes.map(async ({ id }) => {
         await createPrivateDir(clusterFilePaths.node(draft, id));
         await createPrivateDir(clusterFilePaths.data(draft, id));
       }),
     ]);
-    // Gives the new cluster's folder its final name. A folder cannot be renamed onto one that contains files, so only one of two
-    // concurrent creations succeeds.
+    // Gives the new cluster's folder its final name. A folder cannot be renamed onto one that
+    // contains files, so only one of two concurrent creations succeeds.
     await rename(draft, dir);
   } catch (error) {
     await removeFolder(draft);
@@ -85,10 +107,16 @@ export async function createClusterDir(home: string, config: ClusterConfig): Pro
   return dir;
 }
 
-/** Creates a random access token as the content of a token file: 64 hexadecimal digits and a line break. */
+/**
+ * Creates a random access token as the content of a token file: 64 hexadecimal digits and a line
+ * break.
+ */
 export const createAccessToken = (): string => `${randomBytes(32).toString('hex')}\n`;
 
-/** Syncs the tokens, configurations and folder names, without which the data are useless. Nodes may start meanwhile. */
+/**
+ * Syncs the tokens, configurations and folder names, without which the data are useless. Nodes may
+ * start meanwhile.
+ */
 export async function fsyncClusterDir(dir: string, ids: readonly string[]): Promise<void> {
   await Promise.all(
     ids.map(async (id) => {
@@ -102,10 +130,14 @@ export async function fsyncClusterDir(dir: string, ids: readonly string[]): Prom
 }
 
 /**
- * Reads and validates cluster.json; null if there is no such cluster. Throws if the file is damaged or accessible to other users.
- * `written` is the configuration that this program has written itself: if the file still holds it, it is not validated again.
+ * Reads and validates cluster.json; null if there is no such cluster. Throws if the file is damaged
+ * or accessible to other users. `written` is the configuration that this program has written
+ * itself: if the file still holds it, it is not validated again.
  */
-export async function readClusterConfig(dir: string, written: ClusterConfig | null = null): Promise<ClusterConfig | null> {
+export async function readClusterConfig(
+  dir: string,
+  written: ClusterConfig | null = null,
+): Promise<ClusterConfig | null> {
   try {
     await assertPrivateDir(dir);
   } catch (error) {
@@ -119,11 +151,15 @@ export async function readClusterConfig(dir: string, written: ClusterConfig | nu
   const { ClusterConfig, parseJsonFileOrThrow } = await import('./file-schemas.ts');
   const next = `Its data is kept. Make this folder a cluster of its own with: ${cliCommandForCluster(dir, 'separate')}`;
   const file = parseJsonFileOrThrow(ClusterConfig, text, path, next);
-  if (file.name !== basename(dir)) throw new ClusterError(`${path} says '${file.name}', not '${basename(dir)}'. ${next}`);
+  if (file.name !== basename(dir))
+    throw new ClusterError(`${path} says '${file.name}', not '${basename(dir)}'. ${next}`);
   return file;
 }
 
-/** Call it before you say that there is no such cluster. Throws if the folder has the files of one, except for cluster.json. */
+/**
+ * Call it before you say that there is no such cluster. Throws if the folder has the files of one,
+ * except for cluster.json.
+ */
 export async function assertConfigNotLost(dir: string): Promise<void> {
   const path = clusterFilePaths.cluster(dir);
   if ((await listNodeFolders(dir)) === null || existsSync(path)) return;
@@ -135,12 +171,16 @@ export async function assertConfigNotLost(dir: string): Promise<void> {
 /** Reads cluster.json without checking its name, which differs in a copy. Null if it is damaged. */
 export async function readUncheckedClusterConfig(dir: string): Promise<ClusterConfig | null> {
   const { ClusterConfig, parseJsonFileTextOrNull } = await import('./file-schemas.ts');
-  return parseJsonFileTextOrNull(ClusterConfig, (await readPrivateFile(clusterFilePaths.cluster(dir), FILE_BYTES)) ?? '');
+  return parseJsonFileTextOrNull(
+    ClusterConfig,
+    (await readPrivateFile(clusterFilePaths.cluster(dir), FILE_BYTES)) ?? '',
+  );
 }
 
 /**
- * Lists the nodes with a subfolder in the cluster's folder, without reading its configuration; null when there is no cluster.
- * Throws for an operator's folder. Every command that creates, repairs, replaces or deletes a cluster relies on that.
+ * Lists the nodes with a subfolder in the cluster's folder, without reading its configuration; null
+ * when there is no cluster. Throws for an operator's folder. Every command that creates, repairs,
+ * replaces or deletes a cluster relies on that.
  */
 export async function listNodeFolders(dir: string): Promise<readonly string[] | null> {
   refuseOperatorFolder(dir);
@@ -149,7 +189,8 @@ export async function listNodeFolders(dir: string): Promise<readonly string[] | 
     const names = await readdir(dir);
     const folders = names.filter((name) => /^n[1-9]\d{0,3}$/.test(name)).sort(byNumber);
     const hasData = (id: string): boolean => existsSync(clusterFilePaths.data(dir, id));
-    // Without cluster.json, the token and the data show that this is a cluster, and not some folder of the user's.
+    // Without cluster.json, the token and the data show that this is a cluster, and not some folder
+    // of the user's.
     const isCluster =
       names.includes(basename(clusterFilePaths.cluster(dir))) ||
       (existsSync(clusterFilePaths.token(dir, 'peer')) && folders.some(hasData));
@@ -164,20 +205,27 @@ export async function listNodeFolders(dir: string): Promise<readonly string[] | 
 export async function listNodeIds(dir: string): Promise<readonly string[] | null> {
   const folders = await listNodeFolders(dir);
   if (folders === null) return null;
-  const members = (await readUncheckedClusterConfig(dir).catch(() => null))?.nodes.map(({ id }) => id) ?? [];
+  const members =
+    (await readUncheckedClusterConfig(dir).catch(() => null))?.nodes.map(({ id }) => id) ?? [];
   return [...new Set([...folders, ...members])].sort(byNumber);
 }
 
 export const hasNodeConfig = (dir: string, id: string): boolean =>
   existsSync(clusterFilePaths.config(dir, id)) || existsSync(clusterFilePaths.etcdConfig(dir, id));
 
-const byNumber = (one: string, other: string): number => one.localeCompare(other, 'en', { numeric: true });
+const byNumber = (one: string, other: string): number =>
+  one.localeCompare(other, 'en', { numeric: true });
 
-/** Replaces a cluster's configuration and tokens. This locks out all clients that have the old tokens. */
+/**
+ * Replaces a cluster's configuration and tokens. This locks out all clients that have the old
+ * tokens.
+ */
 export async function replaceClusterIdentity(dir: string, config: ClusterConfig): Promise<void> {
   await rm(join(dir, LIMITED_TOKEN_FILE), { force: true });
   await Promise.all(
-    ROLES.map((role) => replacePrivateFile(clusterFilePaths.token(dir, role), createAccessToken(), { durable: true })),
+    ROLES.map((role) =>
+      replacePrivateFile(clusterFilePaths.token(dir, role), createAccessToken(), { durable: true }),
+    ),
   );
   await writeClusterConfig(dir, config);
 }
@@ -198,8 +246,15 @@ export async function readAccessToken(dir: string, role: AccessTokenRole): Promi
   return token;
 }
 
-/** Writes the configuration file of each node in `ids`. Done before every start, since ports may have changed. */
-export async function writeNodeConfigs(dir: string, file: ClusterConfig, ids: readonly string[]): Promise<void> {
+/**
+ * Writes the configuration file of each node in `ids`. Done before every start, since ports may
+ * have changed.
+ */
+export async function writeNodeConfigs(
+  dir: string,
+  file: ClusterConfig,
+  ids: readonly string[],
+): Promise<void> {
   const members = file.nodes.map(({ id, url }) => ({ id, url }));
   const { basePort: _, operationLog, etcdApi: _etcdApi, ...timing } = file.options;
   const selected = file.nodes.filter(({ id }) => ids.includes(id));
@@ -217,13 +272,18 @@ export async function writeNodeConfigs(dir: string, file: ClusterConfig, ids: re
         ...(joins === true ? { joins } : {}),
         dataDir: 'data',
         tokens: { client: '../client.token', admin: '../admin.token', peer: '../peer.token' },
-        faults: { enabled: true, planFile: '../plan.json', ...(operationLog === true ? { operationLog: 'operations.log' } : {}) },
+        faults: {
+          enabled: true,
+          planFile: '../plan.json',
+          ...(operationLog === true ? { operationLog: 'operations.log' } : {}),
+        },
         ...timing,
         ...etcdApiConfigOf(file, id),
         ...clientLimitsIn(before),
       };
       const text = `${JSON.stringify(config, null, 2)}\n`;
-      // An unchanged configuration file of a node is not rewritten: a full disk has no space for that.
+      // An unchanged configuration file of a node is not rewritten: a full disk has no space for
+      // that.
       if (before === text) return;
       await replacePrivateFile(path, text, { durable: false });
     }),
@@ -235,7 +295,9 @@ export async function listClusterNames(home: string): Promise<readonly string[]>
   try {
     const entries = await readdir(home, { withFileTypes: true });
     return entries
-      .filter((entry) => (entry.isDirectory() || entry.isSymbolicLink()) && isClusterName(entry.name))
+      .filter(
+        (entry) => (entry.isDirectory() || entry.isSymbolicLink()) && isClusterName(entry.name),
+      )
       .map((entry) => entry.name)
       .filter((name) => !isOperatorFolder(join(home, name)))
       .sort();
@@ -251,12 +313,18 @@ export async function deleteClusterDir(dir: string): Promise<void> {
   const trash = join(dirname(dir), `.old-${basename(dir)}-${randomBytes(6).toString('hex')}`);
   await rename(dir, trash).catch((cause: unknown) => {
     if (!isBusyError(cause)) throw cause;
-    throw new ClusterError(`${dir} could not be deleted. Close any program or terminal that uses it, and try again.`, { cause });
+    throw new ClusterError(
+      `${dir} could not be deleted. Close any program or terminal that uses it, and try again.`,
+      { cause },
+    );
   });
   await removeFolder(trash);
 }
 
-/** The limits that a user has set in a node's node.json, which cluster.json does not have. The node checks their values. */
+/**
+ * The limits that a user has set in a node's node.json, which cluster.json does not have. The node
+ * checks their values.
+ */
 function clientLimitsIn(text: string | null): Pick<NodeConfig, 'maxConnections' | 'maxWatches'> {
   try {
     const { maxConnections, maxWatches } = JSON.parse(text ?? '{}');

@@ -1,6 +1,6 @@
 /**
- * Ports and certificates with which the nodes of a local cluster serve etcd's API. That port has its own authority, since
- * kube-apiserver can log in only by a certificate.
+ * Ports and certificates with which the nodes of a local cluster serve etcd's API. That port has
+ * its own authority, since kube-apiserver can log in only by a certificate.
  *
  *     default/etcd-api/{ca,node}.{crt,key}
  */
@@ -14,7 +14,10 @@ import { findFreePorts, isPortFree } from './ports.ts';
 import { replacePrivateFile } from './private-files.ts';
 
 export interface EtcdApiSettings {
-  /** Nodes on one machine use consecutive ports from this one. Default: 2379, or free ports if local. */
+  /**
+   * Nodes on one machine use consecutive ports from this one. Default: 2379, or free ports if
+   * local.
+   */
   readonly port?: number | undefined;
   readonly noLogin?: boolean | undefined;
 }
@@ -23,26 +26,40 @@ const FOLDER = 'etcd-api';
 export const etcdApiFolder = (dir: string): string => join(dir, FOLDER);
 
 /** The field `etcdApi` of a node's configuration. */
-export function etcdApiConfigOf({ options: { etcdApi } }: ClusterConfig, id: string): Pick<NodeConfig, 'etcdApi'> {
+export function etcdApiConfigOf(
+  { options: { etcdApi } }: ClusterConfig,
+  id: string,
+): Pick<NodeConfig, 'etcdApi'> {
   const port = etcdApi?.ports?.[id];
   if (port === undefined) return {};
-  const tls = { certFile: `../${FOLDER}/node.crt`, keyFile: `../${FOLDER}/node.key`, caFile: `../${FOLDER}/ca.crt` };
+  const tls = {
+    certFile: `../${FOLDER}/node.crt`,
+    keyFile: `../${FOLDER}/node.key`,
+    caFile: `../${FOLDER}/ca.crt`,
+  };
   return { etcdApi: etcdApi?.noLogin === true ? { port, noLogin: true } : { port, tls } };
 }
 
 /**
- * Gives each node a port, and creates the certificates that are missing. With `allDown`, free ports replace those that another
- * program has taken. Returns `config` itself if it stays the same.
+ * Gives each node a port, and creates the certificates that are missing. With `allDown`, free ports
+ * replace those that another program has taken. Returns `config` itself if it stays the same.
  */
-export async function completeEtcdApi(dir: string, config: ClusterConfig, allDown: boolean): Promise<ClusterConfig> {
+export async function completeEtcdApi(
+  dir: string,
+  config: ClusterConfig,
+  allDown: boolean,
+): Promise<ClusterConfig> {
   const { etcdApi } = config.options;
   if (etcdApi === undefined) return config;
   if (etcdApi.noLogin !== true) await createCertificates(dir, config.name);
   const free = await findFreePorts(2 * config.nodes.length);
-  const spare = free.filter((port) => config.nodes.every((node) => port !== node.port && port !== etcdApi.ports?.[node.id]));
+  const spare = free.filter((port) =>
+    config.nodes.every((node) => port !== node.port && port !== etcdApi.ports?.[node.id]),
+  );
   const ports: Record<string, number> = {};
   for (const { id } of config.nodes) {
-    const selected = etcdApi.port === undefined ? undefined : etcdApi.port + Number(id.slice(1)) - 1;
+    const selected =
+      etcdApi.port === undefined ? undefined : etcdApi.port + Number(id.slice(1)) - 1;
     const known = selected ?? etcdApi.ports?.[id];
     const isTaken = known !== undefined && allDown && !(await isPortFree(known));
     if (selected !== undefined && (isTaken || config.nodes.some(({ port }) => port === selected)))
@@ -50,7 +67,9 @@ export async function completeEtcdApi(dir: string, config: ClusterConfig, allDow
     ports[id] = known === undefined || isTaken ? (spare.pop() ?? 0) : known;
   }
   const isSame = JSON.stringify(ports) === JSON.stringify(etcdApi.ports);
-  return isSame ? config : { ...config, options: { ...config.options, etcdApi: { ...etcdApi, ports } } };
+  return isSame
+    ? config
+    : { ...config, options: { ...config.options, etcdApi: { ...etcdApi, ports } } };
 }
 
 async function createCertificates(dir: string, cluster: string): Promise<void> {

@@ -20,24 +20,41 @@ export function parseEtcdPeerPorts(text: string | null): EtcdPeerPorts | null {
   try {
     const config = JSON.parse(text ?? '');
     const portOf = (name: string): number => Number(new URL(config[name]).port);
-    return { peerPort: portOf('initial-advertise-peer-urls'), listenPort: portOf('listen-peer-urls') };
+    return {
+      peerPort: portOf('initial-advertise-peer-urls'),
+      listenPort: portOf('listen-peer-urls'),
+    };
   } catch {
     return null;
   }
 }
 
-export async function writeEtcdConfigs(dir: string, file: ClusterConfig, ids: readonly string[]): Promise<void> {
-  // Only a member's proxy dials the port on which the member listens for peers, so any free one will do.
+export async function writeEtcdConfigs(
+  dir: string,
+  file: ClusterConfig,
+  ids: readonly string[],
+): Promise<void> {
+  // Only a member's proxy dials the port on which the member listens for peers, so any free one
+  // will do.
   const ports = await findFreePorts(ids.length);
   const write = (id: string, at: number): Promise<void> =>
-    replacePrivateFile(clusterFilePaths.etcdConfig(dir, id), formatEtcdConfig(file, id, ports[at] ?? 0), { durable: false });
+    replacePrivateFile(
+      clusterFilePaths.etcdConfig(dir, id),
+      formatEtcdConfig(file, id, ports[at] ?? 0),
+      { durable: false },
+    );
   await Promise.all(ids.map(write));
 }
 
-export const etcdWalPath = (dir: string, id: string): string => `${clusterFilePaths.data(dir, id)}/etcd/member/wal`;
+export const etcdWalPath = (dir: string, id: string): string =>
+  `${clusterFilePaths.data(dir, id)}/etcd/member/wal`;
 
 /** Paths in it are relative to the node's folder, which is etcd's working directory. */
-function formatEtcdConfig({ clusterId, nodes, options }: ClusterConfig, id: string, listenPort: number): string {
+function formatEtcdConfig(
+  { clusterId, nodes, options }: ClusterConfig,
+  id: string,
+  listenPort: number,
+): string {
   const own = nodes.find((node) => node.id === id);
   const peerUrl = (port: number | undefined): string => `${HOST}:${port}`;
   const config = {
@@ -56,10 +73,11 @@ function formatEtcdConfig({ clusterId, nodes, options }: ClusterConfig, id: stri
       'quota-backend-bytes': options.quotaBytes,
       'snapshot-count': options.snapshotEntries,
     }),
-    // Enables etcd's HTTP gateway, through which raftkv-tui calls etcd. etcd 3.4 disables it by default when it reads a
-    // configuration file.
+    // Enables etcd's HTTP gateway, through which raftkv-tui calls etcd. etcd 3.4 disables it by
+    // default when it reads a configuration file.
     'enable-grpc-gateway': true,
-    // The default from etcd 3.5 on. Without it, a member that returns from a partition deposes the leader.
+    // The default from etcd 3.5 on. Without it, a member that returns from a partition deposes the
+    // leader.
     'pre-vote': true,
     logger: 'zap',
     'log-level': 'warn',

@@ -1,4 +1,7 @@
-/** Schemas of the files in a cluster's folder. They are separate so that creating a cluster does not load the schema library. */
+/**
+ * Schemas of the files in a cluster's folder. They are separate so that creating a cluster does not
+ * load the schema library.
+ */
 
 import { z } from 'zod';
 import { ClusterError } from '../../../base/cluster-error.ts';
@@ -7,20 +10,38 @@ import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
 import { CLUSTER_FAULT_KINDS } from '../../../store/fault/cluster-faults.ts';
 import { MAX_LINK_FAULT_RULES, MAX_NODE_FAULT_RULES } from '../../../store/fault/plan-limits.ts';
-import { clientFaultSchema, clockFaultSchema, diskFaultSchema, linkFaultSchema } from '../../../store/fault/plan-schema.ts';
-import { MAX_ACTIVE_FAULTS, MAX_FAULT_COMMAND_LENGTH, MAX_LINK_FAULT_UNDO_STEPS } from '../faults/active-fault.ts';
+import {
+  clientFaultSchema,
+  clockFaultSchema,
+  diskFaultSchema,
+  linkFaultSchema,
+} from '../../../store/fault/plan-schema.ts';
+import {
+  MAX_ACTIVE_FAULTS,
+  MAX_FAULT_COMMAND_LENGTH,
+  MAX_LINK_FAULT_UNDO_STEPS,
+} from '../faults/active-fault.ts';
 import { isClusterName } from './home.ts';
 
-/** A node's name, `n1` to `n9999`. Names are never reused, so the number can exceed the number of nodes. */
+/**
+ * A node's name, `n1` to `n9999`. Names are never reused, so the number can exceed the number of
+ * nodes.
+ */
 const nodeName = z.string().regex(/^n[1-9]\d{0,3}$/);
 
-export const EtcdApiSettings = z.strictObject({ port: z.int().min(1).max(65_535).optional(), noLogin: z.boolean().optional() });
+export const EtcdApiSettings = z.strictObject({
+  port: z.int().min(1).max(65_535).optional(),
+  noLogin: z.boolean().optional(),
+});
 
 /** `cluster.json`: the members of a local cluster, their addresses and the options of the nodes. */
 export const ClusterConfig = z.strictObject({
   name: z.string().refine(isClusterName),
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
-  /** The cluster id in the data files. Default: `clusterId`. It differs in a copy that was given its own id. */
+  /**
+   * The cluster id in the data files. Default: `clusterId`. It differs in a copy that was given its
+   * own id.
+   */
   dataId: z
     .string()
     .regex(/^[0-9a-f]{32}$/)
@@ -36,14 +57,19 @@ export const ClusterConfig = z.strictObject({
         url: z.url({ protocol: /^(?:ws|http)$/ }),
         port: z.int().min(1).max(65_535),
         peerPort: z.int().min(1).max(65_535).optional(),
-        /** True if the member was added to a running cluster: its node joins that cluster instead of forming a new one. */
+        /**
+         * True if the member was added to a running cluster: its node joins that cluster instead of
+         * forming a new one.
+         */
         joins: z.boolean().optional(),
       }),
     )
     .min(1)
     .max(LIMITS.maxNodes),
   options: z.strictObject({
-    /** First of the consecutive node ports that the user requested; null: free ports were chosen. */
+    /**
+     * First of the consecutive node ports that the user requested; null: free ports were chosen.
+     */
     basePort: z.int().min(1).max(65_535).nullable(),
     heartbeatMs: z.int().min(LIMITS.minHeartbeatMs).max(LIMITS.maxHeartbeatMs).optional(),
     electionMs: z.int().min(LIMITS.minElectionMs).max(LIMITS.maxElectionMs).optional(),
@@ -52,8 +78,13 @@ export const ClusterConfig = z.strictObject({
     historyChanges: z.int().min(0).optional(),
     quotaBytes: z.int().min(1).optional(),
     operationLog: z.boolean().optional(),
-    /** Absent unless the nodes serve etcd's API. `ports` has the port of each node once the cluster has started. */
-    etcdApi: EtcdApiSettings.extend({ ports: z.record(nodeName, z.int().min(1).max(65_535)).optional() }).optional(),
+    /**
+     * Absent unless the nodes serve etcd's API. `ports` has the port of each node once the cluster
+     * has started.
+     */
+    etcdApi: EtcdApiSettings.extend({
+      ports: z.record(nodeName, z.int().min(1).max(65_535)).optional(),
+    }).optional(),
   }),
 });
 export type ClusterConfig = z.infer<typeof ClusterConfig>;
@@ -103,7 +134,9 @@ export const activeFaultLedgerSchema = lazyValue(() =>
   }),
 );
 
-/** For files that the program can do without. Returns null if the text is empty, torn or invalid. */
+/**
+ * For files that the program can do without. Returns null if the text is empty, torn or invalid.
+ */
 export function parseJsonFileTextOrNull<T>(schema: z.ZodType<T>, text: string): T | null {
   try {
     return schema.parse(JSON.parse(text));
@@ -113,16 +146,25 @@ export function parseJsonFileTextOrNull<T>(schema: z.ZodType<T>, text: string): 
 }
 
 /** Throws a ClusterError with the file's path, the first problem, and `advice`. */
-export function parseJsonFileOrThrow<T>(schema: z.ZodType<T>, text: string, path: string, advice: string): T {
+export function parseJsonFileOrThrow<T>(
+  schema: z.ZodType<T>,
+  text: string,
+  path: string,
+  advice: string,
+): T {
   let value: unknown;
   try {
     value = JSON.parse(text);
   } catch {
     const found = findJsonSyntaxProblem(text);
-    throw new ClusterError(`${path} is ${text === '' ? 'empty' : `not JSON: line ${found?.line}: ${found?.problem}`}. ${advice}`);
+    throw new ClusterError(
+      `${path} is ${text === '' ? 'empty' : `not JSON: line ${found?.line}: ${found?.problem}`}. ${advice}`,
+    );
   }
   const checked = schema.safeParse(value);
   if (checked.success) return checked.data;
   const issue = checked.error.issues[0];
-  throw new ClusterError(`${path} is damaged at '${issue?.path.join('.') ?? ''}': ${issue?.message ?? 'unknown'}. ${advice}`);
+  throw new ClusterError(
+    `${path} is damaged at '${issue?.path.join('.') ?? ''}': ${issue?.message ?? 'unknown'}. ${advice}`,
+  );
 }

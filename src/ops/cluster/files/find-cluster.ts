@@ -4,14 +4,22 @@ import { ClusterError } from '../../../base/cluster-error.ts';
 import { formatLine } from '../../../base/text/advised-line.ts';
 import { suggestSimilarWords } from '../../../base/text/suggest.ts';
 import { type ClusterNodeProcess, findNodeProcess } from '../processes/processes.ts';
-import { assertConfigNotLost, listClusterNames, listNodeIds, readClusterConfig } from './directory.ts';
+import {
+  assertConfigNotLost,
+  listClusterNames,
+  listNodeIds,
+  readClusterConfig,
+} from './directory.ts';
 import type { ClusterConfig } from './file-schemas.ts';
 import { clusterDirPath, clusterFlagsOfFolder, defaultClustersHome, folderHint } from './home.ts';
 
 export const DEFAULT_CLUSTER_NAME = 'default';
 
 export interface ClusterSelector {
-  /** Folder that contains all clusters of this machine. Default: `$RAFTKV_HOME` or the platform's data folder. */
+  /**
+   * Folder that contains all clusters of this machine. Default: `$RAFTKV_HOME` or the platform's
+   * data folder.
+   */
   readonly home?: string | undefined;
   /** Name of the cluster. Default: `default`. */
   readonly name?: string;
@@ -25,7 +33,10 @@ export function resolveClusterDir(which: ClusterSelector): string {
   return clusterDirPath(resolveClustersHome(which), which.name ?? DEFAULT_CLUSTER_NAME);
 }
 
-/** Whether the working directory is the folder of a node, and there is no default cluster that a command could mean instead. */
+/**
+ * Whether the working directory is the folder of a node, and there is no default cluster that a
+ * command could mean instead.
+ */
 export function isInNodeFolder(which: ClusterSelector): boolean {
   if (which.name !== DEFAULT_CLUSTER_NAME || !existsSync('node.json')) return false;
   try {
@@ -36,7 +47,10 @@ export function isInNodeFolder(which: ClusterSelector): boolean {
   }
 }
 
-/** Passes `written` to `readClusterConfig`. Throws a ClusterError that says how to create the cluster. */
+/**
+ * Passes `written` to `readClusterConfig`. Throws a ClusterError that says how to create the
+ * cluster.
+ */
 export async function findCluster(
   which: ClusterSelector,
   written: ClusterConfig | null = null,
@@ -63,23 +77,38 @@ const MAX_NAMED = 5;
 async function unknownCluster(which: ClusterSelector): Promise<string> {
   const name = which.name ?? DEFAULT_CLUSTER_NAME;
   const hint = name === DEFAULT_CLUSTER_NAME ? '' : folderHint(name);
-  // The error message for an unknown cluster lists other names. It lists none if the folder with all clusters cannot be read.
+  // The error message for an unknown cluster lists other names. It lists none if the folder with
+  // all clusters cannot be read.
   const names = await listClusterNames(resolveClustersHome(which)).catch(() => []);
   const similar = suggestSimilarWords(name, names);
   const others = [...new Set([...similar, ...names])];
   const more = others.length > MAX_NAMED ? ', …' : '';
-  const here = others.length === 0 ? '' : ` Existing clusters: ${others.slice(0, MAX_NAMED).join(', ')}${more} (--cluster NAME).`;
-  const guess = name === DEFAULT_CLUSTER_NAME || similar.length === 0 ? '' : ` Did you mean ${similar.join(' or ')}?`;
+  const here =
+    others.length === 0
+      ? ''
+      : ` Existing clusters: ${others.slice(0, MAX_NAMED).join(', ')}${more} (--cluster NAME).`;
+  const guess =
+    name === DEFAULT_CLUSTER_NAME || similar.length === 0
+      ? ''
+      : ` Did you mean ${similar.join(' or ')}?`;
   const advice = guess + hint;
   const start = advice === '' ? ' Start one' : `${advice} Or start a new cluster`;
-  const flags = { ...clusterFlagsOfFolder(resolveClusterDir(which)), ...(name === DEFAULT_CLUSTER_NAME && { cluster: null }) };
+  const flags = {
+    ...clusterFlagsOfFolder(resolveClusterDir(which)),
+    ...(name === DEFAULT_CLUSTER_NAME && { cluster: null }),
+  };
   return `There is no cluster '${name}'.${here}${start} with: ${formatLine('argv', 'start', [], flags)}`;
 }
 
 export type MemberWithProcess = ClusterConfig['nodes'][number] & ClusterNodeProcess;
 
-export function findMemberProcesses(dir: string, config: ClusterConfig): Promise<readonly MemberWithProcess[]> {
-  return Promise.all(config.nodes.map(async (node) => ({ ...node, ...(await findNodeProcess(dir, node.id)) })));
+export function findMemberProcesses(
+  dir: string,
+  config: ClusterConfig,
+): Promise<readonly MemberWithProcess[]> {
+  return Promise.all(
+    config.nodes.map(async (node) => ({ ...node, ...(await findNodeProcess(dir, node.id)) })),
+  );
 }
 
 export async function isClusterDown(dir: string, config: ClusterConfig): Promise<boolean> {

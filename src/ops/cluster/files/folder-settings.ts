@@ -1,4 +1,7 @@
-/** Reads the cluster's settings from the operator's folder, and gives them to the configurations of its nodes. */
+/**
+ * Reads the cluster's settings from the operator's folder, and gives them to the configurations of
+ * its nodes.
+ */
 import { z } from 'zod';
 import { clusterSettingsOf, NodeConfig } from '../../../store/node/config/config.ts';
 import type { ClusterSettings, MemberStatus } from '../../../store/replica/status.ts';
@@ -7,7 +10,11 @@ import { describeResolution, type ResolvedSettings, resolveSettings } from '../s
 import { parseJsonFileTextOrNull } from './file-schemas.ts';
 import { isPath } from './home.ts';
 import { machineOf } from './machine-address.ts';
-import { type ConnectionConfig, DEFAULT_ETCD_PORT, operatorFolderPaths as paths } from './operator-folder.ts';
+import {
+  type ConnectionConfig,
+  DEFAULT_ETCD_PORT,
+  operatorFolderPaths as paths,
+} from './operator-folder.ts';
 import { readPrivateFile } from './private-files.ts';
 
 const MAX_FILE_BYTES = 65_536;
@@ -28,7 +35,10 @@ export async function readFolderSettings(
   statuses: readonly MemberStatus[],
 ): Promise<FolderSettings> {
   const read = async <T>(schema: z.ZodType<T>, path: string): Promise<T | null> =>
-    parseJsonFileTextOrNull(schema, (await readPrivateFile(path, MAX_FILE_BYTES).catch(() => null)) ?? '');
+    parseJsonFileTextOrNull(
+      schema,
+      (await readPrivateFile(path, MAX_FILE_BYTES).catch(() => null)) ?? '',
+    );
   const folders = new Map<string, ClusterSettings>();
   const hostNames = new Map<string, readonly string[]>();
   for (const { id } of access.members) {
@@ -38,15 +48,30 @@ export async function readFolderSettings(
     hostNames.set(id, config.hostNames ?? []);
   }
   const members = statuses.filter(({ id }) => access.members.some((member) => member.id === id));
-  const running = new Map(members.map((status) => [status.id, status.settings ?? guessSettings(status, folders.get(status.id))]));
-  const record = await read(z.object({ written: clusterSettingsSchema(), running: clusterSettingsSchema() }), paths.synced(dir));
-  const resolved = resolveSettings({ home: access.settings, record, folders: [...folders.values()], running });
+  const running = new Map(
+    members.map((status) => [
+      status.id,
+      status.settings ?? guessSettings(status, folders.get(status.id)),
+    ]),
+  );
+  const record = await read(
+    z.object({ written: clusterSettingsSchema(), running: clusterSettingsSchema() }),
+    paths.synced(dir),
+  );
+  const resolved = resolveSettings({
+    home: access.settings,
+    record,
+    folders: [...folders.values()],
+    running,
+  });
   const known = [...running, ...folders].flatMap(([id, { etcdApi }]) =>
     etcdApi?.port === undefined ? [] : [[id, etcdApi.port] as const],
   );
   const { etcdApi } = resolved.settings;
   const etcdPorts =
-    etcdApi === undefined ? new Map() : assignPorts(access.members, etcdApi.port ?? DEFAULT_ETCD_PORT, new Map(known));
+    etcdApi === undefined
+      ? new Map()
+      : assignPorts(access.members, etcdApi.port ?? DEFAULT_ETCD_PORT, new Map(known));
   return {
     ...resolved,
     etcdPorts,
@@ -55,13 +80,22 @@ export async function readFolderSettings(
   };
 }
 
-/** A node before release 0.4.0 reports only its quota and the URL of its etcd port. For the rest, its folder is used. */
-function guessSettings({ etcdApi, quotaBytes }: MemberStatus, folder: ClusterSettings = {}): ClusterSettings {
+/**
+ * A node before release 0.4.0 reports only its quota and the URL of its etcd port. For the rest,
+ * its folder is used.
+ */
+function guessSettings(
+  { etcdApi, quotaBytes }: MemberStatus,
+  folder: ClusterSettings = {},
+): ClusterSettings {
   const port = Number(URL.parse(etcdApi?.url ?? '')?.port) || DEFAULT_ETCD_PORT;
   return { ...folder, quotaBytes, etcdApi: etcdApi && (folder.etcdApi ?? { port }) };
 }
 
-/** A member keeps its port. The others get the first one from `first` on that no member uses on their machine. */
+/**
+ * A member keeps its port. The others get the first one from `first` on that no member uses on
+ * their machine.
+ */
 function assignPorts(
   members: ConnectionConfig['members'],
   first: number,
@@ -70,7 +104,9 @@ function assignPorts(
   const machines = members.map(machineOf);
   const ports = new Map(known);
   for (const { host, id } of machines.filter((machine) => !known.has(machine.id))) {
-    const used = machines.filter((other) => other.host === host).flatMap((other) => [other.port, ports.get(other.id)]);
+    const used = machines
+      .filter((other) => other.host === host)
+      .flatMap((other) => [other.port, ports.get(other.id)]);
     let port = first;
     while (used.includes(port)) port += 1;
     ports.set(id, port);
@@ -79,7 +115,10 @@ function assignPorts(
 }
 
 /** The node keeps the port, URL and certificates of its etcd API. */
-export function applySettings(config: NodeConfig, { dropped, etcdPorts, settings }: FolderSettings): NodeConfig {
+export function applySettings(
+  config: NodeConfig,
+  { dropped, etcdPorts, settings }: FolderSettings,
+): NodeConfig {
   const { etcdApi, ...others } = settings;
   const updated = { ...config, ...others };
   for (const name of dropped) delete updated[name];

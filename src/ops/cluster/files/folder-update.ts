@@ -1,6 +1,7 @@
 /**
- * Updates the operator's folder. `access.json`, the tokens and the authority are the source, and each node's folder follows them.
- * An update is planned first, so that a missing file stops a command before it changes the cluster. Writing it twice is harmless.
+ * Updates the operator's folder. `access.json`, the tokens and the authority are the source, and
+ * each node's folder follows them. An update is planned first, so that a missing file stops a
+ * command before it changes the cluster. Writing it twice is harmless.
  */
 import { constants, existsSync } from 'node:fs';
 import { access as checkAccess, mkdir } from 'node:fs/promises';
@@ -12,13 +13,24 @@ import { NodeConfig } from '../../../store/node/config/config.ts';
 import { belongTogether } from '../../../store/node/config/load-config.ts';
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
-import { deploymentFiles, describeDelivery, isInContainers, readDeployment } from '../deployment/deployment.ts';
+import {
+  deploymentFiles,
+  describeDelivery,
+  isInContainers,
+  readDeployment,
+} from '../deployment/deployment.ts';
 import { assertPodsFit } from '../deployment/kubernetes.ts';
 import type { DeploymentFile } from '../deployment/layout.ts';
 import type { Deployment } from '../deployment/platform.ts';
 import { describeRestarts } from '../deployment/restart-notes.ts';
 import { moveDataAside } from '../recovery/replace-data.ts';
-import { type CertificateWithKey, isSignedBy, issueNodeCertificate, isUsable, renewAuthority } from './certificates.ts';
+import {
+  type CertificateWithKey,
+  isSignedBy,
+  issueNodeCertificate,
+  isUsable,
+  renewAuthority,
+} from './certificates.ts';
 import { parseJsonFileOrThrow } from './file-schemas.ts';
 import { applySettings, type FolderSettings, readFolderSettings } from './folder-settings.ts';
 import { machineOf } from './machine-address.ts';
@@ -79,21 +91,38 @@ interface NodeChange {
 const MAX_FILE_BYTES = 65_536;
 const read = (path: string): Promise<string | null> => readPrivateFile(path, MAX_FILE_BYTES);
 
-/** Reads and checks all that the update needs, without writing anything. Rejects with a ClusterError. */
-export async function planFolderUpdate(dir: string, wanted: ConnectionConfig, options: UpdateOptions): Promise<FolderUpdate> {
+/**
+ * Reads and checks all that the update needs, without writing anything. Rejects with a
+ * ClusterError.
+ */
+export async function planFolderUpdate(
+  dir: string,
+  wanted: ConnectionConfig,
+  options: UpdateOptions,
+): Promise<FolderUpdate> {
   await assertWritable(dir);
   const settings = await readFolderSettings(dir, wanted, options.statuses ?? []);
   const access = { ...wanted, settings: settings.settings };
-  const authority = { ca: await readOperatorFile(paths.authority(dir)), caKey: await read(paths.authorityKey(dir)) };
+  const authority = {
+    ca: await readOperatorFile(paths.authority(dir)),
+    caKey: await read(paths.authorityKey(dir)),
+  };
   const deployment = planDeployment(await readDeployment(dir), access, options);
   let source: Source = { ...options, ...authority, dir, access, settings, deployment };
-  if (options.renews === true) source = { ...source, ca: await renewAuthority(authorityOf(source)) };
+  if (options.renews === true)
+    source = { ...source, ca: await renewAuthority(authorityOf(source)) };
   // A new node cannot be started before all other folders know of it.
-  const members = access.members.toSorted((a, b) => Number(a.id === options.target) - Number(b.id === options.target));
+  const members = access.members.toSorted(
+    (a, b) => Number(a.id === options.target) - Number(b.id === options.target),
+  );
   const changes = await planConfigs(source, members);
   const writes = await Promise.all(changes.map((change) => planNode(source, change)));
-  const configs = access.members.flatMap(({ id }) => changes.find(({ member }) => member.id === id)?.config ?? []);
-  const files = deploymentFiles(deployment, configs, { hasLimitedTokens: existsSync(join(dir, LIMITED_TOKEN_FILE)) });
+  const configs = access.members.flatMap(
+    ({ id }) => changes.find(({ member }) => member.id === id)?.config ?? [],
+  );
+  const files = deploymentFiles(deployment, configs, {
+    hasLimitedTokens: existsSync(join(dir, LIMITED_TOKEN_FILE)),
+  });
   const tokenNotes = options.copiesTokens === true ? await describeChangedTokens(source) : [];
   const rolloutNotes = await describeRollout(source, files);
   const write = async (): Promise<void> => {
@@ -101,9 +130,11 @@ export async function planFolderUpdate(dir: string, wanted: ConnectionConfig, op
     for (const writeNode of writes) await writeNode?.();
     for (const { path, text, isEditable } of files) {
       const file = join(dir, path);
-      if (existsSync(dirname(file)) && !(isEditable && existsSync(file))) await writeIfChanged(file, text);
+      if (existsSync(dirname(file)) && !(isEditable && existsSync(file)))
+        await writeIfChanged(file, text);
     }
-    if (deployment !== null) await writeIfChanged(paths.deployment(dir), `${JSON.stringify(deployment)}\n`);
+    if (deployment !== null)
+      await writeIfChanged(paths.deployment(dir), `${JSON.stringify(deployment)}\n`);
     await writeIfChanged(paths.access(dir), encodeConnectionConfig(access));
     await writeIfChanged(paths.synced(dir), encodeSettingsRecord(settings.record));
   };
@@ -117,9 +148,12 @@ function planDeployment(
 ): Deployment | null {
   if (found?.platform !== 'kubernetes') return found;
   if (previous !== undefined) assertPodsFit(clusterName, found, previous, members);
-  const voters: readonly string[] = statuses.find(({ role }) => role === 'leader')?.configuration.voters ?? [];
+  const voters: readonly string[] =
+    statuses.find(({ role }) => role === 'leader')?.configuration.voters ?? [];
   const known = [...(found.learners ?? []), ...learners];
-  const current = members.map(({ id }) => id).filter((id) => known.includes(id) && !voters.includes(id));
+  const current = members
+    .map(({ id }) => id)
+    .filter((id) => known.includes(id) && !voters.includes(id));
   return { ...found, learners: current.length === 0 ? undefined : current };
 }
 
@@ -131,26 +165,38 @@ async function describeRollout(
   const notes: string[] = [];
   for (const { path, text: after } of files.filter(({ isEditable }) => !isEditable)) {
     const before = await read(join(dir, path)).catch(() => null);
-    if (before !== null) notes.push(...describeRestarts(deployment, access.clusterName, { path, before, after }));
+    if (before !== null)
+      notes.push(...describeRestarts(deployment, access.clusterName, { path, before, after }));
   }
-  if (notes.length === 0 || deployment.platform !== 'kubernetes' || deployment.fixedTemplate === true) return notes;
+  if (
+    notes.length === 0 ||
+    deployment.platform !== 'kubernetes' ||
+    deployment.fixedTemplate === true
+  )
+    return notes;
   return [
     ...notes,
     `To make that the last such restart, add "fixedTemplate": true to ${paths.deployment(dir)}, and run sync --offline before you apply it.`,
   ];
 }
 
-async function planConfigs(source: Source, members: readonly Member[]): Promise<readonly NodeChange[]> {
+async function planConfigs(
+  source: Source,
+  members: readonly Member[],
+): Promise<readonly NodeChange[]> {
   const { access, addedNames = [], deployment, settings } = source;
   const existing = await Promise.all(members.map(({ id }) => readConfig(source, id)));
   // A new member gets the names that all others have, such as that of their load balancer.
-  const [first = [], ...others] = existing.filter((config) => config !== null).map(({ hostNames = [] }) => hostNames);
+  const [first = [], ...others] = existing
+    .filter((config) => config !== null)
+    .map(({ hostNames = [] }) => hostNames);
   const hostNames = first.filter((name) => others.every((names) => names.includes(name)));
   return members.map((member, at) => {
     const found = existing[at] ?? null;
     const fresh = nodeConfigOf(machineOf(member), access, { deployment, hostNames });
     const config = applySettings(updateConfig(found, fresh, member), settings);
-    if (addedNames.length > 0) config.hostNames = [...new Set([...(config.hostNames ?? []), ...addedNames])];
+    if (addedNames.length > 0)
+      config.hostNames = [...new Set([...(config.hostNames ?? []), ...addedNames])];
     return { member, found, config };
   });
 }
@@ -172,11 +218,16 @@ async function planNode(source: Source, change: NodeChange): Promise<Write | nul
     for (const [name, text] of await readTokens(dir, folder)) files.set(name, text);
   const isOtherHistory = found !== null && found.clusterId !== access.clusterId;
   const hasChanged =
-    source.renews !== true && (isTarget || isOtherHistory || !isSameList(found?.members ?? [], access.members, 'url'));
-  // A node writes members.json when it starts. Data without it come from `restore`, and contain the first members.
+    source.renews !== true &&
+    (isTarget || isOtherHistory || !isSameList(found?.members ?? [], access.members, 'url'));
+  // A node writes members.json when it starts. Data without it come from `restore`, and contain the
+  // first members.
   const hasOldData = isOtherHistory || (hasChanged && !existsSync(join(folder, MEMBERS_FILE_NAME)));
   if (hasChanged || (found === null && isInContainers(source.deployment)))
-    files.set(MEMBERS_FILE_NAME, formatMembersFile({ members: access.members, configured: access.members }));
+    files.set(
+      MEMBERS_FILE_NAME,
+      formatMembersFile({ members: access.members, configured: access.members }),
+    );
   files.set('node.json', `${JSON.stringify(config, null, 2)}\n`);
   return async () => {
     if (hasOldData && existsSync(data)) await moveDataAside(data, `${folder}-data`);
@@ -186,21 +237,29 @@ async function planNode(source: Source, change: NodeChange): Promise<Write | nul
   };
 }
 
-async function describeChangedTokens({ access: { members }, deployment, dir }: Source): Promise<readonly string[]> {
+async function describeChangedTokens({
+  access: { members },
+  deployment,
+  dir,
+}: Source): Promise<readonly string[]> {
   const step = describeDelivery(deployment, dir) ?? 'copy it to each machine';
   const notes: string[] = [];
   for (const kind of TOKEN_KINDS) {
     const { text } = await loadTokenFile(dir, kind);
-    const copies = await Promise.all(members.map(({ id }) => read(join(paths.node(dir, id), `${kind}.token`)).catch(() => null)));
+    const copies = await Promise.all(
+      members.map(({ id }) => read(join(paths.node(dir, id), `${kind}.token`)).catch(() => null)),
+    );
     const ifMissing = kind === 'limited' ? '' : text;
-    if (copies.some((copy) => (copy ?? ifMissing) !== text)) notes.push(`${kind}.token has changed: ${step}.`);
+    if (copies.some((copy) => (copy ?? ifMissing) !== text))
+      notes.push(`${kind}.token has changed: ${step}.`);
   }
   return notes;
 }
 
 /**
- * The token files for a node's folder. They are checked here, because a node refuses a file with a bad line, and keeps revoked tokens.
- * If limited.token was deleted, its copy is emptied: copying a folder to a machine deletes no file there.
+ * The token files for a node's folder. They are checked here, because a node refuses a file with a
+ * bad line, and keeps revoked tokens. If limited.token was deleted, its copy is emptied: copying a
+ * folder to a machine deletes no file there.
  */
 async function readTokens(dir: string, folder: string): Promise<ReadonlyMap<string, string>> {
   const files = new Map<string, string>();
@@ -218,11 +277,19 @@ async function readConfig({ dir, access, ca }: Source, id: string): Promise<Node
   await assertWritable(folder);
   const text = await read(path);
   if (text === null) return null;
-  const config = parseJsonFileOrThrow(NodeConfig, text, path, 'Correct it, or move its folder away.');
+  const config = parseJsonFileOrThrow(
+    NodeConfig,
+    text,
+    path,
+    'Correct it, or move its folder away.',
+  );
   // `recover` changes the cluster id, but not the authority.
-  const isOurs = config.clusterId === access.clusterId || isSignedBy(await read(join(folder, 'node.crt')), ca);
+  const isOurs =
+    config.clusterId === access.clusterId || isSignedBy(await read(join(folder, 'node.crt')), ca);
   if (isOurs && config.id === id) return config;
-  throw new ClusterError(`${folder} belongs to another node or cluster, so nothing was changed. Move it away.`);
+  throw new ClusterError(
+    `${folder} belongs to another node or cluster, so nothing was changed. Move it away.`,
+  );
 }
 
 /** Keeps what the operator has edited, such as `logLevel`, and `listen` unless the node moves. */
@@ -230,7 +297,8 @@ function updateConfig(found: NodeConfig | null, fresh: NodeConfig, member: Membe
   if (found === null) return { ...fresh, joins: true };
   const { clusterId, members } = fresh;
   const stays = found.members.some(({ id, url }) => id === member.id && url === member.url);
-  // Only the first members may begin a cluster. With `joins`, an empty disk never votes before the others have answered.
+  // Only the first members may begin a cluster. With `joins`, an empty disk never votes before the
+  // others have answered.
   const isFirst = found.clusterId === clusterId && isSameList(found.members, members, 'id');
   return {
     ...found,
@@ -241,16 +309,26 @@ function updateConfig(found: NodeConfig | null, fresh: NodeConfig, member: Membe
   };
 }
 
-async function planCertificate(source: Source, { member, config }: NodeChange, isNeeded: boolean): Promise<Map<string, string>> {
+async function planCertificate(
+  source: Source,
+  { member, config }: NodeChange,
+  isNeeded: boolean,
+): Promise<Map<string, string>> {
   const { host, id } = machineOf(member);
   if (source.renews !== true) {
     const folder = paths.node(source.dir, id);
     const certificate = await read(join(folder, 'node.crt'));
     const key = await read(join(folder, 'node.key'));
-    if (certificate !== null && key !== null && isUsable({ certificate, key }, host)) return new Map();
+    if (certificate !== null && key !== null && isUsable({ certificate, key }, host))
+      return new Map();
     if (!isNeeded && source.caKey === null) return new Map();
   }
-  const { certificate, key } = await issueNodeCertificate(authorityOf(source), id, host, ...(config.hostNames ?? []));
+  const { certificate, key } = await issueNodeCertificate(
+    authorityOf(source),
+    id,
+    host,
+    ...(config.hostNames ?? []),
+  );
   return new Map(Object.entries({ 'ca.crt': source.ca, 'node.key': key, 'node.crt': certificate }));
 }
 
@@ -263,8 +341,15 @@ function authorityOf({ dir, ca, caKey }: Source): CertificateWithKey {
   );
 }
 
-function isSameList(one: readonly Member[], other: readonly Member[], field: keyof Member): boolean {
-  return one.length === other.length && one.every((a) => other.some((b) => a.id === b.id && a[field] === b[field]));
+function isSameList(
+  one: readonly Member[],
+  other: readonly Member[],
+  field: keyof Member,
+): boolean {
+  return (
+    one.length === other.length &&
+    one.every((a) => other.some((b) => a.id === b.id && a[field] === b[field]))
+  );
 }
 
 async function assertWritable(dir: string): Promise<void> {
@@ -274,5 +359,6 @@ async function assertWritable(dir: string): Promise<void> {
 }
 
 async function writeIfChanged(path: string, text: string): Promise<void> {
-  if ((await read(path).catch(() => null)) !== text) await replacePrivateFile(path, text, { durable: true });
+  if ((await read(path).catch(() => null)) !== text)
+    await replacePrivateFile(path, text, { durable: true });
 }

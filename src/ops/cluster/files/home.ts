@@ -9,7 +9,9 @@ import { quoteForUserShell } from '../../../base/text/quote.ts';
 
 const NAME = /^[a-z0-9][a-z0-9_-]{0,63}$/;
 
-/** The default folder for clusters: `$RAFTKV_HOME`, or the platform's folder for application data. */
+/**
+ * The default folder for clusters: `$RAFTKV_HOME`, or the platform's folder for application data.
+ */
 export function defaultClustersHome(): string {
   const { RAFTKV_HOME } = process.env;
   return RAFTKV_HOME ? resolve(RAFTKV_HOME) : join(userDataDir(), 'raftkv-tui');
@@ -20,10 +22,16 @@ export function isClusterName(name: string): boolean {
   return NAME.test(name);
 }
 
-/** Distinguishes an operator's folder, like `./prod`, from a cluster's name, which never contains these characters. */
+/**
+ * Distinguishes an operator's folder, like `./prod`, from a cluster's name, which never contains
+ * these characters.
+ */
 export const isPath = (text: string): boolean => /[/\\.~]/.test(text);
 
-/** A sentence for a name that was probably meant as a folder of the working directory; empty if there is no such folder. */
+/**
+ * A sentence for a name that was probably meant as a folder of the working directory; empty if
+ * there is no such folder.
+ */
 export function folderHint(name: string): string {
   if (name === '' || isPath(name) || !existsSync(`./${name}/`)) return '';
   return ` Write --cluster ${quoteForUserShell(`./${name}`)} to use the folder of that name.`;
@@ -38,7 +46,10 @@ export function clusterDirPath(home: string, name: string): string {
   return join(home, name);
 }
 
-/** Returns the command line that runs `command` on the cluster in `dir`, whatever cluster the user's preferences select. */
+/**
+ * Returns the command line that runs `command` on the cluster in `dir`, whatever cluster the user's
+ * preferences select.
+ */
 export function cliCommandForCluster(dir: string, command: string): string {
   return formatLine('argv', command, [], clusterFlagsOfFolder(dir));
 }

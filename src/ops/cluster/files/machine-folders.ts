@@ -1,6 +1,6 @@
 /**
- * Writes one folder for each machine of a cluster, with everything its node needs, including a certificate.
- * folder-update.ts keeps them up to date.
+ * Writes one folder for each machine of a cluster, with everything its node needs, including a
+ * certificate. folder-update.ts keeps them up to date.
  *
  *     prod/n1/node.json  prod/n1/{client,admin,peer}.token  prod/n1/{ca.crt,node.crt,node.key}  prod/n1/data/
  */
@@ -16,7 +16,11 @@ import { describeNodeConfigErrors } from '../../../store/node/config/config-erro
 import { formatMembersFile, MEMBERS_FILE_NAME } from '../../../store/node/config/members-file.ts';
 import { dataDirOf, deploymentFiles, isInContainers } from '../deployment/deployment.ts';
 import type { Deployment } from '../deployment/platform.ts';
-import { type CertificateWithKey, createCertificateAuthority, issueNodeCertificate } from './certificates.ts';
+import {
+  type CertificateWithKey,
+  createCertificateAuthority,
+  issueNodeCertificate,
+} from './certificates.ts';
 import { type AccessTokenRole, createAccessToken } from './directory.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from './machine-address.ts';
 import {
@@ -38,7 +42,10 @@ export interface NodeSurroundings {
 }
 
 export interface MachineFoldersOptions extends NodeSurroundings {
-  /** Path of the operator's folder to create for a cluster on several machines. The folder may exist if it is empty. */
+  /**
+   * Path of the operator's folder to create for a cluster on several machines. The folder may exist
+   * if it is empty.
+   */
   readonly out: string;
   /** Name of the cluster. Default: the name of the folder `out`. */
   readonly clusterName?: string;
@@ -48,7 +55,10 @@ export interface MachineFoldersOptions extends NodeSurroundings {
   readonly image?: string;
   /** Whether Kubernetes updates a pod only when it is deleted. */
   readonly hasManualRollout?: boolean;
-  /** Writes initial data into each node's empty data folder. If it rejects, all created folders are removed. */
+  /**
+   * Writes initial data into each node's empty data folder. If it rejects, all created folders are
+   * removed.
+   */
   readonly fillDataDir?: (dataDir: string, node: CreatedNodeIdentity) => Promise<void>;
 }
 
@@ -62,26 +72,38 @@ export interface MachineFolders extends ConnectionConfig {
   readonly dir: string;
 }
 
-/** Access tokens and the certificate authority of a cluster, from which the files in every node's folder are created. */
+/**
+ * Access tokens and the certificate authority of a cluster, from which the files in every node's
+ * folder are created.
+ */
 interface ClusterSecrets {
   readonly authority: CertificateWithKey;
   readonly tokens: Readonly<Record<AccessTokenRole, string>>;
 }
 
-/** Creates the operator's folder atomically, without overwriting anything. Rejects with a ClusterError. */
-export async function createMachineFolders(options: MachineFoldersOptions): Promise<MachineFolders> {
+/**
+ * Creates the operator's folder atomically, without overwriting anything. Rejects with a
+ * ClusterError.
+ */
+export async function createMachineFolders(
+  options: MachineFoldersOptions,
+): Promise<MachineFolders> {
   assertUnix('Deployments');
   const dir = resolve(options.out);
   const access: ConnectionConfig = {
     clusterName: options.clusterName ?? basename(dir),
     clusterId: randomBytes(16).toString('hex'),
-    members: options.machines.map((machine) => ({ id: machine.id, url: remoteNodeWebSocketUrl(machine) })),
+    members: options.machines.map((machine) => ({
+      id: machine.id,
+      url: remoteNodeWebSocketUrl(machine),
+    })),
     settings: options.settings ?? {},
   };
   const configs = options.machines.map((machine) => nodeConfigOf(machine, access, options));
   for (const config of configs) {
     const problem = findConfigProblem(config);
-    if (problem !== undefined) throw new ClusterError(`${config.id} could not start with these options: ${problem}`);
+    if (problem !== undefined)
+      throw new ClusterError(`${config.id} could not start with these options: ${problem}`);
   }
   const files = deploymentFiles(options.deployment ?? null, configs, {
     image: options.image,
@@ -96,18 +118,24 @@ export async function createMachineFolders(options: MachineFoldersOptions): Prom
     for (const { path, text } of files) await createPrivateFile(join(draft, path), text);
     for (const { id } of configs) await fsyncDir(operatorFolderPaths.node(draft, id));
     await fsyncDir(draft);
-    // If two calls create the same folder at once, one wins entirely: a folder cannot be renamed onto a non-empty one.
+    // If two calls create the same folder at once, one wins entirely: a folder cannot be renamed
+    // onto a non-empty one.
     await rename(draft, dir);
     await fsyncDir(dirname(dir));
   } catch (error) {
     await rm(draft, { recursive: true, force: true });
-    if (systemErrorCodeOf(error) === 'ENOTEMPTY' || systemErrorCodeOf(error) === 'EEXIST') await refuseUsedFolder(dir);
+    if (systemErrorCodeOf(error) === 'ENOTEMPTY' || systemErrorCodeOf(error) === 'EEXIST')
+      await refuseUsedFolder(dir);
     throw error;
   }
   return { ...access, dir };
 }
 
-async function fillDraft(draft: string, access: ConnectionConfig, options: MachineFoldersOptions): Promise<void> {
+async function fillDraft(
+  draft: string,
+  access: ConnectionConfig,
+  options: MachineFoldersOptions,
+): Promise<void> {
   const authority = await createCertificateAuthority(access.clusterName);
   const secrets: ClusterSecrets = {
     authority,
@@ -119,12 +147,20 @@ async function fillDraft(draft: string, access: ConnectionConfig, options: Machi
   const record = { written: access.settings, running: access.settings };
   await createPrivateFile(operatorFolderPaths.synced(draft), encodeSettingsRecord(record));
   const { deployment = null } = options;
-  if (deployment !== null) await createPrivateFile(operatorFolderPaths.deployment(draft), `${JSON.stringify(deployment)}\n`);
+  if (deployment !== null)
+    await createPrivateFile(
+      operatorFolderPaths.deployment(draft),
+      `${JSON.stringify(deployment)}\n`,
+    );
   const members = formatMembersFile({ members: access.members, configured: access.members });
   for (const machine of options.machines) {
     await writeNodeFolder(draft, machine, secrets, nodeConfigOf(machine, access, options));
-    if (isInContainers(deployment)) await createPrivateFile(join(draft, machine.id, MEMBERS_FILE_NAME), members);
-    await options.fillDataDir?.(operatorFolderPaths.data(draft, machine.id), { id: machine.id, clusterId: access.clusterId });
+    if (isInContainers(deployment))
+      await createPrivateFile(join(draft, machine.id, MEMBERS_FILE_NAME), members);
+    await options.fillDataDir?.(operatorFolderPaths.data(draft, machine.id), {
+      id: machine.id,
+      clusterId: access.clusterId,
+    });
   }
 }
 
@@ -135,13 +171,21 @@ async function writeNodeFolder(
   config: NodeConfig,
 ): Promise<void> {
   const folder = operatorFolderPaths.node(dir, id);
-  const { certificate, key } = await issueNodeCertificate(secrets.authority, id, host, ...(config.hostNames ?? []));
+  const { certificate, key } = await issueNodeCertificate(
+    secrets.authority,
+    id,
+    host,
+    ...(config.hostNames ?? []),
+  );
   await createPrivateDir(folder);
   await createPrivateDir(operatorFolderPaths.data(dir, id));
   await writeSecrets(folder, secrets);
   await createPrivateFile(join(folder, 'node.crt'), certificate);
   await createPrivateFile(join(folder, 'node.key'), key);
-  await createPrivateFile(operatorFolderPaths.config(dir, id), `${JSON.stringify(config, null, 2)}\n`);
+  await createPrivateFile(
+    operatorFolderPaths.config(dir, id),
+    `${JSON.stringify(config, null, 2)}\n`,
+  );
 }
 
 async function writeSecrets(folder: string, { authority, tokens }: ClusterSecrets): Promise<void> {
@@ -156,7 +200,11 @@ export function findConfigProblem(config: NodeConfig): string | undefined {
   const [problem] = describeNodeConfigErrors(config, NodeConfig.safeParse(config));
   // Peers know each other by the names in their certificates.
   const peer = config.members.find(({ id }) => id !== config.id && config.hostNames?.includes(id));
-  return problem ?? (peer && `hostNames: ${peer.id} is the name of another member, for which this node could then pass`);
+  return (
+    problem ??
+    (peer &&
+      `hostNames: ${peer.id} is the name of another member, for which this node could then pass`)
+  );
 }
 
 export function nodeConfigOf(
@@ -180,16 +228,23 @@ export function nodeConfigOf(
     dataDir: dataDirOf(deployment, machine.id),
     tokens: { client: 'client.token', admin: 'admin.token', peer: 'peer.token' },
     ...settings,
-    ...(etcdApi && { etcdApi: { ...etcdApi, port: (etcdApi.port ?? DEFAULT_ETCD_PORT) + Math.max(0, index) } }),
+    ...(etcdApi && {
+      etcdApi: { ...etcdApi, port: (etcdApi.port ?? DEFAULT_ETCD_PORT) + Math.max(0, index) },
+    }),
   };
 }
 
 /** Returns the URL at which other nodes and clients reach the node on a machine. */
-export const remoteNodeWebSocketUrl = (machine: MachineAddress): string => `wss://${formatHostAndPort(machine)}/`;
+export const remoteNodeWebSocketUrl = (machine: MachineAddress): string =>
+  `wss://${formatHostAndPort(machine)}/`;
 
-/** All interfaces, except for loopback: `host` itself may be the address of a router or load balancer. */
+/**
+ * All interfaces, except for loopback: `host` itself may be the address of a router or load
+ * balancer.
+ */
 function listenHostFor(host: string): string {
-  const isLoopback = host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
+  const isLoopback =
+    host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
   if (isLoopback) return host;
   // A name may have addresses of either family, and `::` accepts both.
   return isIP(host) === 4 ? '0.0.0.0' : '::';
@@ -199,9 +254,12 @@ async function refuseUsedFolder(dir: string): Promise<void> {
   try {
     const [first] = await readdir(dir);
     if (first === undefined) return;
-    throw new ClusterError(`${dir} is not empty and will not be overwritten. Name a new folder with --out.`);
+    throw new ClusterError(
+      `${dir} is not empty and will not be overwritten. Name a new folder with --out.`,
+    );
   } catch (error) {
-    if (systemErrorCodeOf(error) === 'ENOTDIR') throw new ClusterError(`${dir} is a file. Name a new folder with --out.`);
+    if (systemErrorCodeOf(error) === 'ENOTDIR')
+      throw new ClusterError(`${dir} is a file. Name a new folder with --out.`);
     if (systemErrorCodeOf(error) !== 'ENOENT') throw error;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Reads the operator's folder: what `init` writes for a cluster on several machines. `--cluster ./prod`
- * selects it.
+ * Reads the operator's folder: what `init` writes for a cluster on several machines.
+ * `--cluster ./prod` selects it.
  *
  *     prod/access.json  prod/{client,admin,peer}.token  prod/ca.crt  prod/ca.key
  *     prod/synced.json  the settings at the last update; see ../settings.ts
@@ -20,10 +20,16 @@ import { EtcdApiSettings, parseJsonFileOrThrow } from './file-schemas.ts';
 import { readPrivateFile } from './private-files.ts';
 
 /** Settings that all nodes of a cluster share; each has a default. */
-const SharedNodeSettings = z.strictObject({ ...clusterSettingsSchema().shape, etcdApi: EtcdApiSettings.optional() });
+const SharedNodeSettings = z.strictObject({
+  ...clusterSettingsSchema().shape,
+  etcdApi: EtcdApiSettings.optional(),
+});
 export type SharedNodeSettings = z.infer<typeof SharedNodeSettings>;
 
-/** `access.json`: the members' URLs, which the operator's commands use, and the settings of the whole cluster. */
+/**
+ * `access.json`: the members' URLs, which the operator's commands use, and the settings of the
+ * whole cluster.
+ */
 const ConnectionConfig = z.strictObject({
   clusterName: z.string().min(1).max(64),
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
@@ -56,15 +62,23 @@ export async function readConnectionConfig(dir: string): Promise<ConnectionConfi
   assertUnix('Deployments');
   const path = operatorFolderPaths.access(resolve(dir));
   const text = await readOperatorFile(path);
-  return parseJsonFileOrThrow(ConnectionConfig, text, path, 'Correct it, or name the nodes with --url.');
+  return parseJsonFileOrThrow(
+    ConnectionConfig,
+    text,
+    path,
+    'Correct it, or name the nodes with --url.',
+  );
 }
 
-export const encodeConnectionConfig = (access: ConnectionConfig): string => `${JSON.stringify(access, null, 2)}\n`;
+export const encodeConnectionConfig = (access: ConnectionConfig): string =>
+  `${JSON.stringify(access, null, 2)}\n`;
 
-export const encodeSettingsRecord = (record: SettingsRecord): string => `${JSON.stringify(record, null, 2)}\n`;
+export const encodeSettingsRecord = (record: SettingsRecord): string =>
+  `${JSON.stringify(record, null, 2)}\n`;
 
 export async function readOperatorFile(path: string): Promise<string> {
   const text = await readPrivateFile(path, FILE_BYTES);
-  if (text === null) throw new ClusterError(`${path} is missing. Name the folder that raftkv-tui init created.`);
+  if (text === null)
+    throw new ClusterError(`${path} is missing. Name the folder that raftkv-tui init created.`);
   return text;
 }

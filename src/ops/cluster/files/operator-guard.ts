@@ -1,18 +1,24 @@
 /**
- * Keeps local commands away from an operator's folder that lies among the local clusters. It has tokens and folders of nodes too, so
- * it looks like a local cluster that has lost its cluster.json.
+ * Keeps local commands away from an operator's folder that lies among the local clusters. It has
+ * tokens and folders of nodes too, so it looks like a local cluster that has lost its cluster.json.
  */
 import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { quoteForUserShell } from '../../../base/text/quote.ts';
 
-/** The names are repeated here, because operator-folder.ts loads the schemas, which most commands do not need. */
+/**
+ * The names are repeated here, because operator-folder.ts loads the schemas, which most commands do
+ * not need.
+ */
 const OPERATOR_FILES: readonly string[] = ['access.json', 'ca.key'];
 
 /** One of the files is enough, since an operator may keep the key elsewhere. */
 export function isOperatorFolder(dir: string): boolean {
-  return !existsSync(join(dir, 'cluster.json')) && OPERATOR_FILES.some((name) => existsSync(join(dir, name)));
+  return (
+    !existsSync(join(dir, 'cluster.json')) &&
+    OPERATOR_FILES.some((name) => existsSync(join(dir, name)))
+  );
 }
 
 export function refuseOperatorFolder(dir: string): void {
@@ -24,7 +30,10 @@ export function refuseOperatorFolder(dir: string): void {
   );
 }
 
-/** `separate` of release 0.11.0 could turn an operator's folder into a local cluster, which still holds the authority's key. */
+/**
+ * `separate` of release 0.11.0 could turn an operator's folder into a local cluster, which still
+ * holds the authority's key.
+ */
 export function refuseToDeleteAuthority(dir: string): void {
   if (!OPERATOR_FILES.every((name) => existsSync(join(dir, name)))) return;
   throw new ClusterError(

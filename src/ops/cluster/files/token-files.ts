@@ -1,8 +1,15 @@
-/** Reads and edits the token files of a local cluster or of the operator's folder. Comments and other lines stay as they are. */
+/**
+ * Reads and edits the token files of a local cluster or of the operator's folder. Comments and
+ * other lines stay as they are.
+ */
 import { join } from 'node:path';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import type { AccessToken } from '../../../store/net/handshake-authenticator.ts';
-import { MAX_TOKEN_FILE_BYTES, parseAccessTokens, parseLimitedTokens } from '../../../store/node/config/access-tokens.ts';
+import {
+  MAX_TOKEN_FILE_BYTES,
+  parseAccessTokens,
+  parseLimitedTokens,
+} from '../../../store/node/config/access-tokens.ts';
 import { readPrivateFile, replacePrivateFile } from './private-files.ts';
 
 export const TOKEN_KINDS = ['client', 'admin', 'peer', 'limited'] as const;
@@ -27,15 +34,23 @@ export async function loadTokenFile(dir: string, kind: TokenKind): Promise<Token
 export async function saveTokenFile(file: TokenFile, text: string): Promise<void> {
   parse(file, text);
   if (Buffer.byteLength(text) > MAX_TOKEN_FILE_BYTES && text.length > file.text.length)
-    throw new ClusterError(`${file.path} would have more than ${MAX_TOKEN_FILE_BYTES} bytes, so nothing was changed.`);
+    throw new ClusterError(
+      `${file.path} would have more than ${MAX_TOKEN_FILE_BYTES} bytes, so nothing was changed.`,
+    );
   await replacePrivateFile(file.path, text, { durable: true });
 }
 
 function parse({ kind, path }: Pick<TokenFile, 'kind' | 'path'>, text: string): TokenFile {
   try {
-    return { kind, path, text, tokens: kind === 'limited' ? parseLimitedTokens(text) : parseAccessTokens(text, kind) };
+    return {
+      kind,
+      path,
+      text,
+      tokens: kind === 'limited' ? parseLimitedTokens(text) : parseAccessTokens(text, kind),
+    };
   } catch (error) {
-    const advice = kind === 'limited' ? '' : ' Correct that file, or copy it from the folder of a node.';
+    const advice =
+      kind === 'limited' ? '' : ' Correct that file, or copy it from the folder of a node.';
     throw new ClusterError(`${path} ${errorMessageOf(error)}, so nothing was changed.${advice}`);
   }
 }

@@ -1,4 +1,7 @@
-/** What the start of a local cluster leaves to the database program that its nodes run. etcd's is in ops/etcd/local-etcd.ts. */
+/**
+ * What the start of a local cluster leaves to the database program that its nodes run. etcd's is in
+ * ops/etcd/local-etcd.ts.
+ */
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { writeNodeConfigs } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
@@ -13,13 +16,23 @@ export interface LocalClusterEngine {
   createMembers(count: number, ports: PortOptions): Promise<ClusterConfig['nodes']>;
   writeConfigs(dir: string, config: ClusterConfig, ids: readonly string[]): Promise<void>;
   /** Resolves when the launched nodes have a leader that serves requests. */
-  waitForLeader(dir: string, config: ClusterConfig, options: LeaderWaitOptions): Promise<ClusterLeaderInfo>;
+  waitForLeader(
+    dir: string,
+    config: ClusterConfig,
+    options: LeaderWaitOptions,
+  ): Promise<ClusterLeaderInfo>;
 }
 
 export interface PortOptions {
-  /** The first of consecutive ports. Default: free ports, which are stored in the cluster's configuration. */
+  /**
+   * The first of consecutive ports. Default: free ports, which are stored in the cluster's
+   * configuration.
+   */
   readonly basePort?: number;
-  /** For a new cluster of etcd: the first of consecutive peer ports. Default: the ports after the client ports. */
+  /**
+   * For a new cluster of etcd: the first of consecutive peer ports. Default: the ports after the
+   * client ports.
+   */
   readonly peerBasePort?: number;
 }
 

@@ -1,4 +1,7 @@
-/** Keeps a start that fails from losing data, and says how to continue if most disks have lost theirs. */
+/**
+ * Keeps a start that fails from losing data, and says how to continue if most disks have lost
+ * theirs.
+ */
 import { existsSync } from 'node:fs';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { majority } from '../../../base/majority.ts';
@@ -21,7 +24,9 @@ export const NOTHING_SAVED: StoppedLaunch = { notes: [], advice: [] };
 
 /** A usual start has no saved memory, and must not wait for its reader to load. */
 export async function readCurrentMemory(dir: string): Promise<readonly SavedMemory[]> {
-  const config = existsSync(clusterFilePaths.savedMemory(dir)) ? await readClusterConfig(dir) : null;
+  const config = existsSync(clusterFilePaths.savedMemory(dir))
+    ? await readClusterConfig(dir)
+    : null;
   if (config === null) return [];
 
   const { readSavedMemory } = await import('../saving/saved-memory.ts');
@@ -29,7 +34,11 @@ export async function readCurrentMemory(dir: string): Promise<readonly SavedMemo
 }
 
 /** A node may have lost its files while it was starting. */
-export async function saveAndStop(dir: string, nodes: readonly string[], stop: () => Promise<void>): Promise<StoppedLaunch> {
+export async function saveAndStop(
+  dir: string,
+  nodes: readonly string[],
+  stop: () => Promise<void>,
+): Promise<StoppedLaunch> {
   const { saveLastCopies } = await import('../saving/last-copies.ts');
   const { failures, finish, notes } = await saveLastCopies(dir, { nodes, awaitsSilent: false });
 
@@ -42,7 +51,10 @@ export async function saveAndStop(dir: string, nodes: readonly string[], stop: (
   return { notes: [...failures, ...notes], advice };
 }
 
-/** Call it once the launched nodes have stopped. `memory` is what was current before the launch. Returns the error to throw. */
+/**
+ * Call it once the launched nodes have stopped. `memory` is what was current before the launch.
+ * Returns the error to throw.
+ */
 export async function endFailedStart(
   dir: string,
   error: unknown,
@@ -59,16 +71,27 @@ export async function endFailedStart(
   const needsRecovery = hasMemory || hasLostMajority(dir, config, error);
   const choices = error instanceof LostDataError ? error.otherChoices : [];
   const lines = [...notes, ...(needsRecovery ? adviseRecovery(dir, !isDown) : advice), ...choices];
-  return lines.length === 0 ? error : new ClusterError([error.message, ...lines].join('\n'), { cause: error });
+  return lines.length === 0
+    ? error
+    : new ClusterError([error.message, ...lines].join('\n'), { cause: error });
 }
 
-/** No leader has served, so the memory is still current. If the list cannot be written, `recover` names the files as backups. */
-async function listAgain(dir: string, config: ClusterConfig, memory: readonly SavedMemory[]): Promise<boolean> {
+/**
+ * No leader has served, so the memory is still current. If the list cannot be written, `recover`
+ * names the files as backups.
+ */
+async function listAgain(
+  dir: string,
+  config: ClusterConfig,
+  memory: readonly SavedMemory[],
+): Promise<boolean> {
   const { readSavedMemory, writeSavedMemory } = await import('../saving/saved-memory.ts');
   const write = async (): Promise<boolean> => {
     if (!(await isClusterDown(dir, config))) return false;
 
-    const newer = (await readSavedMemory(dir, config)).filter(({ file }) => memory.every((copy) => copy.file !== file));
+    const newer = (await readSavedMemory(dir, config)).filter(({ file }) =>
+      memory.every((copy) => copy.file !== file),
+    );
     await writeSavedMemory(dir, config, [...memory, ...newer]);
     return true;
   };

@@ -6,14 +6,23 @@ import { clusterFilePaths } from '../files/directory.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { findNodeProcess } from '../processes/processes.ts';
 
-/** Holds the nodes' data locks during `work`, so that none of them can start. Rejects if one of them runs. */
-export async function withNodeDataLocked<T>(dir: string, ids: readonly string[], work: () => Promise<T>): Promise<T> {
+/**
+ * Holds the nodes' data locks during `work`, so that none of them can start. Rejects if one of them
+ * runs.
+ */
+export async function withNodeDataLocked<T>(
+  dir: string,
+  ids: readonly string[],
+  work: () => Promise<T>,
+): Promise<T> {
   const processes = await Promise.all(ids.map((id) => findNodeProcess(dir, id)));
   refuseRunning(
     dir,
     ids.filter((_, index) => processes[index]?.state !== 'down'),
   );
-  const locks = await Promise.allSettled(ids.map((id) => acquireDataDirLock(clusterFilePaths.data(dir, id))));
+  const locks = await Promise.allSettled(
+    ids.map((id) => acquireDataDirLock(clusterFilePaths.data(dir, id))),
+  );
   try {
     refuseRunning(
       dir,
@@ -21,11 +30,15 @@ export async function withNodeDataLocked<T>(dir: string, ids: readonly string[],
     );
     return await work();
   } finally {
-    await Promise.all(locks.map((lock) => (lock.status === 'fulfilled' ? lock.value.release() : null)));
+    await Promise.all(
+      locks.map((lock) => (lock.status === 'fulfilled' ? lock.value.release() : null)),
+    );
   }
 }
 
-/** Whether another process holds the lock. Any other error means that there are no data to serve. */
+/**
+ * Whether another process holds the lock. Any other error means that there are no data to serve.
+ */
 function isHeld(lock: PromiseSettledResult<DirectoryLock> | undefined): boolean {
   return lock?.status === 'rejected' && lock.reason instanceof DirectoryLockHeldError;
 }

@@ -6,14 +6,23 @@ import { asNodeId } from '../../../base/brand.ts';
 import { ClusterError, errorMessageOf, systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { USER_SHELL } from '../../../base/text/user-shell.ts';
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
-import { type ClusterCleanupGuardPipe, createConsoleOwnerId, spawnFaultCleanupGuard } from '../faults/guard-process.ts';
+import {
+  type ClusterCleanupGuardPipe,
+  createConsoleOwnerId,
+  spawnFaultCleanupGuard,
+} from '../faults/guard-process.ts';
 import { clearLedger, readLedger, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
 import { mayHoldData } from '../files/data-files.ts';
 import { clusterFilePaths, hasNodeConfig, writeClusterConfig } from '../files/directory.ts';
 import { completeEtcdApi, type EtcdApiSettings } from '../files/etcd-api.ts';
 import { etcdWalPath } from '../files/etcd-config.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
-import { type ClusterSelector, findCluster, findMemberProcesses, type MemberWithProcess } from '../files/find-cluster.ts';
+import {
+  type ClusterSelector,
+  findCluster,
+  findMemberProcesses,
+  type MemberWithProcess,
+} from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { type SpawnNodeOptions, spawnNodeProcess, stopNode } from '../processes/processes.ts';
 import { syncProxy } from '../proxy/proxy-control.ts';
@@ -27,33 +36,65 @@ export interface StartClusterOptions extends ClusterSelector, PortOptions {
   readonly count?: number;
   readonly heartbeatMs?: number;
   readonly electionMs?: number;
-  /** Leaders of a new cluster may serve reads under their leader lease, without asking the other nodes. Default false. */
+  /**
+   * Leaders of a new cluster may serve reads under their leader lease, without asking the other
+   * nodes. Default false.
+   */
   readonly leaseReads?: boolean;
-  /** Number of log entries after which each node of a new cluster takes a snapshot. Default: see base/limits.ts. */
+  /**
+   * Number of log entries after which each node of a new cluster takes a snapshot. Default: see
+   * base/limits.ts.
+   */
   readonly snapshotEntries?: number;
-  /** Number of old revisions of keys that each node of a new cluster keeps. Default: see base/limits.ts. */
+  /**
+   * Number of old revisions of keys that each node of a new cluster keeps. Default: see
+   * base/limits.ts.
+   */
   readonly historyChanges?: number;
-  /** Maximum size in bytes of the data in each node's memory, for a new cluster. Default: no limit. */
+  /**
+   * Maximum size in bytes of the data in each node's memory, for a new cluster. Default: no limit.
+   */
   readonly quotaBytes?: number;
-  /** The nodes of a new cluster log their disk operations, which the fault `power-loss` needs. Default false. */
+  /**
+   * The nodes of a new cluster log their disk operations, which the fault `power-loss` needs.
+   * Default false.
+   */
   readonly operationLog?: boolean;
-  /** The nodes also serve etcd's API. A cluster that exists takes these settings if it is stopped. Default: as before, or off. */
+  /**
+   * The nodes also serve etcd's API. A cluster that exists takes these settings if it is stopped.
+   * Default: as before, or off.
+   */
   readonly etcdApi?: EtcdApiSettings;
   /** The database program that the cluster's nodes run. Default: the store of raftkv-tui. */
   readonly engine?: LocalClusterEngine;
-  /** False if a console will own the cluster: its guard process then starts together with the nodes. Default true. */
+  /**
+   * False if a console will own the cluster: its guard process then starts together with the nodes.
+   * Default true.
+   */
   readonly detach?: boolean;
-  /** Called before the start restarts nodes of a running cluster, or changes ports. Throws to forbid it. */
+  /**
+   * Called before the start restarts nodes of a running cluster, or changes ports. Throws to forbid
+   * it.
+   */
   readonly beforeChange?: () => void;
-  /** Aborts the start of the cluster: the nodes that it has launched are stopped, and the returned promise rejects. */
+  /**
+   * Aborts the start of the cluster: the nodes that it has launched are stopped, and the returned
+   * promise rejects.
+   */
   readonly signal?: AbortSignal;
 }
 
-/** What a console needs to take over a cluster that was started for it: `openLocalCluster` receives these values. */
+/**
+ * What a console needs to take over a cluster that was started for it: `openLocalCluster` receives
+ * these values.
+ */
 export interface ConsoleClusterHandover {
   readonly owner: string;
   readonly guard: ClusterCleanupGuardPipe;
-  /** Whether the console stops the nodes when it ends. False if some were running before it started the cluster. */
+  /**
+   * Whether the console stops the nodes when it ends. False if some were running before it started
+   * the cluster.
+   */
   readonly ownsNodes: boolean;
 }
 
@@ -69,14 +110,19 @@ export interface ClusterLaunchResult {
   readonly file: ClusterConfig;
   /** The nodes that this start of the cluster has launched; empty if all were already running. */
   readonly launched: readonly string[];
-  /** Nodes that this start could not launch. The cluster can serve nevertheless if a majority runs. */
+  /**
+   * Nodes that this start could not launch. The cluster can serve nevertheless if a majority runs.
+   */
   readonly problems: readonly UnavailableNode[];
   readonly wasDown: boolean;
   /** Whether the cluster has run before, but no node has any data left. */
   readonly wasEmptied: boolean;
 }
 
-/** Launches the nodes that are down. `created` is the configuration if this start has created the cluster. */
+/**
+ * Launches the nodes that are down. `created` is the configuration if this start has created the
+ * cluster.
+ */
 export async function launchClusterNodes(
   dir: string,
   options: StartClusterOptions,
@@ -89,7 +135,14 @@ export async function launchClusterNodes(
   const owner = createConsoleOwnerId();
   const ownsNodes = launched.wasDown;
   try {
-    return { ...launched, hold: { owner, ownsNodes, guard: await spawnFaultCleanupGuard(dir, owner, { stopNodes: ownsNodes }) } };
+    return {
+      ...launched,
+      hold: {
+        owner,
+        ownsNodes,
+        guard: await spawnFaultCleanupGuard(dir, owner, { stopNodes: ownsNodes }),
+      },
+    };
   } catch (error) {
     await stopNodes(dir, launched.launched);
     throw error;
@@ -111,22 +164,36 @@ async function launchMissing(
   const missing = processes.filter(({ state }) => state === 'down').map(({ id }) => id);
   const wasDown = missing.length === found.nodes.length;
   const wanted = withEtcdApi(dir, found, options, wasDown);
-  if (missing.length === 0) return { file: found, launched: [], problems: [], wasDown: false, wasEmptied: false };
+  if (missing.length === 0)
+    return { file: found, launched: [], problems: [], wasDown: false, wasEmptied: false };
   const wasEmptied = wasDown && hasLostAllData(dir, found, engine);
   if (!wasDown) options.beforeChange?.();
   if (created === null) await assertNoRunningClusterCopy(dir, found, processes);
   const { file: withPorts, blocked } =
     created !== null
       ? { file: found, blocked: [] }
-      : await replaceOccupiedNodePorts(dir, wanted, missing, { ...options, fixedPortsReason: engine.fixedPortsReason });
+      : await replaceOccupiedNodePorts(dir, wanted, missing, {
+          ...options,
+          fixedPortsReason: engine.fixedPortsReason,
+        });
   const file = await completeEtcdApi(dir, withPorts, wasDown);
   if (file !== withPorts) await writeClusterConfig(dir, file);
   const free = missing.filter((id) => blocked.every(({ node }) => node !== id));
-  // Faults end when all nodes are down, so a start then clears the fault ledger. Old faults in it could keep the cluster from
-  // starting.
+  // Faults end when all nodes are down, so a start then clears the fault ledger. Old faults in it
+  // could keep the cluster from starting.
   if (wasDown) await clearLedger(dir);
-  else await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), missing.map(asNodeId), ['kill', 'power-loss']));
-  const failed = await launchNodes(dir, file, free, { engine, isNewCluster: created !== null && wasDown }, onProgress);
+  else
+    await writeLedger(
+      dir,
+      removeNodesFromLedger(await readLedger(dir), missing.map(asNodeId), ['kill', 'power-loss']),
+    );
+  const failed = await launchNodes(
+    dir,
+    file,
+    free,
+    { engine, isNewCluster: created !== null && wasDown },
+    onProgress,
+  );
   const problems = [...blocked, ...failed];
   const launched = free.filter((id) => failed.every(({ node }) => node !== id));
   try {
@@ -138,10 +205,19 @@ async function launchMissing(
   return { file, launched, problems, wasDown, wasEmptied };
 }
 
-/** The nodes cannot know that they had data, but their configuration files show that they have been launched before. */
-function hasLostAllData(dir: string, { nodes }: ClusterConfig, engine: LocalClusterEngine): boolean {
+/**
+ * The nodes cannot know that they had data, but their configuration files show that they have been
+ * launched before.
+ */
+function hasLostAllData(
+  dir: string,
+  { nodes }: ClusterConfig,
+  engine: LocalClusterEngine,
+): boolean {
   const holdsData = (id: string): boolean =>
-    engine === STORE_ENGINE ? mayHoldData(clusterFilePaths.data(dir, id)) : existsSync(etcdWalPath(dir, id));
+    engine === STORE_ENGINE
+      ? mayHoldData(clusterFilePaths.data(dir, id))
+      : existsSync(etcdWalPath(dir, id));
   return nodes.some(({ id }) => hasNodeConfig(dir, id)) && !nodes.some(({ id }) => holdsData(id));
 }
 
@@ -162,23 +238,33 @@ async function launchNodes(
         onProgress({ type: 'spawned', node: id, pid });
         return null;
       } catch (error) {
-        return { node: id, reason: `cannot start: ${launchError(error, clusterFilePaths.node(dir, id))}` };
+        return {
+          node: id,
+          reason: `cannot start: ${launchError(error, clusterFilePaths.node(dir, id))}`,
+        };
       }
     }),
   );
   return problems.filter((problem) => problem !== null);
 }
 
-/** The node has had data since the cluster was created, so an empty folder probably means an unmounted disk. */
+/**
+ * The node has had data since the cluster was created, so an empty folder probably means an
+ * unmounted disk.
+ */
 async function refuseUnmounted(folder: string): Promise<void> {
   const names = await readdir(folder);
   if (names.includes('data') || names.includes('node.json')) return;
   const command = USER_SHELL.makePrivateFolder(`${folder}/data`);
-  throw new ClusterError(`${folder} is empty. Mount its disk, or start with an empty one: ${command}`);
+  throw new ClusterError(
+    `${folder} is empty. Mount its disk, or start with an empty one: ${command}`,
+  );
 }
 
 function launchError(error: unknown, folder: string): string {
-  return systemErrorCodeOf(error) === 'ENOENT' ? `${folder} is missing. Is its disk mounted?` : errorMessageOf(error);
+  return systemErrorCodeOf(error) === 'ENOENT'
+    ? `${folder} is missing. Is its disk mounted?`
+    : errorMessageOf(error);
 }
 
 /** Stops the nodes `ids` of the cluster in `dir`. Errors are ignored. */
@@ -188,7 +274,9 @@ export async function stopNodes(dir: string, ids: readonly string[]): Promise<vo
 }
 
 function assertProcessesVisible(processes: readonly MemberWithProcess[]): void {
-  const unseen = processes.filter(({ state, pid }) => state !== 'down' && pid === null).map(({ id }) => id);
+  const unseen = processes
+    .filter(({ state, pid }) => state !== 'down' && pid === null)
+    .map(({ id }) => id);
   if (unseen.length === 0) return;
   throw new ClusterError(
     `The data of ${unseen.join(', ')} is in use by a process that cannot be seen from here: it is paused or in another container. Stop it there first.`,
@@ -213,10 +301,17 @@ function withEtcdApi(
   return { ...config, options: { ...config.options, etcdApi: { port, noLogin } } };
 }
 
-function assertSameSizeAndEngine(dir: string, config: ClusterConfig, options: StartClusterOptions): void {
+function assertSameSizeAndEngine(
+  dir: string,
+  config: ClusterConfig,
+  options: StartClusterOptions,
+): void {
   if (config.engine !== options.engine?.name) {
-    const kind = config.engine === 'etcd' ? 'an etcd cluster' : 'a cluster of this store, not of etcd';
-    throw new ClusterError(`'${config.name}' exists and is ${kind}. Start another with --cluster NAME.`);
+    const kind =
+      config.engine === 'etcd' ? 'an etcd cluster' : 'a cluster of this store, not of etcd';
+    throw new ClusterError(
+      `'${config.name}' exists and is ${kind}. Start another with --cluster NAME.`,
+    );
   }
   if (options.count === undefined || options.count === config.nodes.length) return;
   throw new ClusterError(

@@ -56,7 +56,10 @@ export interface StartedCluster {
   readonly wasEmptied: ClusterLaunchResult['wasEmptied'];
   /** The nodes that this start of the cluster launched; empty if all were already running. */
   readonly launched: readonly string[];
-  /** Nodes that do not serve, with the reasons. The cluster serves nevertheless, since a majority runs. */
+  /**
+   * Nodes that do not serve, with the reasons. The cluster serves nevertheless, since a majority
+   * runs.
+   */
   readonly problems: readonly UnavailableNode[];
   readonly warning?: string | undefined;
   readonly leader: string;
@@ -82,8 +85,17 @@ export async function createClusterFolder(
   const count = checkCount(options.count ?? DEFAULT_COUNT);
   const { engine = STORE_ENGINE } = options;
   const nodes = await engine.createMembers(count, options);
-  if (options.basePort !== undefined) assertNoOccupiedPorts(await findNodesWithOccupiedPorts(nodes));
-  const { heartbeatMs, electionMs, leaseReads, snapshotEntries, historyChanges, operationLog, quotaBytes } = options;
+  if (options.basePort !== undefined)
+    assertNoOccupiedPorts(await findNodesWithOccupiedPorts(nodes));
+  const {
+    heartbeatMs,
+    electionMs,
+    leaseReads,
+    snapshotEntries,
+    historyChanges,
+    operationLog,
+    quotaBytes,
+  } = options;
   const file: ClusterConfig = {
     name: options.name ?? DEFAULT_CLUSTER_NAME,
     clusterId: randomBytes(16).toString('hex'),
@@ -103,9 +115,9 @@ export async function createClusterFolder(
 }
 
 /**
- * Creates or resumes a cluster. Resolves when a leader serves, even if some nodes have failed: see `problems`. Of two
- * concurrent starts, one launches the nodes and the other finds them running. Rejects with a ClusterError that lists
- * all reasons if no majority can serve.
+ * Creates or resumes a cluster. Resolves when a leader serves, even if some nodes have failed: see
+ * `problems`. Of two concurrent starts, one launches the nodes and the other finds them running.
+ * Rejects with a ClusterError that lists all reasons if no majority can serve.
  */
 export async function startCluster(
   options: StartClusterOptions,
@@ -114,21 +126,24 @@ export async function startCluster(
   const startedAt = performance.now();
   const { dir, created } = await createOrFind(options);
   const memory = created === null ? await readCurrentMemory(dir) : [];
-  const launched = await withClusterFolderLock(dir, () => launchClusterNodes(dir, options, created, onProgress)).catch(
-    async (error: unknown) => {
-      throw await endFailedStart(dir, error, memory, NOTHING_SAVED);
-    },
-  );
+  const launched = await withClusterFolderLock(dir, () =>
+    launchClusterNodes(dir, options, created, onProgress),
+  ).catch(async (error: unknown) => {
+    throw await endFailedStart(dir, error, memory, NOTHING_SAVED);
+  });
   const { file, hold, wasEmptied } = launched;
   try {
-    // The cluster's files are synced to disk while the nodes start, instead of before, so that the start takes less time.
+    // The cluster's files are synced to disk while the nodes start, instead of before, so that the
+    // start takes less time.
     const [serving] = await Promise.all([
       waitUntilServing(dir, launched, created !== null, options, onProgress),
       fsyncClusterDir(
         dir,
         file.nodes
           .map(({ id }) => id)
-          .filter((id) => hasNodeConfig(dir, id) && launched.problems.every(({ node }) => node !== id)),
+          .filter(
+            (id) => hasNodeConfig(dir, id) && launched.problems.every(({ node }) => node !== id),
+          ),
       ),
     ]);
     const { leader, term, revision, problems, warning } = serving;
@@ -149,10 +164,14 @@ export async function startCluster(
       hold,
     };
   } catch (error) {
-    // The start of the cluster has failed. The launched nodes are stopped, since they cannot serve without a majority.
-    const stop = (): Promise<void> => withClusterFolderLock(dir, () => stopNodes(dir, launched.launched));
+    // The start of the cluster has failed. The launched nodes are stopped, since they cannot serve
+    // without a majority.
+    const stop = (): Promise<void> =>
+      withClusterFolderLock(dir, () => stopNodes(dir, launched.launched));
     const mayHaveLostFiles = error instanceof ClusterError && created === null;
-    const outcome = mayHaveLostFiles ? await saveAndStop(dir, launched.launched, stop) : await stop().then(() => NOTHING_SAVED);
+    const outcome = mayHaveLostFiles
+      ? await saveAndStop(dir, launched.launched, stop)
+      : await stop().then(() => NOTHING_SAVED);
     hold?.guard.release();
     throw await endFailedStart(dir, error, memory, outcome);
   }
@@ -168,15 +187,18 @@ function waitUntilServing(
   return engine.waitForLeader(dir, file, {
     launched,
     problems,
-    // Asks a node to start an election at once when an existing cluster starts again. The first node of a new cluster does so by
-    // itself.
+    // Asks a node to start an election at once when an existing cluster starts again. The first
+    // node of a new cluster does so by itself.
     startsElection: wasDown && !isNewCluster,
     onLoading: (node, text) => onProgress({ type: 'loading', node, text }),
     signal,
   });
 }
 
-/** Stops all nodes, including paused ones, and ends all faults. Returns the names of the nodes that were running. */
+/**
+ * Stops all nodes, including paused ones, and ends all faults. Returns the names of the nodes that
+ * were running.
+ */
 export async function stopCluster(which: ClusterSelector): Promise<readonly string[]> {
   return stopAllNodes((await findClusterFolder(which)).dir);
 }
@@ -186,7 +208,11 @@ export async function stopAllNodes(dir: string): Promise<readonly string[]> {
     const ids = (await listNodeIds(dir)) ?? [];
     const results = await Promise.allSettled(ids.map((id) => stopNode(dir, id)));
     await clearLedger(dir);
-    await Promise.all(ids.map((id, index) => (results[index]?.status === 'fulfilled' ? removeNodeProcessRecord(dir, id) : null)));
+    await Promise.all(
+      ids.map((id, index) =>
+        results[index]?.status === 'fulfilled' ? removeNodeProcessRecord(dir, id) : null,
+      ),
+    );
     await syncProxy(dir);
     const failure = results.find(({ status }) => status === 'rejected');
     if (failure?.status === 'rejected') throw failure.reason;
@@ -195,8 +221,8 @@ export async function stopAllNodes(dir: string): Promise<readonly string[]> {
 }
 
 /**
- * Deletes a cluster with all its data, unless `remove` moves its folder elsewhere. Rejects while one of its nodes runs, even if the
- * node's pid file is missing.
+ * Deletes a cluster with all its data, unless `remove` moves its folder elsewhere. Rejects while
+ * one of its nodes runs, even if the node's pid file is missing.
  */
 export async function removeCluster(
   which: ClusterSelector,
@@ -210,12 +236,15 @@ export async function removeCluster(
       if (CAN_MOVE_OPEN_FOLDERS) await remove(dir);
     }),
   );
-  // The locks are open files, so they had to be released. If another process has taken one since, the system refuses to move the folder.
+  // The locks are open files, so they had to be released. If another process has taken one since,
+  // the system refuses to move the folder.
   if (!CAN_MOVE_OPEN_FOLDERS) await remove(dir);
   return dir;
 }
 
-export async function listClusters(home: string = defaultClustersHome()): Promise<readonly ClusterSummary[]> {
+export async function listClusters(
+  home: string = defaultClustersHome(),
+): Promise<readonly ClusterSummary[]> {
   const names = await listClusterNames(home);
   const found = await Promise.all(names.map((name) => summarize(home, name)));
   return found.filter((summary) => summary !== null);
@@ -226,7 +255,13 @@ async function summarize(home: string, name: string): Promise<ClusterSummary | n
   try {
     const file = await readClusterConfig(dir);
     if (file === null) return await assertConfigNotLost(dir).then(() => null);
-    return { name, dir, nodes: await findMemberProcesses(dir, file), createdAt: file.createdAt, problem: null };
+    return {
+      name,
+      dir,
+      nodes: await findMemberProcesses(dir, file),
+      createdAt: file.createdAt,
+      problem: null,
+    };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     return { name, dir, nodes: [], createdAt: 0, problem: error.message };
@@ -243,8 +278,10 @@ async function createOrFind(
   try {
     return { dir, created: (await createClusterFolder(options)).file };
   } catch (error) {
-    // If creating the cluster failed, a concurrent start may have created it. This start then resumes it.
-    if (error instanceof ClusterError && (await readClusterConfig(dir)) !== null) return { dir, created: null };
+    // If creating the cluster failed, a concurrent start may have created it. This start then
+    // resumes it.
+    if (error instanceof ClusterError && (await readClusterConfig(dir)) !== null)
+      return { dir, created: null };
     throw error;
   }
 }

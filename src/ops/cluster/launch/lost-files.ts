@@ -1,9 +1,17 @@
-/** Recognises a local node that has lost files which it needs to start, and says how to get the node back. */
+/**
+ * Recognises a local node that has lost files which it needs to start, and says how to get the node
+ * back.
+ */
 import { existsSync } from 'node:fs';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { poll } from '../../../base/wait.ts';
 import type { StartProblem } from '../../../store/replica/status.ts';
-import { clusterFilePaths, hasNodeConfig, readClusterConfig, writeNodeConfigs } from '../files/directory.ts';
+import {
+  clusterFilePaths,
+  hasNodeConfig,
+  readClusterConfig,
+  writeNodeConfigs,
+} from '../files/directory.ts';
 import { etcdWalPath } from '../files/etcd-config.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { findEtcdFatalError, readNodeExitReason } from '../processes/node-log-file.ts';
@@ -13,9 +21,11 @@ import type { UnavailableNode } from './unavailable-nodes.ts';
 
 const BOOTSTRAP_TIMEOUT_MS = 15_000;
 
-const isFolderLost = (dir: string, id: string): boolean => !hasNodeConfig(dir, id) && !existsSync(clusterFilePaths.data(dir, id));
+const isFolderLost = (dir: string, id: string): boolean =>
+  !hasNodeConfig(dir, id) && !existsSync(clusterFilePaths.data(dir, id));
 
-const describeLoss = (dir: string, id: string): string => `${clusterFilePaths.node(dir, id)} is missing or empty`;
+const describeLoss = (dir: string, id: string): string =>
+  `${clusterFilePaths.node(dir, id)} is missing or empty`;
 
 /** The command for a node whose files are lost, which depends on the engine. */
 export type RepairCommand = (id: string) => string;
@@ -27,17 +37,27 @@ function describeRepair(dir: string, id: string, repair: RepairCommand): string 
   return `its files are gone for good and the other nodes have a leader, run: ${command}`;
 }
 
-/** Call it before a restart stops the nodes, since their memory may hold the last copy of the data. */
-export function assertFoldersPresent(dir: string, ids: readonly string[], repair: RepairCommand): void {
+/**
+ * Call it before a restart stops the nodes, since their memory may hold the last copy of the data.
+ */
+export function assertFoldersPresent(
+  dir: string,
+  ids: readonly string[],
+  repair: RepairCommand,
+): void {
   const reasons = ids
     .filter((id) => isFolderLost(dir, id))
-    .map((id) => `${id} cannot start: ${describeLoss(dir, id)}. Nothing was changed. If ${describeRepair(dir, id, repair)}`);
+    .map(
+      (id) =>
+        `${id} cannot start: ${describeLoss(dir, id)}. Nothing was changed. If ${describeRepair(dir, id, repair)}`,
+    );
   if (reasons.length > 0) throw new ClusterError(reasons.join('\n'));
 }
 
 /** Writes node.json again if the node has a data folder without it. */
 export async function restoreNodeConfig(dir: string, id: string): Promise<void> {
-  const config = hasNodeConfig(dir, id) || isFolderLost(dir, id) ? null : await readClusterConfig(dir);
+  const config =
+    hasNodeConfig(dir, id) || isFolderLost(dir, id) ? null : await readClusterConfig(dir);
   if (config !== null) await writeNodeConfigs(dir, config, [id]);
 }
 
@@ -46,26 +66,48 @@ export function findMissingConfig(dir: string, id: string): StartProblem | null 
   if (hasNodeConfig(dir, id)) return null;
   const topic = 'configuration';
   if (isFolderLost(dir, id))
-    return { topic, level: 'fatal', text: describeLoss(dir, id), remedy: `if ${describeRepair(dir, id, refillCommand)}` };
+    return {
+      topic,
+      level: 'fatal',
+      text: describeLoss(dir, id),
+      remedy: `if ${describeRepair(dir, id, refillCommand)}`,
+    };
   const remedy = `write it again with: ${cliCommandForCluster(dir, `fault restart ${id}`)}`;
-  return { topic, level: 'warning', text: `${clusterFilePaths.config(dir, id)} is missing`, remedy };
+  return {
+    topic,
+    level: 'warning',
+    text: `${clusterFilePaths.config(dir, id)} is missing`,
+    remedy,
+  };
 }
 
 /** For a member of etcd that is down. Undefined if it has ended without an error. */
 export async function findEtcdExitReason(dir: string, id: string): Promise<string | undefined> {
   const error = await findEtcdFatalError(dir, id);
-  return isFolderLost(dir, id) || error?.endsWith('has already been bootstrapped') ? ETCD_DATA_LOST : error;
+  return isFolderLost(dir, id) || error?.endsWith('has already been bootstrapped')
+    ? ETCD_DATA_LOST
+    : error;
 }
 
-/** A member of etcd that starts without data asks its peers first. It exits if they know it, and otherwise creates its log. */
-export async function findFailedEtcdStarts(dir: string, ids: readonly string[]): Promise<readonly UnavailableNode[]> {
+/**
+ * A member of etcd that starts without data asks its peers first. It exits if they know it, and
+ * otherwise creates its log.
+ */
+export async function findFailedEtcdStarts(
+  dir: string,
+  ids: readonly string[],
+): Promise<readonly UnavailableNode[]> {
   const found = await Promise.all(
     ids.map(async (node) => {
-      const isDown = async (): Promise<boolean> => (await findNodeProcess(dir, node)).state === 'down';
-      await poll(async () => existsSync(etcdWalPath(dir, node)) || isDown(), { timeoutMs: BOOTSTRAP_TIMEOUT_MS });
+      const isDown = async (): Promise<boolean> =>
+        (await findNodeProcess(dir, node)).state === 'down';
+      await poll(async () => existsSync(etcdWalPath(dir, node)) || isDown(), {
+        timeoutMs: BOOTSTRAP_TIMEOUT_MS,
+      });
       if (!(await isDown())) return [];
       const reason = (await findEtcdExitReason(dir, node)) ?? (await readNodeExitReason(dir, node));
-      const advice = reason === ETCD_DATA_LOST ? `. If ${describeRepair(dir, node, removeCommand)}` : '';
+      const advice =
+        reason === ETCD_DATA_LOST ? `. If ${describeRepair(dir, node, removeCommand)}` : '';
       return [{ node, reason: `cannot start: ${reason}${advice}` }];
     }),
   );

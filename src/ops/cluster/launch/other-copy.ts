@@ -1,4 +1,7 @@
-/** Detects running copies of a cluster. Copies share id, ports and tokens, so their nodes would join each other. */
+/**
+ * Detects running copies of a cluster. Copies share id, ports and tokens, so their nodes would join
+ * each other.
+ */
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { readAccessToken } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
@@ -9,14 +12,19 @@ import { findNodesWithOccupiedPorts } from './usable-ports.ts';
 
 const REQUEST_MS = 500;
 
-/** Rejects while nodes of another copy of this cluster run. `processes` are the nodes of the copy in `dir`. */
+/**
+ * Rejects while nodes of another copy of this cluster run. `processes` are the nodes of the copy in
+ * `dir`.
+ */
 export async function assertNoRunningClusterCopy(
   dir: string,
   config: ClusterConfig,
   processes: readonly MemberWithProcess[],
 ): Promise<void> {
   const down = processes.filter(({ state }) => state === 'down');
-  const recorded = await Promise.all(down.map(async (node) => ((await isNodeRunningFromFolderCopy(dir, node.id)) ? node : null)));
+  const recorded = await Promise.all(
+    down.map(async (node) => ((await isNodeRunningFromFolderCopy(dir, node.id)) ? node : null)),
+  );
   const [found] = recorded.filter((node) => node !== null);
   const other = found ?? (await findAnsweringNode(dir, await findNodesWithOccupiedPorts(down)));
   if (other === null) return;
@@ -26,13 +34,29 @@ export async function assertNoRunningClusterCopy(
   );
 }
 
-/** The first node whose port accepts this cluster's token, and so belongs to a running copy; null if none does. */
-async function findAnsweringNode(dir: string, nodes: readonly MemberWithProcess[]): Promise<MemberWithProcess | null> {
+/**
+ * The first node whose port accepts this cluster's token, and so belongs to a running copy; null if
+ * none does.
+ */
+async function findAnsweringNode(
+  dir: string,
+  nodes: readonly MemberWithProcess[],
+): Promise<MemberWithProcess | null> {
   if (nodes.length === 0) return null;
-  const [token, { dialNode }] = await Promise.all([readAccessToken(dir, 'client'), import('../../../client/dial.ts')]);
+  const [token, { dialNode }] = await Promise.all([
+    readAccessToken(dir, 'client'),
+    import('../../../client/dial.ts'),
+  ]);
   const responses = await Promise.all(
     nodes.map(async (node) => {
-      const request = { url: node.url, token, ca: null, timeoutMs: REQUEST_MS, onNotification: () => {}, onClose: () => {} };
+      const request = {
+        url: node.url,
+        token,
+        ca: null,
+        timeoutMs: REQUEST_MS,
+        onNotification: () => {},
+        onClose: () => {},
+      };
       const connection = await dialNode(request).catch(() => null);
       connection?.close();
       return connection === null ? null : node;

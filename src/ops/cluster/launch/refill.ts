@@ -12,7 +12,12 @@ import { type MemberStatus, whyNotServing } from '../../../store/replica/status.
 import { throwIfInterrupted } from '../action-handlers.ts';
 import type { ClusterActionResult } from '../driver.ts';
 import { createBriefFault } from '../faults/ended-faults.ts';
-import { readLedger, recordEndedFaults, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
+import {
+  readLedger,
+  recordEndedFaults,
+  removeNodesFromLedger,
+  writeLedger,
+} from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
@@ -23,9 +28,16 @@ import { moveDataAside } from '../recovery/replace-data.ts';
 import { restoreNodeConfig } from './lost-files.ts';
 import { assertNoRunningClusterCopy } from './other-copy.ts';
 import { adviseStart, assertCanStartAgain } from './restart-check.ts';
-import { NODE_PROGRESS_TIMEOUT_MS, ProgressDeadline, progressFingerprint, readNodeStatuses } from './wait-for-leader.ts';
+import {
+  NODE_PROGRESS_TIMEOUT_MS,
+  ProgressDeadline,
+  progressFingerprint,
+  readNodeStatuses,
+} from './wait-for-leader.ts';
 
-/** Time for the other nodes to store all committed entries, before a node's data are moved aside. */
+/**
+ * Time for the other nodes to store all committed entries, before a node's data are moved aside.
+ */
 const OTHERS_READY_TIMEOUT_MS = 5_000;
 const POLL_MS = 50;
 const STATUS_TIMEOUT_MS = 1_000;
@@ -41,10 +53,13 @@ export interface RefillOptions {
 /**
  * Replaces a node's data with the leader's. Resolves when the node has the leader's state.
  *
- * Rejects with a ClusterError. If the other nodes still need this node's data, nothing is changed. After a later
- * failure, the error names the folder with the old data.
+ * Rejects with a ClusterError. If the other nodes still need this node's data, nothing is changed.
+ * After a later failure, the error names the folder with the old data.
  */
-export async function refillNodeFromLeader(options: RefillOptions, node: NodeId): Promise<ClusterActionResult> {
+export async function refillNodeFromLeader(
+  options: RefillOptions,
+  node: NodeId,
+): Promise<ClusterActionResult> {
   const { dir, file } = options;
   await waitForOtherNodes(options, node);
   const movedTo = await withClusterFolderLock(dir, async () => {
@@ -53,12 +68,16 @@ export async function refillNodeFromLeader(options: RefillOptions, node: NodeId)
     await assertNoRunningClusterCopy(dir, file, await findMemberProcesses(dir, file));
     await assertCanStartAgain(dir, [node]);
     await recordEndedFaults(dir, [createBriefFault('restart', [node], Date.now())]);
-    await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']));
+    await writeLedger(
+      dir,
+      removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']),
+    );
     await stopNode(dir, node);
     // The folder may have been deleted under the running node.
     await mkdir(clusterFilePaths.data(dir, node), { recursive: true, mode: 0o700 });
     const kept = await moveDataAside(clusterFilePaths.data(dir, node));
-    // The node's log of disk operations describes the old data folder, which was moved aside, so the log is deleted.
+    // The node's log of disk operations describes the old data folder, which was moved aside, so
+    // the log is deleted.
     await rm(clusterFilePaths.operations(dir, node), { force: true });
     await restoreNodeConfig(dir, node);
     await fsyncDir(dir);
@@ -71,20 +90,31 @@ export async function refillNodeFromLeader(options: RefillOptions, node: NodeId)
   return { text: `refilled ${node} from ${leader}; its old data ${oldData}`, fault: null };
 }
 
-/** Waits until a majority of the voters, without this node, has all committed entries; of two voters, the other one. */
-async function waitForOtherNodes({ file, client, signal, voters }: RefillOptions, node: NodeId): Promise<void> {
+/**
+ * Waits until a majority of the voters, without this node, has all committed entries; of two
+ * voters, the other one.
+ */
+async function waitForOtherNodes(
+  { file, client, signal, voters }: RefillOptions,
+  node: NodeId,
+): Promise<void> {
   const others = voters.filter((id) => id !== node);
   const needed = clamp(others.length, 1, majority(voters.length));
   const giveUpAt = performance.now() + OTHERS_READY_TIMEOUT_MS;
   for (;;) {
     const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);
     const leader = leaderOf(statuses);
-    const level = leader === null ? [] : statuses.filter((status) => others.includes(status.id) && isCaughtUp(status, leader));
+    const level =
+      leader === null
+        ? []
+        : statuses.filter((status) => others.includes(status.id) && isCaughtUp(status, leader));
     if (level.length >= needed) return;
     throwIfInterrupted(signal);
     if (performance.now() > giveUpAt) {
       const have =
-        level.length === 0 ? 'none has' : `only ${level.map(({ id }) => id).join(', ')} ${level.length === 1 ? 'has' : 'have'}`;
+        level.length === 0
+          ? 'none has'
+          : `only ${level.map(({ id }) => id).join(', ')} ${level.length === 1 ? 'has' : 'have'}`;
       throw new ClusterError(
         `Nothing was changed: ${formatCountWithNoun(needed, 'voter')} other than ${node} must be running and have all committed entries, and ${have}. See status, and start the others or wait until they have caught up.`,
       );
@@ -96,30 +126,52 @@ async function waitForOtherNodes({ file, client, signal, voters }: RefillOptions
 function isCaughtUp(status: MemberStatus, leader: MemberStatus): boolean {
   if (whyNotServing(status) !== null) return false;
   const { id } = status;
-  const match = id === leader.id ? leader.durableIndex : (leader.peers.find((peer) => peer.id === id)?.matchIndex ?? 0);
+  const match =
+    id === leader.id
+      ? leader.durableIndex
+      : (leader.peers.find((peer) => peer.id === id)?.matchIndex ?? 0);
   return match >= leader.commitIndex;
 }
 
-/** Waits until the emptied node has the leader's state, and returns the leader. `oldData` says where the old data is. */
-async function waitUntilEqual({ dir, file, client, signal }: RefillOptions, node: NodeId, oldData: string): Promise<NodeId> {
+/**
+ * Waits until the emptied node has the leader's state, and returns the leader. `oldData` says where
+ * the old data is.
+ */
+async function waitUntilEqual(
+  { dir, file, client, signal }: RefillOptions,
+  node: NodeId,
+  oldData: string,
+): Promise<NodeId> {
   const deadline = new ProgressDeadline(NODE_PROGRESS_TIMEOUT_MS);
   while (!deadline.hasPassed && !signal?.aborted) {
     const statuses = await readNodeStatuses(client, file, STATUS_TIMEOUT_MS);
     const own = statuses.find(({ id }) => id === node);
     const leader = leaderOf(statuses);
-    if (own !== undefined && leader !== null && leader.id !== node && hasSameState(own, leader)) return leader.id;
-    if (own !== undefined && leader !== null && !own.repairing && own.divergence?.from.includes(leader.id) === true) {
-      // The refilled node has applied the leader's whole log from the beginning, so its state is correct. If it differs from the
-      // leader's state, the leader's must be damaged.
+    if (own !== undefined && leader !== null && leader.id !== node && hasSameState(own, leader))
+      return leader.id;
+    if (
+      own !== undefined &&
+      leader !== null &&
+      !own.repairing &&
+      own.divergence?.from.includes(leader.id) === true
+    ) {
+      // The refilled node has applied the leader's whole log from the beginning, so its state is
+      // correct. If it differs from the leader's state, the leader's must be damaged.
       throw new ClusterError(
         `${node} was refilled from the log of ${leader.id} and still differs, so the data of ${leader.id} is damaged. Make ${node} the leader (transfer ${node}), then refill ${leader.id}. The old data of ${node} ${oldData}`,
       );
     }
     if (own === undefined && (await findNodeProcess(dir, node)).state === 'down') {
       const reason = await readNodeExitReason(dir, node);
-      throw new ClusterError(`${node} exited during the refill: ${reason}. Its old data ${oldData}\n${adviseStart(dir, node)}`);
+      throw new ClusterError(
+        `${node} exited during the refill: ${reason}. Its old data ${oldData}\n${adviseStart(dir, node)}`,
+      );
     }
-    deadline.update(own === undefined ? ((await readNodeStartupProgress(dir, node)) ?? '') : progressFingerprint(own));
+    deadline.update(
+      own === undefined
+        ? ((await readNodeStartupProgress(dir, node)) ?? '')
+        : progressFingerprint(own),
+    );
     await sleep(POLL_MS);
   }
   throw new ClusterError(

@@ -1,4 +1,6 @@
-/** Checks what a local node needs to start, before a command stops it in order to start it again. */
+/**
+ * Checks what a local node needs to start, before a command stops it in order to start it again.
+ */
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
@@ -7,12 +9,17 @@ import { cliCommandForCluster } from '../files/home.ts';
 import { findNodeProcess } from '../processes/processes.ts';
 import { findMissingProgramFile } from '../processes/program.ts';
 
-/** A node that is down is not checked: an attempt costs nothing, and its log then has the reason. */
+/**
+ * A node that is down is not checked: an attempt costs nothing, and its log then has the reason.
+ */
 export async function assertCanStartAgain(dir: string, ids: readonly string[]): Promise<void> {
   for (const id of ids) {
     if ((await findNodeProcess(dir, id)).state === 'down') continue;
     const problem = (await findProgramProblem(dir, id)) ?? (await findConfigProblem(dir, id));
-    if (problem !== null) throw new ClusterError(`Nothing was changed, because ${id} could not start again: ${problem}`);
+    if (problem !== null)
+      throw new ClusterError(
+        `Nothing was changed, because ${id} could not start again: ${problem}`,
+      );
   }
 }
 
@@ -22,13 +29,18 @@ export function adviseStart(dir: string, id: string): string {
 }
 
 export async function findProgramProblem(dir: string, id: string): Promise<string | null> {
-  if (existsSync(clusterFilePaths.etcdConfig(dir, id))) return (await canRunEtcd()) ? null : 'there is no `etcd` on the PATH.';
+  if (existsSync(clusterFilePaths.etcdConfig(dir, id)))
+    return (await canRunEtcd()) ? null : 'there is no `etcd` on the PATH.';
   const missing = findMissingProgramFile(id);
-  return missing === undefined ? null : `${missing} was moved or deleted. Run raftkv-tui from its new place.`;
+  return missing === undefined
+    ? null
+    : `${missing} was moved or deleted. Run raftkv-tui from its new place.`;
 }
 
 function canRunEtcd(): Promise<boolean> {
-  return new Promise((resolve) => execFile('etcd', ['--version'], (error) => resolve(error === null)));
+  return new Promise((resolve) =>
+    execFile('etcd', ['--version'], (error) => resolve(error === null)),
+  );
 }
 
 async function findConfigProblem(dir: string, id: string): Promise<string | null> {

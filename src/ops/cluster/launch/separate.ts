@@ -1,4 +1,7 @@
-/** Turns a copy of a cluster into a separate cluster that keeps its data. See docs/decisions/0009-copies.md. */
+/**
+ * Turns a copy of a cluster into a separate cluster that keeps its data. See
+ * docs/decisions/0009-copies.md.
+ */
 
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -9,7 +12,11 @@ import { removeFolder } from '../../../base/file-system.ts';
 import { clearLedger } from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import { mayHoldData } from '../files/data-files.ts';
-import { clusterFilePaths, readUncheckedClusterConfig, replaceClusterIdentity } from '../files/directory.ts';
+import {
+  clusterFilePaths,
+  readUncheckedClusterConfig,
+  replaceClusterIdentity,
+} from '../files/directory.ts';
 import { etcdApiFolder } from '../files/etcd-api.ts';
 import { etcdWalPath } from '../files/etcd-config.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
@@ -27,10 +34,13 @@ export interface ClusterWithNewIdentity {
 }
 
 /**
- * Gives a stopped cluster a new id, new ports and new tokens. This also repairs a cluster whose folder was renamed, or
- * whose cluster.json or tokens are lost. Rejects with a ClusterError while one of its nodes runs.
+ * Gives a stopped cluster a new id, new ports and new tokens. This also repairs a cluster whose
+ * folder was renamed, or whose cluster.json or tokens are lost. Rejects with a ClusterError while
+ * one of its nodes runs.
  */
-export async function assignNewClusterIdentity(which: ClusterSelector): Promise<ClusterWithNewIdentity> {
+export async function assignNewClusterIdentity(
+  which: ClusterSelector,
+): Promise<ClusterWithNewIdentity> {
   const { dir, ids } = await findClusterFolder(which);
   return withClusterFolderLock(dir, () =>
     withNodeDataLocked(dir, ids, async () => {
@@ -45,7 +55,11 @@ export async function assignNewClusterIdentity(which: ClusterSelector): Promise<
         dataId: former?.dataId ?? former?.clusterId ?? (await clusterOfData(dir, ids)),
         createdAt: former?.createdAt ?? Date.now(),
         nodes: members.map((id, index) => createMemberConfig(id, ports[index] ?? 0)),
-        options: { ...former?.options, basePort: null, ...(etcdApi && { etcdApi: { noLogin: etcdApi.noLogin } }) },
+        options: {
+          ...former?.options,
+          basePort: null,
+          ...(etcdApi && { etcdApi: { noLogin: etcdApi.noLogin } }),
+        },
       };
       await removeFolder(etcdApiFolder(dir));
       await replaceClusterIdentity(dir, file);

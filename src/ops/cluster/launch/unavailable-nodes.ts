@@ -10,7 +10,9 @@ export interface UnavailableNode {
   readonly reason: string;
 }
 
-/** A start has failed, and `nodes` have halted, are repairing their logs, or refuse their own data. */
+/**
+ * A start has failed, and `nodes` have halted, are repairing their logs, or refuse their own data.
+ */
 export class LostDataError extends ClusterError {
   readonly nodes: readonly string[];
   /** Advice for the case that `recover` would choose the wrong disk, or is not needed. */
@@ -23,18 +25,31 @@ export class LostDataError extends ClusterError {
   }
 }
 
-export async function findEndedNodes(dir: string, ids: readonly string[]): Promise<readonly UnavailableNode[]> {
+export async function findEndedNodes(
+  dir: string,
+  ids: readonly string[],
+): Promise<readonly UnavailableNode[]> {
   const found = await Promise.all(
     ids.map(async (node) => {
       if ((await findNodeProcess(dir, node)).state !== 'down') return null;
-      return { node, reason: `exited while the cluster was starting: ${await readNodeExitReason(dir, node)}` };
+      return {
+        node,
+        reason: `exited while the cluster was starting: ${await readNodeExitReason(dir, node)}`,
+      };
     }),
   );
   return found.filter((node) => node !== null);
 }
 
-/** Lists all reasons if fewer than a majority of the `count` nodes are available, and otherwise returns null. */
-export function explainMissingMajority(cluster: string, count: number, unavailable: readonly UnavailableNode[]): string | null {
+/**
+ * Lists all reasons if fewer than a majority of the `count` nodes are available, and otherwise
+ * returns null.
+ */
+export function explainMissingMajority(
+  cluster: string,
+  count: number,
+  unavailable: readonly UnavailableNode[],
+): string | null {
   if (count - unavailable.length >= majority(count)) return null;
 
   const reasons = unavailable.map(({ node, reason }) => `${node} ${reason}`);
@@ -44,7 +59,11 @@ export function explainMissingMajority(cluster: string, count: number, unavailab
   return [needed, ...reasons.map((reason) => `  ${reason}`)].join('\n');
 }
 
-export function assertMajorityAvailable(cluster: string, count: number, unavailable: readonly UnavailableNode[]): void {
+export function assertMajorityAvailable(
+  cluster: string,
+  count: number,
+  unavailable: readonly UnavailableNode[],
+): void {
   const message = explainMissingMajority(cluster, count, unavailable);
   if (message !== null) throw new ClusterError(message);
 }

@@ -1,4 +1,7 @@
-/** Chooses ports when a stopped cluster starts again, since another program may use one of the old ones. */
+/**
+ * Chooses ports when a stopped cluster starts again, since another program may use one of the old
+ * ones.
+ */
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { writeClusterConfig } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
@@ -9,7 +12,9 @@ const HOST = '127.0.0.1';
 
 export interface NodePortReplacementResult {
   readonly file: ClusterConfig;
-  /** Nodes that cannot start, since their ports are in use by other programs and cannot be replaced. */
+  /**
+   * Nodes that cannot start, since their ports are in use by other programs and cannot be replaced.
+   */
   readonly blocked: readonly UnavailableNode[];
 }
 
@@ -19,7 +24,10 @@ interface PortChangeOptions {
   readonly beforeChange?: () => void;
 }
 
-/** Keeps ports that the user chose or that running nodes rely on. `missing` are the nodes that are down. */
+/**
+ * Keeps ports that the user chose or that running nodes rely on. `missing` are the nodes that are
+ * down.
+ */
 export async function replaceOccupiedNodePorts(
   dir: string,
   file: ClusterConfig,
@@ -30,18 +38,26 @@ export async function replaceOccupiedNodePorts(
   const basePort = wanted ?? file.options.basePort;
   const moved = wanted !== undefined && wanted !== file.options.basePort;
   if (moved && fixedPortsReason !== undefined)
-    throw new ClusterError(`The ports of '${file.name}' cannot be changed: ${fixedPortsReason}. Leave out --base-port.`);
+    throw new ClusterError(
+      `The ports of '${file.name}' cannot be changed: ${fixedPortsReason}. Leave out --base-port.`,
+    );
   if (moved && !allDown)
-    throw new ClusterError(`'${file.name}' runs on other ports. Stop it before you move it to --base-port ${wanted}.`);
+    throw new ClusterError(
+      `'${file.name}' runs on other ports. Stop it before you move it to --base-port ${wanted}.`,
+    );
   const nodes = moved
-    ? consecutivePorts(wanted, file.nodes.length).map((port, index) => createMemberConfig(`n${index + 1}`, port))
+    ? consecutivePorts(wanted, file.nodes.length).map((port, index) =>
+        createMemberConfig(`n${index + 1}`, port),
+      )
     : file.nodes;
   const taken = await findNodesWithOccupiedPorts(nodes.filter(({ id }) => missing.includes(id)));
   if (moved) assertNoOccupiedPorts(taken);
   const isFixed = basePort !== null || !allDown || fixedPortsReason !== undefined;
-  const otherPorts = basePort === null ? 'start it again for other ports' : 'choose another --base-port';
+  const otherPorts =
+    basePort === null ? 'start it again for other ports' : 'choose another --base-port';
   const alternative = fixedPortsReason === undefined ? otherPorts : null;
-  if (taken.length > 0 && isFixed) return { file, blocked: taken.map((node) => portProblem(node, alternative)) };
+  if (taken.length > 0 && isFixed)
+    return { file, blocked: taken.map((node) => portProblem(node, alternative)) };
   if (taken.length === 0 && !moved) return { file, blocked: [] };
   beforeChange?.();
   const fresh = await findFreePorts(taken.length);
@@ -57,7 +73,9 @@ export async function replaceOccupiedNodePorts(
 
 type Member = ClusterConfig['nodes'][number];
 
-export async function findNodesWithOccupiedPorts<Node extends Member>(nodes: readonly Node[]): Promise<readonly Node[]> {
+export async function findNodesWithOccupiedPorts<Node extends Member>(
+  nodes: readonly Node[],
+): Promise<readonly Node[]> {
   const isFree = await Promise.all(nodes.map(({ port }) => isPortFree(port)));
   return nodes.filter((_, index) => isFree[index] === false);
 }
@@ -71,14 +89,18 @@ export function assertNoOccupiedPorts(taken: readonly Member[]): void {
 
 /** `alternative` says how a stopped cluster gets other ports. It is null if the cluster cannot. */
 export function portProblem({ id, port }: Member, alternative: string | null): UnavailableNode {
-  const next = alternative === null ? 'and start it again' : `or stop the whole cluster and ${alternative}`;
+  const next =
+    alternative === null ? 'and start it again' : `or stop the whole cluster and ${alternative}`;
   return {
     node: id,
     reason: `cannot start: port ${port} is in use by another program. End that program, ${next}.`,
   };
 }
 
-export async function choosePorts(count: number, basePort: number | undefined): Promise<readonly number[]> {
+export async function choosePorts(
+  count: number,
+  basePort: number | undefined,
+): Promise<readonly number[]> {
   return basePort === undefined ? findFreePorts(count) : consecutivePorts(basePort, count);
 }
 

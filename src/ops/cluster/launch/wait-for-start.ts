@@ -12,18 +12,30 @@ import { NODE_PROGRESS_TIMEOUT_MS, ProgressDeadline } from './wait-for-leader.ts
 const POLL_MS = 50;
 const STATUS_TIMEOUT_MS = 1_000;
 
-/** Rejects with a ClusterError that has the reason of each node that has ended or makes no progress. */
-export async function waitForStart(dir: string, client: ClusterClient, nodes: readonly NodeId[]): Promise<void> {
-  const problems = (await Promise.all(nodes.map((node) => findStartProblem(dir, client, node)))).filter(
-    (problem) => problem !== null,
-  );
+/**
+ * Rejects with a ClusterError that has the reason of each node that has ended or makes no progress.
+ */
+export async function waitForStart(
+  dir: string,
+  client: ClusterClient,
+  nodes: readonly NodeId[],
+): Promise<void> {
+  const problems = (
+    await Promise.all(nodes.map((node) => findStartProblem(dir, client, node)))
+  ).filter((problem) => problem !== null);
   if (problems.length > 0) throw new ClusterError(problems.join('\n'));
 }
 
-async function findStartProblem(dir: string, client: ClusterClient, node: NodeId): Promise<string | null> {
+async function findStartProblem(
+  dir: string,
+  client: ClusterClient,
+  node: NodeId,
+): Promise<string | null> {
   const deadline = new ProgressDeadline(NODE_PROGRESS_TIMEOUT_MS);
   while (!deadline.hasPassed) {
-    const status = await client.status(node, { deadlineMs: STATUS_TIMEOUT_MS, retry: false }).catch(() => null);
+    const status = await client
+      .status(node, { deadlineMs: STATUS_TIMEOUT_MS, retry: false })
+      .catch(() => null);
     if (status !== null) return null;
     const { isStopped, state } = await findNodeProcess(dir, node);
     if (state !== 'up') {

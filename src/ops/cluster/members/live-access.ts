@@ -1,4 +1,7 @@
-/** Asks a running cluster what the operator's folder should say, with the folder's own tokens and authority. */
+/**
+ * Asks a running cluster what the operator's folder should say, with the folder's own tokens and
+ * authority.
+ */
 
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
@@ -33,7 +36,10 @@ type ClusterChoice = Contact | { readonly clusterId: string } | null;
 
 export interface LiveAccess {
   readonly access: ConnectionConfig;
-  /** The cluster that runs. After a restore or a recovery over the network, `access` and node.json keep their first id. */
+  /**
+   * The cluster that runs. After a restore or a recovery over the network, `access` and node.json
+   * keep their first id.
+   */
   readonly runningClusterId: string;
   readonly statuses: readonly MemberStatus[];
 }
@@ -47,9 +53,10 @@ interface NodeResponse extends Pick<ConnectionConfig, 'clusterId' | 'members'> {
 }
 
 /**
- * Returns `access.json` with the leader's cluster id and members, and the statuses of the nodes that answer.
- * `from` selects one cluster. `tunnels` are further URLs to ask, which never become a member's address.
- * Rejects with a ClusterError if two clusters answer, if none has a leader, or if a token of the folder is refused.
+ * Returns `access.json` with the leader's cluster id and members, and the statuses of the nodes
+ * that answer. `from` selects one cluster. `tunnels` are further URLs to ask, which never become a
+ * member's address. Rejects with a ClusterError if two clusters answer, if none has a leader, or if
+ * a token of the folder is refused.
  */
 export async function readLiveAccess(
   dir: string,
@@ -62,9 +69,17 @@ export async function readLiveAccess(
   const urls = from !== null && 'url' in from && from.url !== null ? [from.url, ...listed] : listed;
   let responses: readonly NodeResponse[] = [];
   const findLeader = async (): Promise<NodeResponse | null> => {
-    responses = selectCluster(dir, await askUntilJoined(() => survey(dir, [...tunnels, ...urls], access)), from);
-    const [leader] = responses.filter(({ status }) => status.role === 'leader').sort((a, b) => b.status.term - a.status.term);
-    return leader === undefined ? null : { ...leader, members: locateMembers(leader, responses, urls) };
+    responses = selectCluster(
+      dir,
+      await askUntilJoined(() => survey(dir, [...tunnels, ...urls], access)),
+      from,
+    );
+    const [leader] = responses
+      .filter(({ status }) => status.role === 'leader')
+      .sort((a, b) => b.status.term - a.status.term);
+    return leader === undefined
+      ? null
+      : { ...leader, members: locateMembers(leader, responses, urls) };
   };
   const awaitLeader = (): Promise<NodeResponse | null> => {
     onWait(`waiting up to ${ELECTION_WAIT_MS / 1_000} s for a leader to answer`);
@@ -73,20 +88,33 @@ export async function readLiveAccess(
   const leader = (await findLeader()) ?? (await awaitLeader());
   if (leader === null) throw new ClusterError(explainNoLeader(responses));
   // A relay does not pass on a peer token.
-  const direct = [leader, ...responses].find(({ url }) => parseRelayPath(new URL(url).pathname) === null) ?? leader;
+  const direct =
+    [leader, ...responses].find(({ url }) => parseRelayPath(new URL(url).pathname) === null) ??
+    leader;
   await Promise.all((['client', 'peer'] as const).map((role) => assertAccepted(dir, role, direct)));
   const statuses = responses.map(({ status }) => status);
   const { clusterId, configuredId = clusterId, members } = leader;
-  return { access: { ...access, clusterId: configuredId, members }, runningClusterId: clusterId, statuses };
+  return {
+    access: { ...access, clusterId: configuredId, members },
+    runningClusterId: clusterId,
+    statuses,
+  };
 }
 
-export function explainNoLeader(responses: readonly Pick<NodeResponse, 'members' | 'status'>[]): string {
-  const [named] = responses.flatMap(({ members, status }) => members.filter(({ id }) => id === status.leader));
+export function explainNoLeader(
+  responses: readonly Pick<NodeResponse, 'members' | 'status'>[],
+): string {
+  const [named] = responses.flatMap(({ members, status }) =>
+    members.filter(({ id }) => id === status.leader),
+  );
   if (named === undefined) return 'There is no leader, so nothing was changed. See status.';
   return `The leader ${named.id} does not answer at ${named.url}, so nothing was changed. If it has not moved there yet, stop it first.`;
 }
 
-/** Peers correct a wrong address in the log. A sole member has none, so it keeps the one of `urls` at which it answers. */
+/**
+ * Peers correct a wrong address in the log. A sole member has none, so it keeps the one of `urls`
+ * at which it answers.
+ */
 function locateMembers(
   { members }: NodeResponse,
   responses: readonly NodeResponse[],
@@ -94,13 +122,19 @@ function locateMembers(
 ): NodeResponse['members'] {
   if (members.length > 1) return members;
   return members.map(({ id, url }) => {
-    const reached = responses.filter(({ status }) => status.id === id).map((response) => response.url);
+    const reached = responses
+      .filter(({ status }) => status.id === id)
+      .map((response) => response.url);
     return { id, url: [url, ...urls].find((each) => reached.includes(each)) ?? url };
   });
 }
 
 /** Asks the nodes at `urls`, and the members that they report. */
-async function survey(dir: string, urls: readonly string[], access: ConnectionConfig): Promise<readonly NodeResponse[]> {
+async function survey(
+  dir: string,
+  urls: readonly string[],
+  access: ConnectionConfig,
+): Promise<readonly NodeResponse[]> {
   const queried = new Set<string>();
   const problems: string[] = [];
   const visit = async (url: string): Promise<readonly NodeResponse[]> => {
@@ -128,16 +162,30 @@ async function survey(dir: string, urls: readonly string[], access: ConnectionCo
   const unreached = entry.members.filter(
     ({ id }) => id === entry.status.leader && responses.every(({ status }) => status.id !== id),
   );
-  return [...responses, ...(await Promise.all(unreached.map(({ id }) => visit(relayUrlOf(entry.url, id))))).flat()];
+  return [
+    ...responses,
+    ...(await Promise.all(unreached.map(({ id }) => visit(relayUrlOf(entry.url, id))))).flat(),
+  ];
 }
 
-async function queryNode(dir: string, url: string, access: ConnectionConfig): Promise<NodeResponse> {
+async function queryNode(
+  dir: string,
+  url: string,
+  access: ConnectionConfig,
+): Promise<NodeResponse> {
   const connection = await dial(dir, 'admin', url);
   try {
-    const status = parseRpcResult('node.status', await connection.request('node.status', {}, REQUEST_MS));
-    const listed = parseRpcResult('cluster.members', await connection.request('cluster.members', {}, REQUEST_MS));
+    const status = parseRpcResult(
+      'node.status',
+      await connection.request('node.status', {}, REQUEST_MS),
+    );
+    const listed = parseRpcResult(
+      'cluster.members',
+      await connection.request('cluster.members', {}, REQUEST_MS),
+    );
     // Release 0.1.0 reports no cluster id, and its members never change.
-    const { clusterId, members } = listed.clusterId === undefined ? access : { ...listed, clusterId: listed.clusterId };
+    const { clusterId, members } =
+      listed.clusterId === undefined ? access : { ...listed, clusterId: listed.clusterId };
     return {
       url,
       status,
@@ -151,14 +199,25 @@ async function queryNode(dir: string, url: string, access: ConnectionConfig): Pr
   }
 }
 
-function selectCluster(dir: string, responses: readonly NodeResponse[], from: ClusterChoice): readonly NodeResponse[] {
-  if (from !== null && 'clusterId' in from) return responses.filter(({ clusterId }) => clusterId === from.clusterId);
+function selectCluster(
+  dir: string,
+  responses: readonly NodeResponse[],
+  from: ClusterChoice,
+): readonly NodeResponse[] {
+  if (from !== null && 'clusterId' in from)
+    return responses.filter(({ clusterId }) => clusterId === from.clusterId);
   const node = from?.id;
-  const isContact = ({ status, url }: NodeResponse): boolean => status.id === node && url === (from?.url ?? url);
-  const isReplaced = ({ status }: NodeResponse): boolean => status.halted?.recovery === 'replaced-cluster';
+  const isContact = ({ status, url }: NodeResponse): boolean =>
+    status.id === node && url === (from?.url ?? url);
+  const isReplaced = ({ status }: NodeResponse): boolean =>
+    status.halted?.recovery === 'replaced-cluster';
   if (responses.some((response) => isContact(response) && isReplaced(response)))
-    throw new ClusterError(`${node} has halted, because a restore or a recovery has replaced its cluster. Name another node.`);
-  const running = responses.every(isReplaced) ? responses : responses.filter((response) => !isReplaced(response));
+    throw new ClusterError(
+      `${node} has halted, because a restore or a recovery has replaced its cluster. Name another node.`,
+    );
+  const running = responses.every(isReplaced)
+    ? responses
+    : responses.filter((response) => !isReplaced(response));
   const clusters = [...Map.groupBy(running, ({ clusterId }) => clusterId).values()];
   const [only, ...others] = clusters.filter((nodes) => from === null || nodes.some(isContact));
   if (only === undefined)
@@ -166,14 +225,20 @@ function selectCluster(dir: string, responses: readonly NodeResponse[], from: Cl
       `${node} does not answer. Start it, or name its address: ${formatLine('argv', `sync ${node}=HOST:PORT`, [], { cluster: dir })}`,
     );
   if (others.length === 0) return only;
-  const groups = clusters.map((nodes) => nodes.map(({ status }) => status.id).join(', ')).join(' | ');
+  const groups = clusters
+    .map((nodes) => nodes.map(({ status }) => status.id).join(', '))
+    .join(' | ');
   throw new ClusterError(
     `Nodes of different clusters answer (${groups}), so nothing was changed. ` +
       `Name a node of the right one, such as the recovered node: ${formatLine('argv', 'sync NODE[=HOST:PORT]', [], { cluster: dir })}`,
   );
 }
 
-async function assertAccepted(dir: string, role: AccessTokenRole, { status, url }: NodeResponse): Promise<void> {
+async function assertAccepted(
+  dir: string,
+  role: AccessTokenRole,
+  { status, url }: NodeResponse,
+): Promise<void> {
   try {
     (await dial(dir, role, url)).close();
   } catch (error) {
@@ -190,5 +255,12 @@ async function dial(dir: string, role: AccessTokenRole, url: string): Promise<No
   const token = parseFirstAccessToken(await readOperatorFile(paths.token(dir, role)));
   const ca = await readOperatorFile(paths.authority(dir));
   const { createFolderDialer } = await import('../deployment/published-ports.ts');
-  return (await createFolderDialer(dir))({ url, token, ca, timeoutMs: REQUEST_MS, onNotification: () => {}, onClose: () => {} });
+  return (await createFolderDialer(dir))({
+    url,
+    token,
+    ca,
+    timeoutMs: REQUEST_MS,
+    onNotification: () => {},
+    onClose: () => {},
+  });
 }

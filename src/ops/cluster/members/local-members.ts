@@ -1,4 +1,7 @@
-/** Adds, removes and moves members of a local cluster. Each change also starts, stops or restarts a node process. */
+/**
+ * Adds, removes and moves members of a local cluster. Each change also starts, stops or restarts a
+ * node process.
+ */
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
@@ -9,7 +12,12 @@ import type { ClusterClient } from '../../../client/cluster-client.ts';
 import type { MembershipRefusalReason } from '../../../store/raft/members/change.ts';
 import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress } from '../driver.ts';
 import { createBriefFault } from '../faults/ended-faults.ts';
-import { readLedger, recordEndedFaults, removeNodesFromLedger, writeLedger } from '../faults/ledger.ts';
+import {
+  readLedger,
+  recordEndedFaults,
+  removeNodesFromLedger,
+  writeLedger,
+} from '../faults/ledger.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
 import {
   clusterFilePaths,
@@ -29,15 +37,23 @@ import { readNodeExitReason } from '../processes/node-log-file.ts';
 import { findNodeProcess, spawnNodeProcess, stopNode } from '../processes/processes.ts';
 import { requestMembershipChange } from './request-change.ts';
 
-/** How long adding a member waits for it to catch up. After that, it continues in the background. */
+/**
+ * How long adding a member waits for it to catch up. After that, it continues in the background.
+ */
 const CATCH_UP_MS = 30_000;
 const POLL_MS = 50;
 const REQUEST_MS = 1_000;
-/** Waited with the cluster's lock held. Other commands wait longer for it, so they can still heal a blocking fault. */
+/**
+ * Waited with the cluster's lock held. Other commands wait longer for it, so they can still heal a
+ * blocking fault.
+ */
 const CHANGE_TIMEOUT_MS = 8_000;
 
 type Member = ClusterConfig['nodes'][number];
-type Change<Type extends MembershipChangeAction['type']> = Extract<MembershipChangeAction, { readonly type: Type }>;
+type Change<Type extends MembershipChangeAction['type']> = Extract<
+  MembershipChangeAction,
+  { readonly type: Type }
+>;
 
 export interface LocalChangeOptions {
   readonly dir: string;
@@ -62,7 +78,10 @@ export async function changeLocalClusterMembers(
   }
 }
 
-async function addLocalMember(control: LocalChangeOptions, action: Change<'add-member'>): Promise<ClusterActionResult> {
+async function addLocalMember(
+  control: LocalChangeOptions,
+  action: Change<'add-member'>,
+): Promise<ClusterActionResult> {
   const { dir, admin } = control;
   const added = await withClusterFolderLock(dir, async () => {
     const file = await readFile(dir);
@@ -81,15 +100,18 @@ async function addLocalMember(control: LocalChangeOptions, action: Change<'add-m
   const where = `${added.id} runs at ${added.url}`;
   if (action.staysLearner) return { text: `${where}; it is a learner without a vote`, fault: null };
   const hasVote = await waitUntilVoter(control, asNodeId(added.id));
-  const vote = hasVote ? 'has caught up and has a vote' : 'gets its vote once it has caught up; see member ls';
+  const vote = hasVote
+    ? 'has caught up and has a vote'
+    : 'gets its vote once it has caught up; see member ls';
   return { text: `${where}; it ${vote}`, fault: null };
 }
 
 /**
- * Adds a member to the cluster's configuration. If `node` is null, names of former members are skipped.
+ * Adds a member to the cluster's configuration. If `node` is null, names of former members are
+ * skipped.
  *
- * If the cluster already has this member but it has no process here, an interrupted command has left it. This call then
- * completes that command.
+ * If the cluster already has this member but it has no process here, an interrupted command has
+ * left it. This call then completes that command.
  */
 async function join(
   control: LocalChangeOptions,
@@ -113,8 +135,17 @@ async function join(
       );
       return member;
     } catch (error) {
-      if (isRefusedAs(error, 'already-member') && !config.nodes.some(({ id }) => id === member.id)) {
-        await request(control, config.nodes, 'cluster.updateMember', { node: asNodeId(member.id), force }, { url: member.url });
+      if (
+        isRefusedAs(error, 'already-member') &&
+        !config.nodes.some(({ id }) => id === member.id)
+      ) {
+        await request(
+          control,
+          config.nodes,
+          'cluster.updateMember',
+          { node: asNodeId(member.id), force },
+          { url: member.url },
+        );
         return member;
       }
       if (node !== null || !isRefusedAs(error, 'former-member')) throw error;
@@ -122,29 +153,42 @@ async function join(
   }
 }
 
-async function removeLocalMember(control: LocalChangeOptions, action: Change<'remove-member'>): Promise<ClusterActionResult> {
+async function removeLocalMember(
+  control: LocalChangeOptions,
+  action: Change<'remove-member'>,
+): Promise<ClusterActionResult> {
   const { dir, admin } = control;
   const { node } = action;
   return withClusterFolderLock(dir, async () => {
     const file = await readFile(dir);
     await request(control, file.nodes, 'cluster.removeMember', action).catch((error: unknown) => {
-      // The error 'unknown-member' is ignored: an interrupted command has already removed the member from the cluster, but not
-      // its process.
+      // The error 'unknown-member' is ignored: an interrupted command has already removed the
+      // member from the cluster, but not its process.
       if (!isRefusedAs(error, 'unknown-member')) throw error;
     });
     const next = { ...file, nodes: file.nodes.filter(({ id }) => id !== node) };
-    await writeLedger(dir, removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']));
+    await writeLedger(
+      dir,
+      removeNodesFromLedger(await readLedger(dir), [node], ['kill', 'power-loss', 'pause']),
+    );
     await stopNode(dir, node);
     await writeMembers(dir, next);
     admin.replaceMembers(next.nodes);
-    if (!existsSync(clusterFilePaths.node(dir, node))) return { text: `removed ${node} and stopped it`, fault: null };
+    if (!existsSync(clusterFilePaths.node(dir, node)))
+      return { text: `removed ${node} and stopped it`, fault: null };
     const movedTo = `${clusterFilePaths.node(dir, node)}-removed`;
     await rename(clusterFilePaths.node(dir, node), movedTo);
-    return { text: `removed ${node} and stopped it; its data is kept in ${movedTo} until you delete it`, fault: null };
+    return {
+      text: `removed ${node} and stopped it; its data is kept in ${movedTo} until you delete it`,
+      fault: null,
+    };
   });
 }
 
-async function moveLocalMember(control: LocalChangeOptions, action: Change<'update-member'>): Promise<ClusterActionResult> {
+async function moveLocalMember(
+  control: LocalChangeOptions,
+  action: Change<'update-member'>,
+): Promise<ClusterActionResult> {
   const { dir, admin } = control;
   const { node } = action;
   const { url, wasUp } = await withClusterFolderLock(dir, async () => {
@@ -152,7 +196,10 @@ async function moveLocalMember(control: LocalChangeOptions, action: Change<'upda
     const member = createMemberConfig(node, await choosePort(action.address));
     await assertCanStartAgain(dir, [node]);
     await request(control, file.nodes, 'cluster.updateMember', action, { url: member.url });
-    const next = { ...file, nodes: file.nodes.map((each) => (each.id === node ? { ...each, ...member } : each)) };
+    const next = {
+      ...file,
+      nodes: file.nodes.map((each) => (each.id === node ? { ...each, ...member } : each)),
+    };
     const wasUp = (await findNodeProcess(dir, node)).state !== 'down';
     if (wasUp) await recordEndedFaults(dir, [createBriefFault('restart', [node], Date.now())]);
     await stopNode(dir, node);
@@ -165,7 +212,10 @@ async function moveLocalMember(control: LocalChangeOptions, action: Change<'upda
   return { text: `${node} ${wasUp ? 'runs' : 'will run'} at ${url}`, fault: null };
 }
 
-/** Writes the member list into every node's folder. A node that loses its data needs this list to rejoin. */
+/**
+ * Writes the member list into every node's folder. A node that loses its data needs this list to
+ * rejoin.
+ */
 async function writeMembers(dir: string, members: ClusterConfig): Promise<void> {
   const file = await completeEtcdApi(dir, members, false);
   const ids = file.nodes.map(({ id }) => id);
@@ -181,7 +231,12 @@ function request(
   { node, force }: { readonly node: NodeId; readonly force: boolean },
   more: { readonly url?: string; readonly learner?: boolean } = {},
 ): Promise<void> {
-  const requester = { admin, signal, nodes: () => nodes.map(({ id }) => asNodeId(id)), timeoutMs: CHANGE_TIMEOUT_MS };
+  const requester = {
+    admin,
+    signal,
+    nodes: () => nodes.map(({ id }) => asNodeId(id)),
+    timeoutMs: CHANGE_TIMEOUT_MS,
+  };
   return requestMembershipChange(requester, method, { id: node, force, ...more });
 }
 
@@ -189,23 +244,37 @@ function isRefusedAs(error: unknown, reason: MembershipRefusalReason): boolean {
   return error instanceof RpcError && error.data.reason === reason;
 }
 
-/** Waits until a process that was just started answers. A large store may continue to load after the timeout. */
+/**
+ * Waits until a process that was just started answers. A large store may continue to load after the
+ * timeout.
+ */
 async function waitUntilRunning({ dir, admin }: LocalChangeOptions, node: NodeId): Promise<void> {
   const giveUpAt = performance.now() + NODE_PROGRESS_TIMEOUT_MS;
   while (performance.now() < giveUpAt) {
-    if ((await admin.status(node, { deadlineMs: REQUEST_MS, retry: false }).catch(() => null)) !== null) return;
+    if (
+      (await admin.status(node, { deadlineMs: REQUEST_MS, retry: false }).catch(() => null)) !==
+      null
+    )
+      return;
     if ((await findNodeProcess(dir, node)).state === 'down') {
       const reason = await readNodeExitReason(dir, node);
-      throw new ClusterError(`${node} is a member, but its process has ended: ${reason}\n${adviseStart(dir, node)}`);
+      throw new ClusterError(
+        `${node} is a member, but its process has ended: ${reason}\n${adviseStart(dir, node)}`,
+      );
     }
     await sleep(POLL_MS);
   }
 }
 
-async function waitUntilVoter({ admin, signal }: LocalChangeOptions, node: NodeId): Promise<boolean> {
+async function waitUntilVoter(
+  { admin, signal }: LocalChangeOptions,
+  node: NodeId,
+): Promise<boolean> {
   const giveUpAt = performance.now() + CATCH_UP_MS;
   while (performance.now() < giveUpAt && !signal?.aborted) {
-    const members = await admin.members(node, { deadlineMs: REQUEST_MS, retry: false }).catch(() => []);
+    const members = await admin
+      .members(node, { deadlineMs: REQUEST_MS, retry: false })
+      .catch(() => []);
     if (members.some(({ id, role }) => id === node && role === 'voter')) return true;
     await sleep(POLL_MS);
   }
@@ -215,7 +284,9 @@ async function waitUntilVoter({ admin, signal }: LocalChangeOptions, node: NodeI
 async function choosePort(address: NewMemberAddress): Promise<number> {
   if (address === null) return (await findFreePorts(1))[0] ?? 0;
   if (address.host !== '127.0.0.1' && address.host !== 'localhost')
-    throw new ClusterError('The nodes of this cluster run on this machine. Leave the address out, or write 127.0.0.1:PORT.');
+    throw new ClusterError(
+      'The nodes of this cluster run on this machine. Leave the address out, or write 127.0.0.1:PORT.',
+    );
   if (await isPortFree(address.port)) return address.port;
   throw new ClusterError(`Port ${address.port} is in use by another program. Choose another one.`);
 }

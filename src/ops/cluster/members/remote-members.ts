@@ -1,6 +1,6 @@
 /**
- * Adds, removes and moves members on other machines. The folder for such a machine is created here, and the operator
- * copies it there.
+ * Adds, removes and moves members on other machines. The folder for such a machine is created here,
+ * and the operator copies it there.
  */
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -11,7 +11,12 @@ import { formatLine } from '../../../base/text/advised-line.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { nextMemberId, podOf } from '../deployment/pod-names.ts';
-import type { ClusterActionResult, MembershipChangeAction, NewMemberAddress, NodeRoute } from '../driver.ts';
+import type {
+  ClusterActionResult,
+  MembershipChangeAction,
+  NewMemberAddress,
+  NodeRoute,
+} from '../driver.ts';
 import type { UpdateOptions } from '../files/folder-update.ts';
 import { formatHostAndPort, type MachineAddress, machineOf } from '../files/machine-address.ts';
 import { type ConnectionConfig, readConnectionConfig } from '../files/operator-folder.ts';
@@ -23,15 +28,23 @@ const REQUEST_MS = 15_000;
 export interface RemoteChangeOptions {
   readonly admin: ClusterClient;
   readonly signal?: AbortSignal | undefined;
-  /** The operator's folder, in which folders for new members are created; null if only the URLs of the nodes are known. */
+  /**
+   * The operator's folder, in which folders for new members are created; null if only the URLs of
+   * the nodes are known.
+   */
   readonly operatorDir: string | null;
   readonly nodes: () => readonly { readonly id: NodeId; readonly url: string }[];
-  /** The named URLs at which a node has answered. They may be forwarded ports, or a load balancer. */
+  /**
+   * The named URLs at which a node has answered. They may be forwarded ports, or a load balancer.
+   */
   readonly entryUrls?: readonly string[];
   readonly routeOf?: (id: NodeId) => NodeRoute | undefined;
 }
 
-type Change<Type extends MembershipChangeAction['type']> = Extract<MembershipChangeAction, { readonly type: Type }>;
+type Change<Type extends MembershipChangeAction['type']> = Extract<
+  MembershipChangeAction,
+  { readonly type: Type }
+>;
 
 type Members = ConnectionConfig['members'];
 
@@ -45,7 +58,10 @@ export async function changeRemoteClusterMembers(
 }
 
 /** Resolves with what was done, followed by any notes. */
-async function execute(control: RemoteChangeOptions, action: MembershipChangeAction): Promise<string | readonly string[]> {
+async function execute(
+  control: RemoteChangeOptions,
+  action: MembershipChangeAction,
+): Promise<string | readonly string[]> {
   switch (action.type) {
     case 'add-member':
       return add(control, action);
@@ -59,7 +75,10 @@ async function execute(control: RemoteChangeOptions, action: MembershipChangeAct
   }
 }
 
-async function add(control: RemoteChangeOptions, action: Change<'add-member'>): Promise<string | readonly string[]> {
+async function add(
+  control: RemoteChangeOptions,
+  action: Change<'add-member'>,
+): Promise<string | readonly string[]> {
   const { address, node } = action;
   if (node === null || address === null)
     throw new ClusterError('Give the name and address of the new node: member add n4=host4:7000');
@@ -70,7 +89,8 @@ async function add(control: RemoteChangeOptions, action: Change<'add-member'>): 
   const pod = podOf(node);
   const present = control.nodes().find(({ id }) => podOf(id) === pod);
   if (present !== undefined) return addAs(control, action, { ...address, id: present.id });
-  // The folders of former members may have been deleted, and the cluster forgets their ids in a recovery. So both are asked.
+  // The folders of former members may have been deleted, and the cluster forgets their ids in a
+  // recovery. So both are asked.
   const refused = new Set<string>();
   for (;;) {
     const id = nextMemberId(pod, (each) => refused.has(each) || existsSync(resolve(dir, each)));
@@ -91,21 +111,29 @@ async function addAs(
   { id, ...address }: MachineAddress,
 ): Promise<string | readonly string[]> {
   const url = urlOf(control, address);
-  const { members, notes } = await change(control, { target: id, learners: staysLearner ? [id] : [] }, (present) => {
-    assertFree(present, id, url);
-    const same = present.find((member) => member.id === id);
-    if (same?.url === url) return { members: present, send: null };
-    const send = (): Promise<void> => request(control, 'cluster.addMember', { id, url, learner: staysLearner, force });
-    // The leader refuses a name that is taken.
-    return { members: same === undefined ? [...present, { id, url }] : present, send };
-  });
-  const then = staysLearner ? 'It stays a learner without a vote.' : 'It gets its vote once it has caught up.';
+  const { members, notes } = await change(
+    control,
+    { target: id, learners: staysLearner ? [id] : [] },
+    (present) => {
+      assertFree(present, id, url);
+      const same = present.find((member) => member.id === id);
+      if (same?.url === url) return { members: present, send: null };
+      const send = (): Promise<void> =>
+        request(control, 'cluster.addMember', { id, url, learner: staysLearner, force });
+      // The leader refuses a name that is taken.
+      return { members: same === undefined ? [...present, { id, url }] : present, send };
+    },
+  );
+  const then = staysLearner
+    ? 'It stays a learner without a vote.'
+    : 'It gets its vote once it has caught up.';
   if (control.operatorDir === null) {
     const names = members.map((member) => member.id).join(', ');
     return `${id} may join. Start it with a node.json that has "joins": true and the members ${names}. ${then}`;
   }
   const [command] = await findApplyCommands(control.operatorDir, { id, ...address });
-  if (command !== undefined) return [`${id} may join. ${then} Start it with:`, `  ${command}`, ...notes];
+  if (command !== undefined)
+    return [`${id} may join. ${then} Start it with:`, `  ${command}`, ...notes];
   const folder = resolve(control.operatorDir, id);
   return [
     `${id} may join. Copy ${folder} to ${address.host} and start it there: raftkv-tui node --config ${id}/node.json. ${then}`,
@@ -113,13 +141,20 @@ async function addAs(
   ];
 }
 
-async function remove(control: RemoteChangeOptions, { node: id, force }: Change<'remove-member'>): Promise<readonly string[]> {
-  const listed = control.operatorDir === null ? [] : (await readConnectionConfig(control.operatorDir)).members;
+async function remove(
+  control: RemoteChangeOptions,
+  { node: id, force }: Change<'remove-member'>,
+): Promise<readonly string[]> {
+  const listed =
+    control.operatorDir === null ? [] : (await readConnectionConfig(control.operatorDir)).members;
   const { notes } = await change(control, {}, (present) => {
     const members = present.filter((member) => member.id !== id);
-    if (members.length < present.length) return { members, send: () => request(control, 'cluster.removeMember', { id, force }) };
+    if (members.length < present.length)
+      return { members, send: () => request(control, 'cluster.removeMember', { id, force }) };
     if (listed.some((member) => member.id === id)) return { members, send: null };
-    throw new UsageError(`${id} is not a member`, { next: `the members are ${members.map((member) => member.id).join(', ')}` });
+    throw new UsageError(`${id} is not a member`, {
+      next: `the members are ${members.map((member) => member.id).join(', ')}`,
+    });
   });
   const commands = await findRetireCommands(
     control.operatorDir,
@@ -132,9 +167,13 @@ async function remove(control: RemoteChangeOptions, { node: id, force }: Change<
   ];
 }
 
-async function move(control: RemoteChangeOptions, action: Change<'update-member'>): Promise<string> {
+async function move(
+  control: RemoteChangeOptions,
+  action: Change<'update-member'>,
+): Promise<string> {
   const { address, force, node: id } = action;
-  if (address === null) throw new ClusterError(`Say where ${id} will run: member update ${id}=host9:7000`);
+  if (address === null)
+    throw new ClusterError(`Say where ${id} will run: member update ${id}=host9:7000`);
   const url = urlOf(control, address);
   const former = control.nodes().find((node) => node.id === id)?.url ?? url;
   const { members: moved } = await change(control, { target: id }, (present) => {
@@ -153,20 +192,28 @@ async function move(control: RemoteChangeOptions, action: Change<'update-member'
   const steps = `${id} moves to ${url}. If it is not running there yet, stop it, move its folder with its data to ${address.host}, ${update}, and start it.`;
   if (moved.length > 1) return steps;
   if (control.operatorDir === null) return steps;
-  const back = formatLine('argv', `sync ${id}=${formatHostAndPort(machineOf({ id, url: former }))}`, [], {
-    cluster: control.operatorDir,
-  });
+  const back = formatLine(
+    'argv',
+    `sync ${id}=${formatHostAndPort(machineOf({ id, url: former }))}`,
+    [],
+    {
+      cluster: control.operatorDir,
+    },
+  );
   return `${steps} Until then, commands do not reach it. To keep the old address: ${back}`;
 }
 
 /**
- * Checks the folder, changes the cluster, then writes the folder. `plan` gives the members after the change. Its `send` is null
- * if an interrupted command has changed the cluster already.
+ * Checks the folder, changes the cluster, then writes the folder. `plan` gives the members after
+ * the change. Its `send` is null if an interrupted command has changed the cluster already.
  */
 async function change(
   control: RemoteChangeOptions,
   options: Pick<UpdateOptions, 'target' | 'learners'>,
-  plan: (present: Members) => { readonly members: Members; readonly send: (() => Promise<void>) | null },
+  plan: (present: Members) => {
+    readonly members: Members;
+    readonly send: (() => Promise<void>) | null;
+  },
 ): Promise<{ readonly members: Members; readonly notes: readonly string[] }> {
   const dir = control.operatorDir;
   if (dir === null) {
@@ -188,22 +235,34 @@ async function change(
   return { members, notes };
 }
 
-/** The commands that start a node on the platform of the operator's folder; none if its nodes are started by hand. */
-async function findApplyCommands(dir: string | null, machine: MachineAddress): Promise<readonly string[]> {
+/**
+ * The commands that start a node on the platform of the operator's folder; none if its nodes are
+ * started by hand.
+ */
+async function findApplyCommands(
+  dir: string | null,
+  machine: MachineAddress,
+): Promise<readonly string[]> {
   if (dir === null) return [];
   const { applyCommands, readDeployment } = await import('../deployment/deployment.ts');
   const deployment = await readDeployment(dir);
   return deployment === null ? [] : applyCommands(deployment, dir, [machine]);
 }
 
-async function findRetireCommands(dir: string | null, member: Members[number] | undefined): Promise<readonly string[]> {
+async function findRetireCommands(
+  dir: string | null,
+  member: Members[number] | undefined,
+): Promise<readonly string[]> {
   if (dir === null || member === undefined) return [];
   const { readDeployment, retireCommand } = await import('../deployment/deployment.ts');
   const deployment = await readDeployment(dir);
   return deployment === null ? [] : [retireCommand(deployment, dir, machineOf(member))];
 }
 
-/** Returns the cluster that is to change, and URLs that reach it from here. Throws if `dir` is the folder of another cluster. */
+/**
+ * Returns the cluster that is to change, and URLs that reach it from here. Throws if `dir` is the
+ * folder of another cluster.
+ */
 async function findCluster(
   { admin, entryUrls = [], nodes, routeOf }: RemoteChangeOptions,
   dir: string,
@@ -212,8 +271,18 @@ async function findCluster(
   const query = async ({
     id,
     url,
-  }: ReturnType<typeof nodes>[number]): Promise<{ id: NodeId; url: string; clusterId?: string; configuredId?: string }> => ({
-    ...(await admin.admin(id, 'cluster.members', {}, { deadlineMs: REQUEST_MS, signal: answered.signal })),
+  }: ReturnType<typeof nodes>[number]): Promise<{
+    id: NodeId;
+    url: string;
+    clusterId?: string;
+    configuredId?: string;
+  }> => ({
+    ...(await admin.admin(
+      id,
+      'cluster.members',
+      {},
+      { deadlineMs: REQUEST_MS, signal: answered.signal },
+    )),
     id,
     url,
   });
@@ -228,15 +297,23 @@ async function findCluster(
   });
   answered.abort();
   // After `recover`, a node of the folder answers with a new id.
-  const isRecovered = nodes().some((node) => access.members.some((member) => member.id === node.id && member.url === node.url));
+  const isRecovered = nodes().some((node) =>
+    access.members.some((member) => member.id === node.id && member.url === node.url),
+  );
   const isRelayed = routeOf?.(id) !== undefined;
-  if (configuredId === access.clusterId || isRecovered) return { clusterId, urls: isRelayed ? entryUrls : [...entryUrls, url] };
-  throw new ClusterError(`${dir} is the folder of another cluster, so nothing was changed. Name the right one with --out.`);
+  if (configuredId === access.clusterId || isRecovered)
+    return { clusterId, urls: isRelayed ? entryUrls : [...entryUrls, url] };
+  throw new ClusterError(
+    `${dir} is the folder of another cluster, so nothing was changed. Name the right one with --out.`,
+  );
 }
 
 function assertFree(members: Members, id: string, url: string): void {
-  const addressOf = (text: string): string => new URL(text).host.replace(/^localhost\b/, '127.0.0.1');
-  const owner = members.find((member) => member.id !== id && addressOf(member.url) === addressOf(url));
+  const addressOf = (text: string): string =>
+    new URL(text).host.replace(/^localhost\b/, '127.0.0.1');
+  const owner = members.find(
+    (member) => member.id !== id && addressOf(member.url) === addressOf(url),
+  );
   if (owner === undefined) return;
   throw new ClusterError(
     `${new URL(url).host} is the address of ${owner.id}. Choose another, or first: member remove ${owner.id}`,
@@ -248,7 +325,11 @@ function request(
   method: Parameters<typeof requestMembershipChange>[1],
   params: Parameters<typeof requestMembershipChange>[2],
 ): Promise<void> {
-  return requestMembershipChange({ admin, signal, nodes: () => nodes().map(({ id }) => id) }, method, params);
+  return requestMembershipChange(
+    { admin, signal, nodes: () => nodes().map(({ id }) => id) },
+    method,
+    params,
+  );
 }
 
 /** Builds the URL of a new or moved member. It uses TLS if the other members do. */

@@ -26,7 +26,9 @@ export interface ChangeRequestOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The reason with which a leader refuses to repeat a completed change; null if it does not refuse. */
+/**
+ * The reason with which a leader refuses to repeat a completed change; null if it does not refuse.
+ */
 const REFUSAL_WHEN_DONE: Readonly<Record<MembershipRpcMethod, MembershipRefusalReason | null>> = {
   'cluster.addMember': 'already-member',
   'cluster.promoteMember': 'already-member',
@@ -43,16 +45,22 @@ const REFUSAL_WHEN_DONE: Readonly<Record<MembershipRpcMethod, MembershipRefusalR
 type Progress = 'unchanged' | 'unknown' | 'accepted';
 
 /**
- * Resolves when the membership change is complete, even if the response of an earlier leader was lost. Rejects with the
- * leader's RpcError, or with a ClusterError if there is no leader.
+ * Resolves when the membership change is complete, even if the response of an earlier leader was
+ * lost. Rejects with the leader's RpcError, or with a ClusterError if there is no leader.
  *
- * A leader that loses its role answers as soon as the change is certain, while the old voters are still needed to elect the leader
- * that completes it. The caller stops a removed node, so a removal is repeated until a leader no longer knows the member.
+ * A leader that loses its role answers as soon as the change is certain, while the old voters are
+ * still needed to elect the leader that completes it. The caller stops a removed node, so a removal
+ * is repeated until a leader no longer knows the member.
  */
 export async function requestMembershipChange(
   { admin, nodes, signal, timeoutMs = TIMEOUT_MS }: ChangeRequestOptions,
   method: MembershipRpcMethod,
-  params: { readonly id: string; readonly url?: string; readonly learner?: boolean; readonly force: boolean },
+  params: {
+    readonly id: string;
+    readonly url?: string;
+    readonly learner?: boolean;
+    readonly force: boolean;
+  },
 ): Promise<void> {
   const deadline = performance.now() + timeoutMs;
   const deadlineMs = Math.min(ATTEMPT_MS, timeoutMs);
@@ -63,18 +71,28 @@ export async function requestMembershipChange(
     stopIfInterrupted(progress, signal);
     const isLast = performance.now() > deadline;
     if (leader === null) {
-      if (isLast) throw finalError(progress, new ClusterError('There is no leader, so nothing was changed. See status.'));
+      if (isLast)
+        throw finalError(
+          progress,
+          new ClusterError('There is no leader, so nothing was changed. See status.'),
+        );
       await sleep(RETRY_MS);
       continue;
     }
     wasDoneBefore ??= isChangeDone(method, params.id, leader);
     try {
-      await admin.admin(leader.id, method, { ...params, deadlineMs }, { deadlineMs: deadlineMs + REQUEST_MS, retry: false });
+      await admin.admin(
+        leader.id,
+        method,
+        { ...params, deadlineMs },
+        { deadlineMs: deadlineMs + REQUEST_MS, retry: false },
+      );
       if (progress === 'accepted' || method !== 'cluster.removeMember') return;
       progress = 'accepted';
     } catch (error) {
       assertUnderstood(error, leader.id);
-      // A request for a change that was complete before the first attempt is a mistake, so its refusal is reported.
+      // A request for a change that was complete before the first attempt is a mistake, so its
+      // refusal is reported.
       const isOwnChange = progress === 'accepted' || !wasDoneBefore;
       if (isOwnChange && isRefusedAsDone(method, error)) return;
       if (!isRetryable(error)) throw error;
@@ -94,7 +112,9 @@ function stopIfInterrupted(progress: Progress, signal: AbortSignal | undefined):
 function assertUnderstood(error: unknown, leader: NodeId): asserts error is RpcError {
   if (!(error instanceof RpcError)) throw error;
   if (error.kind === 'METHOD_NOT_FOUND')
-    throw new ClusterError(`The leader ${leader} runs release 0.1.0, which cannot change members: update it first.`);
+    throw new ClusterError(
+      `The leader ${leader} runs release 0.1.0, which cannot change members: update it first.`,
+    );
 }
 
 function isRefusedAsDone(method: MembershipRpcMethod, { data }: RpcError): boolean {
@@ -113,23 +133,42 @@ function finalError(progress: Progress, last: Error): Error {
 const unknownOutcome = (): RpcError =>
   new RpcError('UNKNOWN_OUTCOME', {
     reason: 'member-change',
-    detail: 'No confirmation arrived in time. The change may have been made, or may still be in progress.',
+    detail:
+      'No confirmation arrived in time. The change may have been made, or may still be in progress.',
   });
 
-/** True if the same membership change may succeed shortly: with another leader, or after the membership change in progress. */
+/**
+ * True if the same membership change may succeed shortly: with another leader, or after the
+ * membership change in progress.
+ */
 function isRetryable({ data, kind }: RpcError): boolean {
   if (kind === 'MEMBERSHIP_REFUSED') return data.reason === 'change-under-way';
-  return kind === 'NOT_LEADER' || kind === 'SHUTTING_DOWN' || kind === 'NO_QUORUM' || kind === 'UNKNOWN_OUTCOME';
+  return (
+    kind === 'NOT_LEADER' ||
+    kind === 'SHUTTING_DOWN' ||
+    kind === 'NO_QUORUM' ||
+    kind === 'UNKNOWN_OUTCOME'
+  );
 }
 
-function isChangeDone(method: MembershipRpcMethod, id: string, { configuration }: MemberStatus): boolean {
-  const names: readonly string[] = method === 'cluster.promoteMember' ? configuration.voters : listMemberIds(configuration);
+function isChangeDone(
+  method: MembershipRpcMethod,
+  id: string,
+  { configuration }: MemberStatus,
+): boolean {
+  const names: readonly string[] =
+    method === 'cluster.promoteMember' ? configuration.voters : listMemberIds(configuration);
   return names.includes(id) === (method !== 'cluster.removeMember');
 }
 
-async function findLeader(admin: ChangeRequestOptions['admin'], nodes: readonly NodeId[]): Promise<MemberStatus | null> {
+async function findLeader(
+  admin: ChangeRequestOptions['admin'],
+  nodes: readonly NodeId[],
+): Promise<MemberStatus | null> {
   const responses = await Promise.all(
-    nodes.map((node) => admin.status(node, { deadlineMs: REQUEST_MS, retry: false }).catch(() => null)),
+    nodes.map((node) =>
+      admin.status(node, { deadlineMs: REQUEST_MS, retry: false }).catch(() => null),
+    ),
   );
   const leaders = responses.flatMap((status) => (status?.role === 'leader' ? [status] : []));
   return leaders.toSorted((one, other) => other.term - one.term)[0] ?? null;

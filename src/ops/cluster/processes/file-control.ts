@@ -1,7 +1,7 @@
 /**
- * Controls nodes on Windows, through the files of store/node/process/request-files.ts. Node cannot read the start time of a process
- * there, so a locked file proves that a pid still belongs to the node. A new process inherits one, since it takes a while to lock
- * its own.
+ * Controls nodes on Windows, through the files of store/node/process/request-files.ts. Node cannot
+ * read the start time of a process there, so a locked file proves that a pid still belongs to the
+ * node. A new process inherits one, since it takes a while to lock its own.
  */
 import { closeSync, constants, existsSync } from 'node:fs';
 import { readdir, rm, writeFile } from 'node:fs/promises';
@@ -13,15 +13,20 @@ import { PROCESS_FILE_PREFIX, processFiles } from '../../../store/node/process/r
 import type { ProcessControl } from './process-control.ts';
 
 /** `started` is the time of the start in milliseconds since 1970. */
-const inheritedFile = (folder: string, started: string): string => join(folder, `${PROCESS_FILE_PREFIX}at-${Number(started)}`);
+const inheritedFile = (folder: string, started: string): string =>
+  join(folder, `${PROCESS_FILE_PREFIX}at-${Number(started)}`);
 
 export const FILE_CONTROL: ProcessControl = {
   async start(folder, spawn) {
     const old = (await readdir(folder)).filter((name) => name.startsWith(PROCESS_FILE_PREFIX));
     await Promise.allSettled(old.map((name) => rm(join(folder, name))));
     const started = String(Date.now());
-    const inherited = openLockedFile(inheritedFile(folder, started), constants.O_RDWR | constants.O_CREAT);
-    if (inherited === null) throw new ClusterError(`Another program is starting the node in ${folder}.`);
+    const inherited = openLockedFile(
+      inheritedFile(folder, started),
+      constants.O_RDWR | constants.O_CREAT,
+    );
+    if (inherited === null)
+      throw new ClusterError(`Another program is starting the node in ${folder}.`);
     try {
       return { pid: await spawn(inherited), started };
     } finally {
@@ -30,7 +35,8 @@ export const FILE_CONTROL: ProcessControl = {
   },
   async stateOf(folder, pid, started) {
     const { alive, paused } = processFiles(folder, pid);
-    if (!isLockedAgainstReaders(started === undefined ? alive : inheritedFile(folder, started))) return 'down';
+    if (!isLockedAgainstReaders(started === undefined ? alive : inheritedFile(folder, started)))
+      return 'down';
     return existsSync(paused) ? 'paused' : 'up';
   },
   isNode: async (folder, pid) => isLockedAgainstReaders(processFiles(folder, pid).alive),

@@ -1,4 +1,6 @@
-/** Reads the last lines of a node's log file, to report the node's startup progress or why it ended. */
+/**
+ * Reads the last lines of a node's log file, to report the node's startup progress or why it ended.
+ */
 
 import { type FileHandle, open } from 'node:fs/promises';
 import { z } from 'zod';
@@ -17,9 +19,16 @@ const LogLine = z.looseObject({
   time: z.string().optional(),
   error: z.string().optional(),
 });
-const EtcdFatalLine = z.looseObject({ level: z.literal('fatal'), msg: z.string(), error: z.string().optional() });
+const EtcdFatalLine = z.looseObject({
+  level: z.literal('fatal'),
+  msg: z.string(),
+  error: z.string().optional(),
+});
 
-/** Returns the error message with which the node ended, or after a crash the log line that names the cause. */
+/**
+ * Returns the error message with which the node ended, or after a crash the log line that names the
+ * cause.
+ */
 export async function readNodeExitReason(dir: string, id: string): Promise<string> {
   return (await findNodeExitError(dir, id)) ?? `${clusterFilePaths.log(dir, id)} does not say why`;
 }
@@ -35,25 +44,44 @@ export async function findNodeExitError(dir: string, id: string): Promise<string
 
 /** Undefined unless the log of this member of etcd ends with a fatal error. */
 export async function findEtcdFatalError(dir: string, id: string): Promise<string | undefined> {
-  const line = parseJsonFileTextOrNull(EtcdFatalLine, (await readLastLogFileLines(dir, id, 1))[0] ?? '');
+  const line = parseJsonFileTextOrNull(
+    EtcdFatalLine,
+    (await readLastLogFileLines(dir, id, 1))[0] ?? '',
+  );
   return (line?.error ?? line?.msg)?.slice(0, 1_000);
 }
 
-/** Whether the process that started at `startedAt`, in milliseconds since 1970, was told to stop and has logged no error since. */
-export async function hasNodeStoppedInOrder(dir: string, id: string, startedAt: number): Promise<boolean> {
+/**
+ * Whether the process that started at `startedAt`, in milliseconds since 1970, was told to stop and
+ * has logged no error since.
+ */
+export async function hasNodeStoppedInOrder(
+  dir: string,
+  id: string,
+  startedAt: number,
+): Promise<boolean> {
   const lines = (await readLastLogFileLines(dir, id, EXIT_REASON_LINES)).map(parseLogLine);
-  const at = lines.findLastIndex((line) => line?.message === 'stopping' && Date.parse(line.time ?? '') >= startedAt);
+  const at = lines.findLastIndex(
+    (line) => line?.message === 'stopping' && Date.parse(line.time ?? '') >= startedAt,
+  );
   return at >= 0 && lines.slice(at).every((line) => line !== null && line.level !== 'error');
 }
 
-/** Startup progress of a node: `loading snapshot 40 %`. Null when its latest log line is about something else. */
+/**
+ * Startup progress of a node: `loading snapshot 40 %`. Null when its latest log line is about
+ * something else.
+ */
 export async function readNodeStartupProgress(dir: string, id: string): Promise<string | null> {
   const message = parseLogLine((await readLastLogFileLines(dir, id, 1))[0])?.message;
   const prefix = `${STARTUP_LOG_PREFIX}: `;
   return message?.startsWith(prefix) === true ? message.slice(prefix.length) : null;
 }
 
-export async function readLastLogFileLines(dir: string, id: string, count: number): Promise<readonly string[]> {
+export async function readLastLogFileLines(
+  dir: string,
+  id: string,
+  count: number,
+): Promise<readonly string[]> {
   let file: FileHandle;
   try {
     file = await open(clusterFilePaths.log(dir, id), 'r');
@@ -79,10 +107,14 @@ function parseLogLine(line: string | undefined): z.infer<typeof LogLine> | null 
   }
 }
 
-/** Finds the message of an uncaught exception, without its stack and the Node version that follows. */
+/**
+ * Finds the message of an uncaught exception, without its stack and the Node version that follows.
+ */
 export function findCrashReasonLine(lines: readonly string[]): string | undefined {
   const versionLine = lines.findLastIndex((line) => /^Node\.js v\d/.test(line));
   if (versionLine < 0 || versionLine < lines.length - 1) return lines.at(-1);
   const thrown = lines.findLast((line) => /^(?:\w*Error\b|Error \[)/.test(line));
-  return thrown ?? lines.findLast((line, i) => i < versionLine && !/^\s/.test(line)) ?? lines.at(-1);
+  return (
+    thrown ?? lines.findLast((line, i) => i < versionLine && !/^\s/.test(line)) ?? lines.at(-1)
+  );
 }

@@ -3,9 +3,15 @@ import type { NodeProcessRecord } from '../files/file-schemas.ts';
 
 export type ProcessRequest = 'kill' | 'stop' | 'pause' | 'resume';
 
-/** How one kind of operating system finds, stops, pauses and resumes the process of a node. `folder` is the node's folder. */
+/**
+ * How one kind of operating system finds, stops, pauses and resumes the process of a node. `folder`
+ * is the node's folder.
+ */
 export interface ProcessControl {
-  /** Runs `spawn`, which resolves with a pid. Its argument is a descriptor that the process must inherit. */
+  /**
+   * Runs `spawn`, which resolves with a pid. Its argument is a descriptor that the process must
+   * inherit.
+   */
   start(folder: string, spawn: (inherited?: number) => Promise<number>): Promise<NodeProcessRecord>;
   /** Since pids are reused, a process is also `down` if `started` is given and is not its own. */
   stateOf(folder: string, pid: number, started?: string): Promise<NodeProcessState>;

@@ -1,6 +1,7 @@
 /**
- * Tracks a child and all processes that it starts. Node can give a child a process group only together with a new session,
- * which has no terminal. So members are found by their parents, and orphans by an environment variable that they inherit.
+ * Tracks a child and all processes that it starts. Node can give a child a process group only
+ * together with a new session, which has no terminal. So members are found by their parents, and
+ * orphans by an environment variable that they inherit.
  */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -19,8 +20,16 @@ export class ProcessTree {
   /** Start time by pid, since pids are reused. */
   #known = new Map<number, number>();
 
-  constructor(file: string, args: readonly string[], env: NodeJS.ProcessEnv, options: SpawnOptions = { stdio: 'inherit' }) {
-    this.root = spawn(file, args, { ...options, env: { ...withCallerValues(env), [this.#marker]: '1' } });
+  constructor(
+    file: string,
+    args: readonly string[],
+    env: NodeJS.ProcessEnv,
+    options: SpawnOptions = { stdio: 'inherit' },
+  ) {
+    this.root = spawn(file, args, {
+      ...options,
+      env: { ...withCallerValues(env), [this.#marker]: '1' },
+    });
   }
 
   get isRootRunning(): boolean {
@@ -42,10 +51,17 @@ export class ProcessTree {
     const members = new Set(younger.filter((each) => this.#isMember(each)));
     for (const { pid } of members) for (const child of children.get(pid) ?? []) members.add(child);
     this.#known = new Map([...members].map(({ pid, started }) => [pid, started]));
-    return [...members].map((member) => ({ ...member, isDetached: member.session !== self?.session }));
+    return [...members].map((member) => ({
+      ...member,
+      isDetached: member.session !== self?.session,
+    }));
   }
 
   #isMember({ pid, started }: ListedProcess): boolean {
-    return (pid === this.root.pid && this.isRootRunning) || this.#known.get(pid) === started || hasVariable(pid, this.#marker);
+    return (
+      (pid === this.root.pid && this.isRootRunning) ||
+      this.#known.get(pid) === started ||
+      hasVariable(pid, this.#marker)
+    );
   }
 }

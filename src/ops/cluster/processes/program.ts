@@ -1,4 +1,6 @@
-/** Starts raftkv-tui or another program as a separate process that keeps running when this one ends. */
+/**
+ * Starts raftkv-tui or another program as a separate process that keeps running when this one ends.
+ */
 import { spawn } from 'node:child_process';
 import { constants, existsSync } from 'node:fs';
 import { type FileHandle, open } from 'node:fs/promises';
@@ -6,12 +8,18 @@ import { resolve as resolvePath, sep } from 'node:path';
 import type { Writable } from 'node:stream';
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { rename } from '../../../base/file-system.ts';
-import { isExecutable, isLibrary, isSource, locatePackageFile } from '../../../base/package-files.ts';
+import {
+  isExecutable,
+  isLibrary,
+  isSource,
+  locatePackageFile,
+} from '../../../base/package-files.ts';
 import { RUNNING_FILE_LINK } from '../../../base/platform.ts';
 import { NODE_READY_FD_ENV_VARIABLE } from '../../../store/node/process/ready-descriptor.ts';
 import { withoutProjectLoaders } from './node-options.ts';
 
-const LOG_FLAGS = constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY | constants.O_NOFOLLOW;
+const LOG_FLAGS =
+  constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY | constants.O_NOFOLLOW;
 /** A larger log file is renamed to `.1` at the next start, replacing the previous one. */
 const LOG_TURNOVER_BYTES = 8 * 1_024 * 1_024;
 
@@ -24,7 +32,10 @@ export interface DetachedCliProcess {
 
 export interface DetachedCliOptions {
   readonly logFile: string;
-  /** Working directory of the program to start. Default: the current one, or the root in a user's program. */
+  /**
+   * Working directory of the program to start. Default: the current one, or the root in a user's
+   * program.
+   */
   readonly folder?: string;
   readonly piped?: boolean;
   /** A descriptor that becomes the program's standard input, unless `piped` is set. */
@@ -34,15 +45,19 @@ export interface DetachedCliOptions {
 }
 
 /**
- * The entry file of one of this package's processes. It is the built one, also when this module runs from its source, as in a
- * benchmark. Single tests set RAFTKV_FROM_SOURCE, because the build may be older than the code that they test.
+ * The entry file of one of this package's processes. It is the built one, also when this module
+ * runs from its source, as in a benchmark. Single tests set RAFTKV_FROM_SOURCE, because the build
+ * may be older than the code that they test.
  */
 export function programFile(name = 'cli/main'): string {
   const isFromSource = process.env['RAFTKV_FROM_SOURCE'] === '1' && isSource();
   return locatePackageFile(isFromSource ? `src/${name}.ts` : `dist/${name}.js`);
 }
 
-/** For tests beside another release: with RAFTKV_BUILD_n3=DIR, a local cluster's node n3 runs the build in that folder. */
+/**
+ * For tests beside another release: with RAFTKV_BUILD_n3=DIR, a local cluster's node n3 runs the
+ * build in that folder.
+ */
 export function nodeProgramFile(id: string): string {
   const build = process.env[`RAFTKV_BUILD_${id}`];
   return build === undefined ? programFile() : resolvePath(build, 'dist/cli/main.js');
@@ -60,14 +75,20 @@ export function findMissingProgramFile(id: string): string | undefined {
 }
 
 /**
- * Starts `raftkv-tui ARGS` in its own session: signals of this terminal do not reach it, its output goes only to
- * `logFile`, and it may outlive this program. Resolves as soon as the process exists.
+ * Starts `raftkv-tui ARGS` in its own session: signals of this terminal do not reach it, its output
+ * goes only to `logFile`, and it may outlive this program. Resolves as soon as the process exists.
  */
-export async function spawnDetachedCli(args: readonly string[], options: DetachedCliOptions): Promise<DetachedCliProcess> {
+export async function spawnDetachedCli(
+  args: readonly string[],
+  options: DetachedCliOptions,
+): Promise<DetachedCliProcess> {
   return spawnDetachedProgram(process.execPath, [programFile(), ...args], options);
 }
 
-/** Starts a program that keeps running when this one ends. Rejects with ENOENT if the program is not on the PATH. */
+/**
+ * Starts a program that keeps running when this one ends. Rejects with ENOENT if the program is not
+ * on the PATH.
+ */
 export async function spawnDetachedProgram(
   program: string,
   args: readonly string[],
@@ -103,17 +124,29 @@ function spawnDetached(
       // Without this, the open pipe to the started process would keep this program from ending.
       if (stdin !== null && 'unref' in stdin && typeof stdin.unref === 'function') stdin.unref();
       if (pid === undefined) reject(new ClusterError('The operating system gave no process id.'));
-      else resolve({ pid, input: stdin, isRunning: () => child.exitCode === null && child.signalCode === null });
+      else
+        resolve({
+          pid,
+          input: stdin,
+          isRunning: () => child.exitCode === null && child.signalCode === null,
+        });
     });
   });
 }
 
-/** Variables that set up the Node of a user's program: its loaders, debugger, coverage, watch mode and supervisor. */
-const HOST_VARIABLE = /^(NODE_|VSCODE_INSPECTOR_OPTIONS$|WATCH_REPORT_DEPENDENCIES$|NOTIFY_SOCKET$)/;
+/**
+ * Variables that set up the Node of a user's program: its loaders, debugger, coverage, watch mode
+ * and supervisor.
+ */
+const HOST_VARIABLE =
+  /^(NODE_|VSCODE_INSPECTOR_OPTIONS$|WATCH_REPORT_DEPENDENCIES$|NOTIFY_SOCKET$)/;
 
 function childEnvironment(): NodeJS.ProcessEnv {
-  const dropped = isLibrary() ? Object.keys(process.env).filter((name) => HOST_VARIABLE.test(name)) : [];
-  // The new process does not get this program's readiness descriptor either. Node would add NODE_V8_COVERAGE if it were absent.
+  const dropped = isLibrary()
+    ? Object.keys(process.env).filter((name) => HOST_VARIABLE.test(name))
+    : [];
+  // The new process does not get this program's readiness descriptor either. Node would add
+  // NODE_V8_COVERAGE if it were absent.
   const unset = [...dropped, NODE_READY_FD_ENV_VARIABLE].map((name) => [name, undefined]);
   const NODE_OPTIONS = withoutProjectLoaders(process.env['NODE_OPTIONS'] ?? '') || undefined;
   return { ...process.env, NODE_OPTIONS, ...Object.fromEntries(unset) };

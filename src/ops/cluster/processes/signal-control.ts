@@ -17,7 +17,12 @@ export const SIGNAL_CONTROL: ProcessControl = {
   },
   async stateOf(_folder, pid, started) {
     const facts = await inspectOsProcess(pid);
-    if (facts === null || facts.state === 'ended' || (started !== undefined && facts.started !== started)) return 'down';
+    if (
+      facts === null ||
+      facts.state === 'ended' ||
+      (started !== undefined && facts.started !== started)
+    )
+      return 'down';
     return facts.state === 'stopped' ? 'paused' : 'up';
   },
   async isNode(folder, pid) {

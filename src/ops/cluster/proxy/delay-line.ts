@@ -5,7 +5,10 @@ import { DelayQueue } from '../../../base/delay-queue.ts';
 /** Beyond this, the sender waits, as it would for a full TCP window. */
 const WINDOW_BYTES = 4 * 1_024 * 1_024;
 
-/** Passes bytes on in their order, each chunk after its own delay. The delays overlap, so they add latency but keep the throughput. */
+/**
+ * Passes bytes on in their order, each chunk after its own delay. The delays overlap, so they add
+ * latency but keep the throughput.
+ */
 export class DelayLine extends Transform {
   readonly #delayMs: () => number;
   readonly #queue = new DelayQueue(realClock);

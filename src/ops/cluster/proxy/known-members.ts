@@ -1,4 +1,7 @@
-/** Ends the members of a local etcd cluster whose folder was deleted, since no command could find them any longer. */
+/**
+ * Ends the members of a local etcd cluster whose folder was deleted, since no command could find
+ * them any longer.
+ */
 import { realpath } from 'node:fs/promises';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { poll } from '../../../base/wait.ts';
@@ -19,14 +22,19 @@ export class KnownMembers {
     }
   }
 
-  /** Call it when the files in `dir` name no running member. Members that have lost only their own files keep running. */
+  /**
+   * Call it when the files in `dir` name no running member. Members that have lost only their own
+   * files keep running.
+   */
   async killIfDeleted(dir: string): Promise<void> {
     const isDeleted = (): Promise<boolean> =>
       realpath(dir).then(
         () => false,
         (error: unknown) => systemErrorCodeOf(error) === 'ENOENT',
       );
-    await poll(async () => (await this.#listRunning()).length === 0 || isDeleted(), { timeoutMs: DELETION_MS });
+    await poll(async () => (await this.#listRunning()).length === 0 || isDeleted(), {
+      timeoutMs: DELETION_MS,
+    });
     if (await isDeleted()) for (const pid of await this.#listRunning()) trySignal(pid, 'SIGKILL');
   }
 

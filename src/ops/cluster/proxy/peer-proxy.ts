@@ -1,12 +1,22 @@
 /**
- * The proxy in front of the peer port of one etcd member. It applies link faults to three kinds of HTTP request from A to B:
+ * The proxy in front of the peer port of one etcd member. It applies link faults to three kinds of
+ * HTTP request from A to B:
  * - A stream (GET /raft/stream/…) carries Raft messages in its response, from B to A.
- * - A post (POST /raft or /raft/snapshot) carries one Raft message from A to B. Its response is only a receipt.
- * - Any other request, such as a probe or a forwarded lease renewal, is a call. It needs both directions.
+ * - A post (POST /raft or /raft/snapshot) carries one Raft message from A to B. Its response is
+ *   only a receipt.
+ * - Any other request, such as a probe or a forwarded lease renewal, is a call. It needs both
+ *   directions.
  *
- * A cut closes the connection, since a stream with missing bytes would be corrupt. etcd dials again until the link is healed.
+ * A cut closes the connection, since a stream with missing bytes would be corrupt. etcd dials again
+ * until the link is healed.
  */
-import { createServer, type IncomingHttpHeaders, type IncomingMessage, request, type ServerResponse } from 'node:http';
+import {
+  createServer,
+  type IncomingHttpHeaders,
+  type IncomingMessage,
+  request,
+  type ServerResponse,
+} from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import { asWallClockTime, type NodeId } from '../../../base/brand.ts';
 import { createSeededRandom } from '../../../base/random.ts';
@@ -21,7 +31,9 @@ const HOST = '127.0.0.1';
 type Direction = 'in' | 'out';
 
 interface Exchange {
-  /** Null if the sender is not known. It then gets the worst treatment that any member would get. */
+  /**
+   * Null if the sender is not known. It then gets the worst treatment that any member would get.
+   */
   readonly sender: NodeId | null;
   /** The direction that carries data at present: to the proxy's member, or from it. */
   direction: Direction;
@@ -33,14 +45,21 @@ export class PeerProxy {
   readonly #faults: LinkFilter;
   readonly #exchanges = new Set<Exchange>();
   // etcd ends its idle connections and slow transfers itself.
-  readonly #server = createServer({ keepAliveTimeout: 0, requestTimeout: 0 }, (incoming, response) => {
-    this.#serve(incoming, response).catch(() => response.destroy());
-  });
+  readonly #server = createServer(
+    { keepAliveTimeout: 0, requestTimeout: 0 },
+    (incoming, response) => {
+      this.#serve(incoming, response).catch(() => response.destroy());
+    },
+  );
   #members: readonly ProxiedMember[] = [];
 
   constructor(self: ProxiedMember, settings: ProxySettings) {
     this.#self = self;
-    this.#faults = new LinkFilter(self.id, { wallTime: () => asWallClockTime(Date.now()) }, createSeededRandom(self.peerPort));
+    this.#faults = new LinkFilter(
+      self.id,
+      { wallTime: () => asWallClockTime(Date.now()) },
+      createSeededRandom(self.peerPort),
+    );
     this.update(settings);
   }
 
@@ -48,7 +67,9 @@ export class PeerProxy {
   listen(): Promise<boolean> {
     return new Promise((resolve) => {
       this.#server.on('error', () => resolve(false));
-      this.#server.listen({ host: HOST, port: this.#self.peerPort, exclusive: true }, () => resolve(true));
+      this.#server.listen({ host: HOST, port: this.#self.peerPort, exclusive: true }, () =>
+        resolve(true),
+      );
     });
   }
 
@@ -74,7 +95,11 @@ export class PeerProxy {
     const { signal } = abort;
     response.on('close', () => response.writableFinished || abort.abort());
     signal.addEventListener('abort', () => response.destroy());
-    const exchange: Exchange = { sender: await this.#findSender(incoming), direction: isStream ? 'out' : 'in', abort };
+    const exchange: Exchange = {
+      sender: await this.#findSender(incoming),
+      direction: isStream ? 'out' : 'in',
+      abort,
+    };
     const delayMs = (): number => this.#delayOrAbort(exchange);
     const noDelay = (): number => 0;
     this.#exchanges.add(exchange);
@@ -83,10 +108,20 @@ export class PeerProxy {
       if (!isStream) await pause(requestDelayMs, signal);
       signal.throwIfAborted();
       const headers = endToEndHeaders(incoming.headers);
-      const outgoing = request({ host: HOST, port: this.#self.listenPort, method, path, headers, agent: false, signal });
+      const outgoing = request({
+        host: HOST,
+        port: this.#self.listenPort,
+        method,
+        path,
+        headers,
+        agent: false,
+        signal,
+      });
       // The body travels with the head, which has waited already.
       pipeline(incoming, outgoing).catch(() => abort.abort());
-      const reply = await new Promise<IncomingMessage>((resolve, reject) => outgoing.on('response', resolve).on('error', reject));
+      const reply = await new Promise<IncomingMessage>((resolve, reject) =>
+        outgoing.on('response', resolve).on('error', reject),
+      );
       if (!isPost) exchange.direction = 'out';
       if (!isPost && !isStream) await pause(delayMs(), signal);
       signal.throwIfAborted();
@@ -102,14 +137,18 @@ export class PeerProxy {
     const self = this.#self.id;
     let delayMs = 0;
     for (const peer of sender === null ? this.#members.map(({ id }) => id) : [sender]) {
-      const fate = direction === 'in' ? this.#faults.fate(peer, self) : this.#faults.fate(self, peer);
+      const fate =
+        direction === 'in' ? this.#faults.fate(peer, self) : this.#faults.fate(self, peer);
       if (fate === 'drop') abort.abort();
       else delayMs = Math.max(delayMs, ...fate.delaysMs);
     }
     return delayMs;
   }
 
-  /** Streams and posts name their sender. Calls do not, so the operating system is asked which process made the connection. */
+  /**
+   * Streams and posts name their sender. Calls do not, so the operating system is asked which
+   * process made the connection.
+   */
   async #findSender({ headers, socket }: IncomingMessage): Promise<NodeId | null> {
     const urls = String(headers['x-peerurls']).split(',');
     const named = this.#members.find(({ peerPort }) => urls.includes(`http://${HOST}:${peerPort}`));
@@ -121,6 +160,10 @@ export class PeerProxy {
   }
 }
 
-function endToEndHeaders({ connection: _, 'keep-alive': _keepAlive, ...headers }: IncomingHttpHeaders): IncomingHttpHeaders {
+function endToEndHeaders({
+  connection: _,
+  'keep-alive': _keepAlive,
+  ...headers
+}: IncomingHttpHeaders): IncomingHttpHeaders {
   return headers;
 }

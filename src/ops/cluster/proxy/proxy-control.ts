@@ -10,15 +10,21 @@ import type { UnavailableNode } from '../launch/unavailable-nodes.ts';
 import { inspectOsProcess, trySignal } from '../processes/process-table.ts';
 import { stopNode } from '../processes/processes.ts';
 import { type DetachedCliProcess, spawnDetachedCli } from '../processes/program.ts';
-import { PROXY_LOCK, type ProxiedMember, type ProxyReport, readProxySettings } from './proxy-settings.ts';
+import {
+  PROXY_LOCK,
+  type ProxiedMember,
+  type ProxyReport,
+  readProxySettings,
+} from './proxy-settings.ts';
 
 const SYNC_MS = 20_000;
 const POLL_MS = 10;
 const MAX_SPAWNS = 3;
 
 /**
- * Waits until the proxy agrees with the running members and the fault ledger. This starts the proxy if members need it, and
- * ends it if none does. Resolves with the members whose peer port is in use by another program.
+ * Waits until the proxy agrees with the running members and the fault ledger. This starts the proxy
+ * if members need it, and ends it if none does. Resolves with the members whose peer port is in use
+ * by another program.
  */
 export async function syncProxy(dir: string): Promise<readonly ProxiedMember[]> {
   const logFile = clusterFilePaths.proxyLog(dir);
@@ -27,10 +33,12 @@ export async function syncProxy(dir: string): Promise<readonly ProxiedMember[]> 
   const step = async (): Promise<readonly ProxiedMember[] | null> => {
     const [settings, proxy] = await Promise.all([readProxySettings(dir), findProxy(dir)]);
     const isStarting = spawned.at(-1)?.isRunning() === true;
-    if (proxy === null && settings === null) return isStarting || (await isRunning(lastPid)) ? null : [];
+    if (proxy === null && settings === null)
+      return isStarting || (await isRunning(lastPid)) ? null : [];
     if (proxy === null) {
       if (isStarting) return null;
-      if (spawned.length === MAX_SPAWNS) throw new ClusterError(`The proxy between the members cannot start: see ${logFile}`);
+      if (spawned.length === MAX_SPAWNS)
+        throw new ClusterError(`The proxy between the members cannot start: see ${logFile}`);
       spawned.push(await spawnDetachedCli(['etcd-proxy', '--dir', resolve(dir)], { logFile }));
       return null;
     }
@@ -43,7 +51,8 @@ export async function syncProxy(dir: string): Promise<readonly ProxiedMember[]> 
     return null;
   };
   const blocked = await poll(step, { timeoutMs: SYNC_MS, intervalMs: POLL_MS });
-  if (blocked === null) throw new ClusterError(`The proxy between the members does not respond: see ${logFile}`);
+  if (blocked === null)
+    throw new ClusterError(`The proxy between the members does not respond: see ${logFile}`);
   return blocked;
 }
 
@@ -59,7 +68,10 @@ export async function connectMembers(dir: string): Promise<readonly UnavailableN
   }));
 }
 
-/** Starts the proxy again if it was killed together with its standby. Resolves with whether it was missing. */
+/**
+ * Starts the proxy again if it was killed together with its standby. Resolves with whether it was
+ * missing.
+ */
 export async function reviveProxy(dir: string): Promise<boolean> {
   if ((await findProxy(dir)) !== null) return false;
   // A proxy that ends with its members removes its report.

@@ -1,25 +1,38 @@
 /**
- * `raftkv-tui etcd-proxy`: one process with the peer proxies of a local etcd cluster. It follows the cluster's folder, and ends
- * when no member runs.
+ * `raftkv-tui etcd-proxy`: one process with the peer proxies of a local etcd cluster. It follows
+ * the cluster's folder, and ends when no member runs.
  *
- * It keeps a second process on standby, which takes over when the pipe between them closes. Each replaces the other, so the
- * cluster survives the death of either, and the faults hold because they are read from the ledger.
+ * It keeps a second process on standby, which takes over when the pipe between them closes. Each
+ * replaces the other, so the cluster survives the death of either, and the faults hold because they
+ * are read from the ledger.
  */
 import { realpath, rm } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import type { NodeId } from '../../../base/brand.ts';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { pause, poll } from '../../../base/wait.ts';
-import { acquireDirectoryLock, type DirectoryLock, DirectoryLockHeldError } from '../../../store/storage/lock.ts';
+import {
+  acquireDirectoryLock,
+  type DirectoryLock,
+  DirectoryLockHeldError,
+} from '../../../store/storage/lock.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import { replacePrivateFile } from '../files/private-files.ts';
 import { trySignal } from '../processes/process-table.ts';
 import { type DetachedCliProcess, spawnDetachedCli } from '../processes/program.ts';
 import { KnownMembers } from './known-members.ts';
 import { PeerProxy } from './peer-proxy.ts';
-import { needsProxy, PROXY_LOCK, type ProxyReport, type ProxySettings, readProxySettings } from './proxy-settings.ts';
+import {
+  needsProxy,
+  PROXY_LOCK,
+  type ProxyReport,
+  type ProxySettings,
+  readProxySettings,
+} from './proxy-settings.ts';
 
-/** Commands announce their changes with SIGHUP. This interval is for members that end by themselves. */
+/**
+ * Commands announce their changes with SIGHUP. This interval is for members that end by themselves.
+ */
 const CHECK_MS = 500;
 const LOCK_MS = 5_000;
 /** The working directory, which stays the cluster's folder even if that is moved. */
@@ -46,7 +59,10 @@ async function waitForTakeover(): Promise<void> {
   clearInterval(timer);
 }
 
-/** Null if another proxy runs. A standby waits for the lock, which its dying predecessor may still hold. */
+/**
+ * Null if another proxy runs. A standby waits for the lock, which its dying predecessor may still
+ * hold.
+ */
 async function acquireLock(isStandby: boolean): Promise<DirectoryLock | null> {
   const deadline = performance.now() + LOCK_MS;
   for (;;) {
@@ -54,7 +70,8 @@ async function acquireLock(isStandby: boolean): Promise<DirectoryLock | null> {
       return await acquireDirectoryLock(DIR, PROXY_LOCK);
     } catch (error) {
       if (!(error instanceof DirectoryLockHeldError)) throw error;
-      if (!isStandby || performance.now() > deadline || (await readProxySettings(DIR)) === null) return null;
+      if (!isStandby || performance.now() > deadline || (await readProxySettings(DIR)) === null)
+        return null;
       await pause(20);
     }
   }
@@ -97,7 +114,11 @@ class ProxySupervisor {
   }
 
   async #apply(settings: ProxySettings): Promise<void> {
-    const wanted = new Map(settings.members.filter(needsProxy).map((member) => [`${member.id} ${member.listenPort}`, member]));
+    const wanted = new Map(
+      settings.members
+        .filter(needsProxy)
+        .map((member) => [`${member.id} ${member.listenPort}`, member]),
+    );
     for (const [key, proxy] of this.#proxies) {
       proxy.update(settings);
       if (wanted.has(key)) continue;
@@ -113,10 +134,14 @@ class ProxySupervisor {
     }
     if (this.#standby?.isRunning() !== true) {
       const args = ['etcd-proxy', '--dir', await realpath(DIR), '--standby'];
-      this.#standby = await spawnDetachedCli(args, { logFile: clusterFilePaths.proxyLog(DIR), piped: true });
+      this.#standby = await spawnDetachedCli(args, {
+        logFile: clusterFilePaths.proxyLog(DIR),
+        piped: true,
+      });
     }
     const report = JSON.stringify({ pid: process.pid, settings, blocked } satisfies ProxyReport);
-    if (report !== this.#report) await replacePrivateFile(clusterFilePaths.proxy(DIR), `${report}\n`, { durable: false });
+    if (report !== this.#report)
+      await replacePrivateFile(clusterFilePaths.proxy(DIR), `${report}\n`, { durable: false });
     this.#report = report;
   }
 }

@@ -1,4 +1,6 @@
-/** What the peer proxies of a local etcd cluster must do, as the cluster's files and processes say. */
+/**
+ * What the peer proxies of a local etcd cluster must do, as the cluster's files and processes say.
+ */
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { LinkFault } from '../../../store/fault/plan.ts';
 import { combineActiveFaultRules, readLedger } from '../faults/ledger.ts';
@@ -30,14 +32,19 @@ export interface ProxyReport {
 }
 
 /** A member that release 0.3.0 or older has started listens on its peer port itself. */
-export const needsProxy = ({ pid, peerPort, listenPort }: ProxiedMember): boolean => pid !== null && peerPort !== listenPort;
+export const needsProxy = ({ pid, peerPort, listenPort }: ProxiedMember): boolean =>
+  pid !== null && peerPort !== listenPort;
 
 /** Empty for a cluster of this store, and for a folder that no longer exists. */
 export async function readEtcdMembers(dir: string): Promise<readonly ProxiedMember[]> {
   const found = await Promise.all(
     ((await listNodeFolders(dir)) ?? []).map(async (id) => {
-      const ports = parseEtcdPeerPorts(await readPrivateFile(clusterFilePaths.etcdConfig(dir, id), 65_536).catch(() => null));
-      return ports === null ? [] : [{ id: asNodeId(id), ...ports, pid: (await findNodeProcess(dir, id)).pid }];
+      const ports = parseEtcdPeerPorts(
+        await readPrivateFile(clusterFilePaths.etcdConfig(dir, id), 65_536).catch(() => null),
+      );
+      return ports === null
+        ? []
+        : [{ id: asNodeId(id), ...ports, pid: (await findNodeProcess(dir, id)).pid }];
     }),
   );
   return found.flat();
@@ -46,5 +53,7 @@ export async function readEtcdMembers(dir: string): Promise<readonly ProxiedMemb
 /** Null if no running member needs a proxy. */
 export async function readProxySettings(dir: string): Promise<ProxySettings | null> {
   const members = await readEtcdMembers(dir);
-  return members.some(needsProxy) ? { members, links: combineActiveFaultRules(await readLedger(dir)).links } : null;
+  return members.some(needsProxy)
+    ? { members, links: combineActiveFaultRules(await readLedger(dir)).links }
+    : null;
 }

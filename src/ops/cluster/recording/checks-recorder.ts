@@ -1,18 +1,30 @@
-/** The recorded form of check results: counters and verdicts without the fixed descriptions of the invariants. */
+/**
+ * The recorded form of check results: counters and verdicts without the fixed descriptions of the
+ * invariants.
+ */
 import { z } from 'zod';
-import { type Inferred, nonNegativeIntSchema, wallClockTimeSchema } from '../../../base/field-schemas.ts';
+import {
+  type Inferred,
+  nonNegativeIntSchema,
+  wallClockTimeSchema,
+} from '../../../base/field-schemas.ts';
 import { lazyValue } from '../../../base/once.ts';
 import { renderTimelineText } from '../../../check/timeline.ts';
 import { CLUSTER_INVARIANTS } from '../../../store/raft/invariants/invariant-list.ts';
 import type { InvariantCheckResult, SafetyChecks } from '../driver.ts';
 
-/** Minimum interval in milliseconds at which changed counters of the cluster's checks are recorded. */
+/**
+ * Minimum interval in milliseconds at which changed counters of the cluster's checks are recorded.
+ */
 const EVERY_MS = 1_000;
 const DRAWN_CELLS = 116;
 const MAX_DRAWN = 200;
 const MAX_DETAIL = 4_000;
 
-/** Schema of the results of the cluster's checks in a recording. Invariants that only newer versions know are ignored. */
+/**
+ * Schema of the results of the cluster's checks in a recording. Invariants that only newer versions
+ * know are ignored.
+ */
 export const recordedChecksSchema = lazyValue(() => {
   const detail = z.string().max(MAX_DETAIL).nullable();
   const time = wallClockTimeSchema.nullable();
@@ -49,14 +61,17 @@ export const recordedChecksSchema = lazyValue(() => {
 export type RecordedChecks = Inferred<typeof recordedChecksSchema>;
 
 /**
- * Decides which frames of a recording contain check results: all key frames, frames with a changed verdict, and about once a
- * second a frame that is written anyway.
+ * Decides which frames of a recording contain check results: all key frames, frames with a changed
+ * verdict, and about once a second a frame that is written anyway.
  */
 export class ChecksRecorder {
   #verdicts = '';
   #writtenAt = Number.NEGATIVE_INFINITY;
 
-  /** Null if this frame needs no results. A `key` frame always does; one that `hasChanges` is written anyway. */
+  /**
+   * Null if this frame needs no results. A `key` frame always does; one that `hasChanges` is
+   * written anyway.
+   */
   write(
     checks: SafetyChecks | null,
     wall: number,
@@ -74,11 +89,23 @@ export class ChecksRecorder {
 
 function verdictsOf({ promises, traffic }: SafetyChecks): string {
   const { verdict, checked, unknown, detail: contradiction } = traffic;
-  return JSON.stringify([promises.map(({ state, detail: broken }) => [state, broken]), verdict, checked, unknown, contradiction]);
+  return JSON.stringify([
+    promises.map(({ state, detail: broken }) => [state, broken]),
+    verdict,
+    checked,
+    unknown,
+    contradiction,
+  ]);
 }
 
-function toRecorded({ promises, coverage, traffic: { culprit, drawn, ...traffic } }: SafetyChecks): RecordedChecks {
-  const lines = drawn ?? (culprit === null ? [] : renderTimelineText(culprit, { width: DRAWN_CELLS, ascii: true }));
+function toRecorded({
+  promises,
+  coverage,
+  traffic: { culprit, drawn, ...traffic },
+}: SafetyChecks): RecordedChecks {
+  const lines =
+    drawn ??
+    (culprit === null ? [] : renderTimelineText(culprit, { width: DRAWN_CELLS, ascii: true }));
   const cut = (text: string | null): string | null => text?.slice(0, MAX_DETAIL) ?? null;
   return {
     promises: promises.map(({ id, state, checked, lastAt, detail: broken }) => ({
@@ -97,7 +124,11 @@ function toRecorded({ promises, coverage, traffic: { culprit, drawn, ...traffic 
   };
 }
 
-export function decodeRecordedChecks({ promises, coverage, traffic }: RecordedChecks): SafetyChecks {
+export function decodeRecordedChecks({
+  promises,
+  coverage,
+  traffic,
+}: RecordedChecks): SafetyChecks {
   const known = promises.flatMap(({ id, ...check }): readonly InvariantCheckResult[] => {
     const text = CLUSTER_INVARIANTS.find((promise) => promise.id === id);
     return text === undefined ? [] : [{ ...text, ...check }];

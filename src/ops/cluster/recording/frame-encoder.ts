@@ -1,6 +1,6 @@
 /**
- * Encodes the lines of a recording of a cluster. Each line has the changes of the cluster status since the previous line, and the
- * events between them.
+ * Encodes the lines of a recording of a cluster. Each line has the changes of the cluster status
+ * since the previous line, and the events between them.
  */
 
 import type { NodeId } from '../../../base/brand.ts';
@@ -18,17 +18,25 @@ export class FrameEncoder {
   readonly #fields = new Map<NodeId, Map<string, unknown>>();
 
   /**
-   * Returns the changes of the cluster status since the last call; null if nothing has changed and there are no events. `now` and
-   * `wall` are the monotonic and the wall-clock time of the same moment. With `key`, all fields are written.
+   * Returns the changes of the cluster status since the last call; null if nothing has changed and
+   * there are no events. `now` and `wall` are the monotonic and the wall-clock time of the same
+   * moment. With `key`, all fields are written.
    */
-  write(status: ClusterStatus, events: readonly ClusterEvent[], now: number, wall: number, key: boolean): RecordingFrame | null {
+  write(
+    status: ClusterStatus,
+    events: readonly ClusterEvent[],
+    now: number,
+    wall: number,
+    key: boolean,
+  ): RecordingFrame | null {
     const last = key ? null : this.#last;
     if (key) this.#fields.clear();
     this.#last = status;
     const nodes = status.nodes.flatMap((node) => this.#change(node, last, wall - now));
     const cluster = last !== null && isSameCluster(last, status) ? undefined : clusterOf(status);
     const faults = last?.faults === status.faults ? undefined : status.faults.map(toStoredFault);
-    if (cluster === undefined && nodes.length === 0 && faults === undefined && events.length === 0) return null;
+    if (cluster === undefined && nodes.length === 0 && faults === undefined && events.length === 0)
+      return null;
     return {
       time: wall,
       ...(key ? { key: true } : {}),
@@ -39,12 +47,18 @@ export class FrameEncoder {
     };
   }
 
-  #change(node: ObservedNode, last: ClusterStatus | null, toWall: number): readonly RecordedNodeChange[] {
+  #change(
+    node: ObservedNode,
+    last: ClusterStatus | null,
+    toWall: number,
+  ): readonly RecordedNodeChange[] {
     const old = last?.nodes.find(({ id }) => id === node.id) ?? null;
     if (old === node) return [];
-    // If the node or its status was missing in the last frame of the recording, its whole status must be written again.
+    // If the node or its status was missing in the last frame of the recording, its whole status
+    // must be written again.
     if (old?.status == null) this.#fields.delete(node.id);
-    const status = node.status === old?.status ? undefined : this.#statusChange(node.id, node.status);
+    const status =
+      node.status === old?.status ? undefined : this.#statusChange(node.id, node.status);
     const gone = this.#dropMissingFields(old, node);
     return [
       {
@@ -81,7 +95,11 @@ export class FrameEncoder {
   }
 }
 
-function processChange(old: ObservedNode | null, node: ObservedNode, toWall: number): ChangedFields {
+function processChange(
+  old: ObservedNode | null,
+  node: ObservedNode,
+  toWall: number,
+): ChangedFields {
   const seen = node.seenAt === null ? null : Math.round(node.seenAt + toWall);
   return {
     ...(old?.url === node.url ? {} : { url: node.url }),
@@ -111,13 +129,33 @@ function reachabilityChange(old: ObservedNode | null, node: ObservedNode): Chang
 const isSameValue = (one: object | undefined, other: object | undefined): boolean =>
   one === other || JSON.stringify(one) === JSON.stringify(other);
 
-function clusterOf({ name, dir, leader, term, nodes, databases }: ClusterStatus): NonNullable<RecordingFrame['cluster']> {
-  return { name, dir, leader, term, order: nodes.map(({ id }) => id), ...(databases !== undefined && { databases }) };
+function clusterOf({
+  name,
+  dir,
+  leader,
+  term,
+  nodes,
+  databases,
+}: ClusterStatus): NonNullable<RecordingFrame['cluster']> {
+  return {
+    name,
+    dir,
+    leader,
+    term,
+    order: nodes.map(({ id }) => id),
+    ...(databases !== undefined && { databases }),
+  };
 }
 
 function isSameCluster(a: ClusterStatus, b: ClusterStatus): boolean {
-  const sameNodes = a.nodes.length === b.nodes.length && a.nodes.every(({ id }, i) => id === b.nodes[i]?.id);
+  const sameNodes =
+    a.nodes.length === b.nodes.length && a.nodes.every(({ id }, i) => id === b.nodes[i]?.id);
   return (
-    sameNodes && a.name === b.name && a.dir === b.dir && a.leader === b.leader && a.term === b.term && a.databases === b.databases
+    sameNodes &&
+    a.name === b.name &&
+    a.dir === b.dir &&
+    a.leader === b.leader &&
+    a.term === b.term &&
+    a.databases === b.databases
   );
 }

@@ -1,4 +1,7 @@
-/** A read-only cluster driver for a recorded moment: users can inspect the cluster and get explanations, but change nothing. */
+/**
+ * A read-only cluster driver for a recorded moment: users can inspect the cluster and get
+ * explanations, but change nothing.
+ */
 
 import type { KvClient } from '../../../client/kv-client.ts';
 import type { ClusterDriver, ClusterEvent, ClusterStatus } from '../driver.ts';
@@ -6,7 +9,10 @@ import { NO_CHANGE, pastClient } from './past-keys.ts';
 
 const NO_KEYS = 'A recording has no keys or values. Read them from a running cluster.';
 
-/** `kv` serves keys as of the recorded moment. By default it rejects, since a recording holds no keys. */
+/**
+ * `kv` serves keys as of the recorded moment. By default it rejects, since a recording holds no
+ * keys.
+ */
 export function recordedDriver(
   status: ClusterStatus,
   events: readonly ClusterEvent[],

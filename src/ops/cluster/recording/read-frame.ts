@@ -1,4 +1,7 @@
-/** The format of a recording's lines, and how they restore cluster statuses. Recordings are untrusted: every line is validated. */
+/**
+ * The format of a recording's lines, and how they restore cluster statuses. Recordings are
+ * untrusted: every line is validated.
+ */
 
 import { z } from 'zod';
 import {
@@ -11,7 +14,11 @@ import {
 import { LIMITS } from '../../../base/limits.ts';
 import { lazyValue } from '../../../base/once.ts';
 import type { ClusterFaultKind } from '../../../store/fault/cluster-faults.ts';
-import { addressAnswerSchema, memberStatusSchema, raftEventSchema } from '../../../store/wire/status-schema.ts';
+import {
+  addressAnswerSchema,
+  memberStatusSchema,
+  raftEventSchema,
+} from '../../../store/wire/status-schema.ts';
 import { traceRecordsSchema } from '../../../store/wire/trace-methods.ts';
 import type { ClusterEvent, ClusterStatus, ObservedNode } from '../driver.ts';
 import { parseStoredFault } from '../faults/active-fault.ts';
@@ -20,8 +27,13 @@ import { recordedChecksSchema } from './checks-recorder.ts';
 /** Wall-clock milliseconds since 1970. */
 const time = z.number();
 const words = z.string().max(16_384);
-/** The kind of a recorded fault may be any short text: kinds that only newer versions know are shown by their command. */
-const faultKind = z.custom<ClusterFaultKind>((value) => typeof value === 'string' && value.length <= 32);
+/**
+ * The kind of a recorded fault may be any short text: kinds that only newer versions know are shown
+ * by their command.
+ */
+const faultKind = z.custom<ClusterFaultKind>(
+  (value) => typeof value === 'string' && value.length <= 32,
+);
 
 const storedFault = lazyValue(() =>
   z.object({
@@ -42,29 +54,51 @@ const event = lazyValue(() =>
       seq: z.int(),
       time,
       node: nodeIdSchema.nullable(),
-      kind: z.enum(['role', 'election', 'vote', 'log', 'process', 'fault', 'request', 'command', 'note']),
+      kind: z.enum([
+        'role',
+        'election',
+        'vote',
+        'log',
+        'process',
+        'fault',
+        'request',
+        'command',
+        'note',
+      ]),
       severity: z.enum(['info', 'warn', 'error']),
       text: words,
       fault: nonNegativeIntSchema.nullable(),
       action: shortTextSchema.optional(),
       raft: raftEventSchema().optional(),
     })
-    .transform(({ raft, ...event }): ClusterEvent => (raft === undefined ? event : { ...event, raft })),
+    .transform(
+      ({ raft, ...event }): ClusterEvent => (raft === undefined ? event : { ...event, raft }),
+    ),
 );
 
-/** What has changed about a node since the previous frame. Null: the value is unknown now, or does not exist. */
+/**
+ * What has changed about a node since the previous frame. Null: the value is unknown now, or does
+ * not exist.
+ */
 const nodeChange = lazyValue(() =>
   z.object({
     id: nodeIdSchema,
     url: shortTextSchema.optional(),
     pid: z.int().nullable().optional(),
     state: z.enum(['up', 'down', 'paused']).optional(),
-    /** When the node's newest data arrived, as wall-clock time: monotonic times mean nothing to another process. */
+    /**
+     * When the node's newest data arrived, as wall-clock time: monotonic times mean nothing to
+     * another process.
+     */
     seen: time.nullable().optional(),
     /** Only the fields that changed. */
     status: z.looseObject({}).nullable().optional(),
     database: z
-      .object({ usedBytes: nonNegativeIntSchema, allocatedBytes: nonNegativeIntSchema, quotaBytes: z.number().nullable() })
+      .object({
+        usedBytes: nonNegativeIntSchema,
+        allocatedBytes: nonNegativeIntSchema,
+        quotaBytes: z.number().nullable(),
+      })
       .nullable()
       .optional(),
     alarms: z
@@ -75,7 +109,11 @@ const nodeChange = lazyValue(() =>
     unknown: words.nullable().optional(),
     exitReason: words.nullable().optional(),
     route: z
-      .object({ via: shortTextSchema, isUnsupported: z.boolean().optional(), directFailure: words.optional() })
+      .object({
+        via: shortTextSchema,
+        isUnsupported: z.boolean().optional(),
+        directFailure: words.optional(),
+      })
       .nullable()
       .optional(),
     answer: addressAnswerSchema().nullable().optional(),
@@ -87,7 +125,9 @@ export type RecordedNodeChange = Inferred<typeof nodeChange>;
 
 const databases = lazyValue(() =>
   z.object({
-    formerAlarms: z.array(z.object({ memberId: shortTextSchema, alarm: z.enum(['no-space', 'corrupt']) })).optional(),
+    formerAlarms: z
+      .array(z.object({ memberId: shortTextSchema, alarm: z.enum(['no-space', 'corrupt']) }))
+      .optional(),
     comparison: z
       .object({
         groups: z.array(z.object({ nodes: z.array(nodeIdSchema), data: words })),
@@ -97,7 +137,10 @@ const databases = lazyValue(() =>
   }),
 );
 
-/** The fields of the cluster status that changed. A key frame holds all fields, so reading can start there. */
+/**
+ * The fields of the cluster status that changed. A key frame holds all fields, so reading can start
+ * there.
+ */
 const frame = lazyValue(() =>
   z.object({
     time,
@@ -127,15 +170,17 @@ export function parseRecordingFrame(line: string): RecordingFrame {
 }
 
 /**
- * Returns the cluster status after a frame of a recording. `before` is the status before it, or null for a key frame. `seenAt` of
- * the result is wall-clock time, in milliseconds since 1970. Throws a ZodError if a node's status is incomplete.
+ * Returns the cluster status after a frame of a recording. `before` is the status before it, or
+ * null for a key frame. `seenAt` of the result is wall-clock time, in milliseconds since 1970.
+ * Throws a ZodError if a node's status is incomplete.
  */
 export function applyRecordingFrame(
   before: ClusterStatus | null,
   { cluster, nodes = [], faults }: RecordingFrame,
 ): ClusterStatus {
   const known = new Map<string, ObservedNode>((before?.nodes ?? []).map((node) => [node.id, node]));
-  for (const change of nodes) known.set(change.id, applyChange(known.get(change.id) ?? null, change));
+  for (const change of nodes)
+    known.set(change.id, applyChange(known.get(change.id) ?? null, change));
   const order = cluster?.order ?? before?.nodes.map(({ id }) => id) ?? [];
   return {
     name: cluster?.name ?? before?.name ?? '',
@@ -144,7 +189,9 @@ export function applyRecordingFrame(
     term: cluster?.term ?? before?.term ?? NO_TERM,
     nodes: order.flatMap((id) => known.get(id) ?? []),
     faults: faults?.map(parseStoredFault) ?? before?.faults ?? [],
-    ...((cluster ?? before)?.databases !== undefined && { databases: (cluster ?? before)?.databases }),
+    ...((cluster ?? before)?.databases !== undefined && {
+      databases: (cluster ?? before)?.databases,
+    }),
   };
 }
 
@@ -152,9 +199,21 @@ const NO_TERM = raftTermSchema.parse(0);
 
 function applyChange(old: ObservedNode | null, change: RecordedNodeChange): ObservedNode {
   const { id, url, pid, state, seen, status } = change;
-  const { alarms = old?.alarms, database = old?.database, silence = old?.silence, unknown = old?.unknown } = change;
-  const { answer = old?.answer, exitReason = old?.exitReason, route = old?.route, gone = [] } = change;
-  const unchanged = Object.fromEntries(Object.entries(old?.status ?? {}).filter(([name]) => !gone.includes(name)));
+  const {
+    alarms = old?.alarms,
+    database = old?.database,
+    silence = old?.silence,
+    unknown = old?.unknown,
+  } = change;
+  const {
+    answer = old?.answer,
+    exitReason = old?.exitReason,
+    route = old?.route,
+    gone = [],
+  } = change;
+  const unchanged = Object.fromEntries(
+    Object.entries(old?.status ?? {}).filter(([name]) => !gone.includes(name)),
+  );
   const parsed = status == null ? null : memberStatusSchema().parse({ ...unchanged, ...status });
   return {
     id,

@@ -8,7 +8,11 @@ import { ClusterRecording } from './recording.ts';
 
 const FORMAT = 1;
 const header = lazyValue(() =>
-  z.object({ raftkvRecording: z.literal(FORMAT), cluster: z.string().max(4_096), saved: z.number() }),
+  z.object({
+    raftkvRecording: z.literal(FORMAT),
+    cluster: z.string().max(4_096),
+    saved: z.number(),
+  }),
 );
 
 export class InvalidRecordingError extends Error {
@@ -16,8 +20,8 @@ export class InvalidRecordingError extends Error {
 }
 
 /**
- * Saves a recording in a new file that only its owner can read, since it may hold keys and values from commands.
- * Rejects if the file exists. If writing fails, the incomplete file is deleted.
+ * Saves a recording in a new file that only its owner can read, since it may hold keys and values
+ * from commands. Rejects if the file exists. If writing fails, the incomplete file is deleted.
  */
 export async function saveClusterRecording(
   recording: ClusterRecording,
@@ -38,27 +42,49 @@ export async function saveClusterRecording(
   }
 }
 
-/** Receives each status while the file is loaded, oldest first, so that callers need not decode the frames again. */
+/**
+ * Receives each status while the file is loaded, oldest first, so that callers need not decode the
+ * frames again.
+ */
 /** Gets each frame with the events that arrived with it. */
-export type OnStatus = (status: ClusterStatus, time: number, events: readonly ClusterEvent[]) => void;
+export type OnStatus = (
+  status: ClusterStatus,
+  time: number,
+  events: readonly ClusterEvent[],
+) => void;
 
-/** Loads a recording. Rejects with an InvalidRecordingError, or with the system's error if the file cannot be read. */
-export async function loadClusterRecording(file: string, onStatus: OnStatus = () => {}): Promise<ClusterRecording> {
+/**
+ * Loads a recording. Rejects with an InvalidRecordingError, or with the system's error if the file
+ * cannot be read.
+ */
+export async function loadClusterRecording(
+  file: string,
+  onStatus: OnStatus = () => {},
+): Promise<ClusterRecording> {
   const handle = await open(file, 'r');
   try {
     const { size } = await handle.stat();
     if (size > LIMITS.recordingFileBytes)
-      throw new InvalidRecordingError(`the file has ${size} bytes; at most ${LIMITS.recordingFileBytes} are read`);
+      throw new InvalidRecordingError(
+        `the file has ${size} bytes; at most ${LIMITS.recordingFileBytes} are read`,
+      );
     return parseClusterRecording((await handle.readFile()).toString('utf8'), onStatus);
   } finally {
     await handle.close();
   }
 }
 
-/** Throws an InvalidRecordingError that names the line. Ignores an incomplete last line, as after a full disk. */
-export function parseClusterRecording(text: string, onStatus: OnStatus = () => {}): ClusterRecording {
+/**
+ * Throws an InvalidRecordingError that names the line. Ignores an incomplete last line, as after a
+ * full disk.
+ */
+export function parseClusterRecording(
+  text: string,
+  onStatus: OnStatus = () => {},
+): ClusterRecording {
   const [first = '', ...lines] = text.split('\n');
-  if (!header().safeParse(parseJson(first)).success) throw new InvalidRecordingError('line 1 is not the header of a recording');
+  if (!header().safeParse(parseJson(first)).success)
+    throw new InvalidRecordingError('line 1 is not the header of a recording');
   const torn = lines.pop() ?? '';
   const recording = new ClusterRecording(LIMITS.recordingFileBytes);
   for (const [i, line] of lines.entries()) readLine(recording, line, i + 2, onStatus);
@@ -67,23 +93,35 @@ export function parseClusterRecording(text: string, onStatus: OnStatus = () => {
   return recording;
 }
 
-function readLine(recording: ClusterRecording, line: string, number: number, onStatus: OnStatus): void {
+function readLine(
+  recording: ClusterRecording,
+  line: string,
+  number: number,
+  onStatus: OnStatus,
+): void {
   if (line.length > LIMITS.recordingLineBytes)
     throw new InvalidRecordingError(`line ${number} is over ${LIMITS.recordingLineBytes} bytes`);
   try {
     const earlier = recording.newestEvents;
     const status = recording.read(line);
     // A line with Raft messages adds no frame.
-    onStatus(status, recording.span?.to ?? 0, recording.newestEvents === earlier ? [] : recording.newestEvents);
+    onStatus(
+      status,
+      recording.span?.to ?? 0,
+      recording.newestEvents === earlier ? [] : recording.newestEvents,
+    );
   } catch (error) {
     throw new InvalidRecordingError(`line ${number} is not a frame: ${describeError(error)}`);
   }
 }
 
 function describeError(error: unknown): string {
-  if (!(error instanceof z.ZodError)) return error instanceof Error ? error.message.slice(0, 200) : String(error);
+  if (!(error instanceof z.ZodError))
+    return error instanceof Error ? error.message.slice(0, 200) : String(error);
   const [issue] = error.issues;
-  return issue === undefined ? 'invalid format' : `${issue.path.join('.')}: ${issue.message}`.slice(0, 200);
+  return issue === undefined
+    ? 'invalid format'
+    : `${issue.path.join('.')}: ${issue.message}`.slice(0, 200);
 }
 
 function parseJson(text: string): unknown {

@@ -1,15 +1,26 @@
-/** A recording of the cluster status and events, bounded in bytes. Any recorded moment can be restored. */
+/**
+ * A recording of the cluster status and events, bounded in bytes. Any recorded moment can be
+ * restored.
+ */
 
 import { LIMITS } from '../../../base/limits.ts';
 import type { ClusterEvent, ClusterStatus, EndedFault, SafetyChecks } from '../driver.ts';
 import { addEndedFaults, findEndedFaults, parseBriefFault } from '../faults/ended-faults.ts';
-import { EMPTY_MESSAGE_TRACE, MessageLog, type MessageTrace, recordsOf } from '../trace/message-log.ts';
+import {
+  EMPTY_MESSAGE_TRACE,
+  MessageLog,
+  type MessageTrace,
+  recordsOf,
+} from '../trace/message-log.ts';
 import { ChecksRecorder, decodeRecordedChecks } from './checks-recorder.ts';
 import { FrameEncoder } from './frame-encoder.ts';
 import type { RecordingFrame } from './read-frame.ts';
 import { applyRecordingFrame, parseRecordingFrame } from './read-frame.ts';
 
-/** Number of frames from one key frame of a recording to the next: at most this many frames are read to restore a moment. */
+/**
+ * Number of frames from one key frame of a recording to the next: at most this many frames are read
+ * to restore a moment.
+ */
 const KEY_EVERY = 64;
 
 interface StoredFrame {
@@ -33,7 +44,10 @@ export class ClusterRecording {
   readonly #writer = new FrameEncoder();
   readonly #checks = new ChecksRecorder();
   #frames: StoredFrame[] = [];
-  /** Number of the oldest frame that the recording still holds. Older ones were discarded to limit its size. */
+  /**
+   * Number of the oldest frame that the recording still holds. Older ones were discarded to limit
+   * its size.
+   */
   #first = 0;
   #bytes = 0;
   #sinceKey = KEY_EVERY;
@@ -62,7 +76,10 @@ export class ClusterRecording {
     return first === undefined || last === undefined ? null : { from: first.time, to: last.time };
   }
 
-  /** Records the changes since the last call, and the new events. Discards the oldest frames at the size limit. */
+  /**
+   * Records the changes since the last call, and the new events. Discards the oldest frames at the
+   * size limit.
+   */
   append(
     status: ClusterStatus,
     events: readonly ClusterEvent[],
@@ -75,7 +92,11 @@ export class ClusterRecording {
     const checks = this.#checks.write(checked, wall, { key, hasChanges: changes !== null });
     if (changes === null && checks === null) return;
     this.#sinceKey = key ? 1 : this.#sinceKey + 1;
-    const frame: RecordingFrame = { time: wall, ...changes, ...(checks === null ? {} : { checks }) };
+    const frame: RecordingFrame = {
+      time: wall,
+      ...changes,
+      ...(checks === null ? {} : { checks }),
+    };
     this.#keep({
       time: wall,
       line: JSON.stringify(frame),
@@ -86,11 +107,15 @@ export class ClusterRecording {
     });
   }
 
-  /** Adds a line of a file and returns the status at that frame. Throws if it is not a frame that fits the others. */
+  /**
+   * Adds a line of a file and returns the status at that frame. Throws if it is not a frame that
+   * fits the others.
+   */
   read(line: string): ClusterStatus {
     const frame = parseRecordingFrame(line);
     const last = this.#frames.at(-1);
-    if (last === undefined && frame.key !== true) throw new SyntaxError('a recording begins with a key frame');
+    if (last === undefined && frame.key !== true)
+      throw new SyntaxError('a recording begins with a key frame');
     const before = last === undefined ? null : this.statusAt(this.#first + this.#frames.length - 1);
     const status = applyRecordingFrame(frame.key === true ? null : before, frame);
     const { time, key = false, events = [], checks, trace } = frame;
@@ -99,7 +124,10 @@ export class ClusterRecording {
       this.messages = { ...this.#loaded.trace, omitted: trace.omitted };
       return status;
     }
-    const ended = [...findEndedFaults(before?.faults ?? [], status.faults, time), ...events.flatMap(parseBriefFault)];
+    const ended = [
+      ...findEndedFaults(before?.faults ?? [], status.faults, time),
+      ...events.flatMap(parseBriefFault),
+    ];
     this.#keep({
       time,
       line,
@@ -116,10 +144,14 @@ export class ClusterRecording {
     this.#frames.push(stored);
     this.#bytes += stored.line.length;
     if (stored.events.length > 0) this.#events = null;
-    while (this.#bytes > this.#limitBytes && this.#frames.some(({ key }, i) => key && i > 0)) this.#evict();
+    while (this.#bytes > this.#limitBytes && this.#frames.some(({ key }, i) => key && i > 0))
+      this.#evict();
   }
 
-  /** Discards the recording's oldest frames up to the next key frame, since the frames before that one depend on each other. */
+  /**
+   * Discards the recording's oldest frames up to the next key frame, since the frames before that
+   * one depend on each other.
+   */
   #evict(): void {
     const next = this.#frames.findIndex(({ key }, i) => key && i > 0);
     for (const { line } of this.#frames.slice(0, next)) this.#bytes -= line.length;
@@ -128,7 +160,10 @@ export class ClusterRecording {
     this.#events = null;
   }
 
-  /** All events in the recording, sorted by time. Events from before the recording began belong to its first frame. */
+  /**
+   * All events in the recording, sorted by time. Events from before the recording began belong to
+   * its first frame.
+   */
   events(): readonly RecordedClusterEvent[] {
     this.#events ??= this.#frames
       .flatMap(({ events }, i) => events.map((event) => ({ event, frame: this.#first + i })))
@@ -136,7 +171,10 @@ export class ClusterRecording {
     return this.#events;
   }
 
-  /** Returns the number of the recording's newest frame that is not after `time`, or of the oldest frame if all are later. */
+  /**
+   * Returns the number of the recording's newest frame that is not after `time`, or of the oldest
+   * frame if all are later.
+   */
   frameAt(time: number): number {
     const found = this.#frames.findLastIndex((stored) => stored.time <= time);
     return this.#first + Math.max(0, found);
@@ -147,7 +185,10 @@ export class ClusterRecording {
     return this.#frames[frame - this.#first]?.time ?? null;
   }
 
-  /** Times in the result are milliseconds since 1970. For a discarded frame, returns the oldest remaining status. */
+  /**
+   * Times in the result are milliseconds since 1970. For a discarded frame, returns the oldest
+   * remaining status.
+   */
   statusAt(frame: number): ClusterStatus {
     const at = Math.min(this.#frames.length - 1, Math.max(0, frame - this.#first));
     const key = this.#frames.findLastIndex((stored, i) => stored.key && i <= at);
@@ -166,7 +207,8 @@ export class ClusterRecording {
     const at = Math.min(this.#frames.length - 1, Math.max(0, frame - this.#first));
     const key = this.#frames.findLastIndex((stored, i) => stored.key && i <= at);
     const withChecks = this.#frames.findLast((stored, i) => stored.checks && i <= at && i >= key);
-    const checks = withChecks === undefined ? undefined : parseRecordingFrame(withChecks.line).checks;
+    const checks =
+      withChecks === undefined ? undefined : parseRecordingFrame(withChecks.line).checks;
     return checks === undefined ? null : decodeRecordedChecks(checks);
   }
 

@@ -1,4 +1,7 @@
-/** For `recover FOLDER --live`: joins copies of the members' data folders, and compares the result with the running members. */
+/**
+ * For `recover FOLDER --live`: joins copies of the members' data folders, and compares the result
+ * with the running members.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
@@ -18,12 +21,17 @@ export interface CopyChoice extends UnusedRecords {
 
 const NO_GAIN = { plan: null, leftBehind: 0, reasons: [] } as const;
 
-/** `path` has a folder for each copied member. Throws an Obstacle if it has none, or if one is not the member's present disk. */
+/**
+ * `path` has a folder for each copied member. Throws an Obstacle if it has none, or if one is not
+ * the member's present disk.
+ */
 export async function chooseCopies(path: string, live: LivePlan): Promise<CopyChoice> {
   const present = live.members.filter(({ id }) => existsSync(join(path, id)));
   if (present.length === 0) {
     const folders = live.members.map(({ id }) => join(path, id));
-    throw new Obstacle(`there is no ${list(folders, 'or')}. Copy the data folder of each member to the folder with its name.`);
+    throw new Obstacle(
+      `there is no ${list(folders, 'or')}. Copy the data folder of each member to the folder with its name.`,
+    );
   }
 
   const members = present.filter((member) => canGainFromCopy(member, live));
@@ -42,35 +50,50 @@ export async function chooseCopies(path: string, live: LivePlan): Promise<CopyCh
   return { ...unused, plan: isBetter ? plan : null, copied: idsOf(present) };
 }
 
-/** A node that has lost its files has more in memory than in its folder. The log of an earlier cluster is never continued. */
+/**
+ * A node that has lost its files has more in memory than in its folder. The log of an earlier
+ * cluster is never continued.
+ */
 function canGainFromCopy(member: RecoveryState, { members }: LivePlan): boolean {
   const hasLostFiles = member.halt === 'files-removed' || member.halt === 'files-replaced';
   return !hasLostFiles && members.every((other) => originOf(other) <= originOf(member));
 }
 
 /** An older copy could bring back deleted keys. */
-async function readCopy(dir: string, member: RecoveryState, live: LivePlan): Promise<FolderReading> {
+async function readCopy(
+  dir: string,
+  member: RecoveryState,
+  live: LivePlan,
+): Promise<FolderReading> {
   const reading = await readFolder(member.id, dir, idsOf(live.members));
   const problem = findMismatch(reading, member);
   if (problem === null) return reading;
-  throw new Obstacle(`${dir} is not the present data folder of ${member.id}: ${problem}. Delete it, and copy that folder again.`);
+  throw new Obstacle(
+    `${dir} is not the present data folder of ${member.id}: ${problem}. Delete it, and copy that folder again.`,
+  );
 }
 
 function findMismatch({ folder, remains }: FolderReading, member: RecoveryState): string | null {
-  if (folder === null) return member.last.index === 0 && remains.unreadable !== true ? null : remains.problem;
+  if (folder === null)
+    return member.last.index === 0 && remains.unreadable !== true ? null : remains.problem;
 
   const { facts, hasLostEntries, owner } = folder;
   if (owner.nodeId !== member.id) return `it belongs to ${owner.nodeId}`;
 
   const knowsLives = facts.life !== undefined && member.life !== undefined;
-  const isSameStore = knowsLives ? facts.life === member.life : owner.clusterId === clusterIdOf(member);
+  const isSameStore = knowsLives
+    ? facts.life === member.life
+    : owner.clusterId === clusterIdOf(member);
   if (!isSameStore) return 'it holds another store';
 
   // A node whose log was damaged while it ran still has the later entries in memory.
-  const isCutShort = hasLostEntries && facts.last.index < member.last.index && member.disk === 'whole';
+  const isCutShort =
+    hasLostEntries && facts.last.index < member.last.index && member.disk === 'whole';
   const hasSameEnd = facts.last.index === member.last.index && facts.last.term === member.last.term;
   if (!hasSameEnd && !isCutShort)
     return `its log ends at entry ${facts.last.index}, and that of the node at ${member.last.index}`;
 
-  return remains.term === member.term ? null : `it is from term ${remains.term}, and the node is in term ${member.term}`;
+  return remains.term === member.term
+    ? null
+    : `it is from term ${remains.term}, and the node is in term ${member.term}`;
 }

@@ -1,6 +1,7 @@
 /**
- * After a restore or a recovery over the network, a node with an empty disk starts with the id in its node.json, and takes that of
- * the new cluster from the first peer that it meets. Until then, it looks like a second cluster.
+ * After a restore or a recovery over the network, a node with an empty disk starts with the id in
+ * its node.json, and takes that of the new cluster from the first peer that it meets. Until then,
+ * it looks like a second cluster.
  */
 import { poll } from '../../../base/wait.ts';
 
@@ -16,9 +17,14 @@ export interface SeenNode {
 }
 
 const isAboutToJoin = ({ clusterId, isEmpty }: SeenNode, all: readonly SeenNode[]): boolean =>
-  isEmpty && clusterId !== undefined && all.some((other) => other.configuredId === clusterId && other.clusterId !== clusterId);
+  isEmpty &&
+  clusterId !== undefined &&
+  all.some((other) => other.configuredId === clusterId && other.clusterId !== clusterId);
 
-/** Repeats `ask` while such a node answers, for a limited time. It leaves out no answer, so the caller still refuses every mix. */
+/**
+ * Repeats `ask` while such a node answers, for a limited time. It leaves out no answer, so the
+ * caller still refuses every mix.
+ */
 export async function askUntilJoined<Answer extends SeenNode | { readonly reason: string }>(
   ask: () => Promise<readonly Answer[]>,
 ): Promise<readonly Answer[]> {

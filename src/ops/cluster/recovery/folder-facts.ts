@@ -18,7 +18,10 @@ import { NodeStillRunningError, readStoppedNodeData } from './stopped-node.ts';
 
 export interface SurvivingNodeData {
   readonly id: string;
-  /** `damaged`: entries or the vote are lost, or `problem` says more. `empty`: it has no log. `lost`: the data cannot be read. */
+  /**
+   * `damaged`: entries or the vote are lost, or `problem` says more. `empty`: it has no log.
+   * `lost`: the data cannot be read.
+   */
   readonly state: 'whole' | 'damaged' | 'empty' | 'lost';
   readonly last: LogEntryId | null;
   readonly term: number;
@@ -35,7 +38,10 @@ export interface ReadableFolder {
   readonly repairFrom: number | null;
   /** Null unless its node has halted, is out of date or has diverged. */
   readonly problem: string | null;
-  /** Whether damage has cut the log short. The later records may still be in its files or in quarantine. */
+  /**
+   * Whether damage has cut the log short. The later records may still be in its files or in
+   * quarantine.
+   */
   readonly hasLostEntries: boolean;
 }
 
@@ -47,17 +53,31 @@ export interface FolderReading {
 export type ReplayableLog = Pick<DataDirectoryInspection, 'snapshot' | 'entries' | 'last'>;
 
 /** Keeps neither the log nor the keys in memory. Rejects only if the node is running. */
-export async function readFolder(id: string, dir: string, members: readonly string[]): Promise<FolderReading> {
+export async function readFolder(
+  id: string,
+  dir: string,
+  members: readonly string[],
+): Promise<FolderReading> {
   try {
     return describeFolder(id, await readStoppedNodeData(dir), members);
   } catch (error) {
     if (error instanceof NodeStillRunningError) throw error;
-    const remains: SurvivingNodeData = { id, state: 'lost', last: null, term: 0, problem: errorMessageOf(error) };
+    const remains: SurvivingNodeData = {
+      id,
+      state: 'lost',
+      last: null,
+      term: 0,
+      problem: errorMessageOf(error),
+    };
     return { remains: mayHoldData(dir) ? { ...remains, unreadable: true } : remains, folder: null };
   }
 }
 
-function describeFolder(id: string, found: DataDirectoryInspection, members: readonly string[]): FolderReading {
+function describeFolder(
+  id: string,
+  found: DataDirectoryInspection,
+  members: readonly string[],
+): FolderReading {
   const { dir, hardState, last, owner } = found;
   const { disk: files, life, problem } = readCondition(found);
   const repairFrom = hardState?.repairFrom ?? null;
@@ -71,13 +91,18 @@ function describeFolder(id: string, found: DataDirectoryInspection, members: rea
     life,
     disk,
     leader: null,
-    configuration: found.configuration ?? { voters: members.map(asNodeId), outgoing: [], learners: [] },
+    configuration: found.configuration ?? {
+      voters: members.map(asNodeId),
+      outgoing: [],
+      learners: [],
+    },
     keys: size,
     leases: leases.size,
     ...describeLog(found),
   };
   const hasLostEntries =
-    (!found.isWhole && found.segments.length > 0) || (repairFrom !== null && existsSync(join(dir, 'quarantine')));
+    (!found.isWhole && found.segments.length > 0) ||
+    (repairFrom !== null && existsSync(join(dir, 'quarantine')));
   const state = disk === 'diverged' || hasLostEntries ? 'damaged' : disk;
   const snapshot = found.snapshot?.snapshot ?? null;
   return {
@@ -97,14 +122,18 @@ export function readCondition({
     return { disk: 'diverged', life, problem: "its data have diverged from the majority's" };
   const isHalted = halt !== undefined && halt.recovery !== 'left-cluster';
   const halted = isHalted ? `halted (${halt.recovery ?? halt.cause})` : null;
-  const problem = outdated === undefined ? halted : `${outdated.peer} has seen a newer state of this disk`;
+  const problem =
+    outdated === undefined ? halted : `${outdated.peer} has seen a newer state of this disk`;
   if (last.index === 0) return { disk: 'empty', life, problem };
   return { disk: isWhole && problem === null ? 'whole' : 'damaged', life, problem };
 }
 
 export function describeLog(
   found: ReplayableLog & Pick<DataDirectoryInspection, 'dir' | 'offset' | 'commitIndex'>,
-): Omit<DiskFacts, 'id' | 'configuredId' | 'disk' | 'leader' | 'configuration' | 'keys' | 'leases'> {
+): Omit<
+  DiskFacts,
+  'id' | 'configuredId' | 'disk' | 'leader' | 'configuration' | 'keys' | 'leases'
+> {
   const { commitIndex, dir, entries, last, offset, snapshot } = found;
   const terms = offset.index === 0 ? [] : [offset];
   const checksums: number[] = [];
@@ -116,7 +145,8 @@ export function describeLog(
     lastTime = time;
     hasUnappliedWrites ||= kind === 'command' && index > commitIndex;
   }
-  // A node stores its lineage only at the start of a term, so the log tells how far the last term reaches.
+  // A node stores its lineage only at the start of a term, so the log tells how far the last term
+  // reaches.
   const stored = cutAfter(readLineage(realFiles, dir), commitIndex);
   const committed: CommittedLog = {
     compactedIndex: offset.index,
@@ -140,12 +170,16 @@ const lookUpFrom =
   (index: number): number | undefined =>
     values[index - firstIndex];
 
-/** Applies the log to the snapshot's state, which is changed. By default that includes entries that may not be committed. */
+/**
+ * Applies the log to the snapshot's state, which is changed. By default that includes entries that
+ * may not be committed.
+ */
 export function replayLog(found: ReplayableLog, through: LogIndex = found.last.index): KvMachine {
   const { entries, snapshot } = found;
   const machine = snapshot?.machine ?? new KvMachine();
   const from = snapshot?.snapshot.last.index ?? 0;
   for (const { index, kind, data, time } of entries)
-    if (index > from && index <= through && kind === 'command') machine.applyEntry(index, data, time);
+    if (index > from && index <= through && kind === 'command')
+      machine.applyEntry(index, data, time);
   return machine;
 }

@@ -1,6 +1,7 @@
 /**
- * Calls the members during a restore or a recovery. The ordinary client keeps to one cluster id, whereas these nodes change theirs,
- * so this class has its own connections. A member that cannot be reached directly is reached through another one.
+ * Calls the members during a restore or a recovery. The ordinary client keeps to one cluster id,
+ * whereas these nodes change theirs, so this class has its own connections. A member that cannot be
+ * reached directly is reached through another one.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { type Clock, sleep } from '../../../base/clock.ts';
@@ -17,7 +18,10 @@ import type { ClusterAccess } from '../files/node-folder.ts';
 
 const ANSWER_MS = 4_000;
 const HEAD_START_MS = 400;
-/** A node may write its whole store within one call. A dead connection is noticed sooner, by its pings. */
+/**
+ * A node may write its whole store within one call. A dead connection is noticed sooner, by its
+ * pings.
+ */
 const STEP_MS = 30 * 60_000;
 
 export interface Survey {
@@ -47,7 +51,10 @@ export class MemberCalls {
     this.#clock = clock;
   }
 
-  /** Asks the given URLs, and then every member that an answer names. Rejects if a node runs but cannot take part. */
+  /**
+   * Asks the given URLs, and then every member that an answer names. Rejects if a node runs but
+   * cannot take part.
+   */
   async survey(): Promise<Survey> {
     const states = await this.#askEntries();
     const failures = new Map<NodeId, string>();
@@ -66,9 +73,16 @@ export class MemberCalls {
           failures.set(id, errorMessageOf(error));
         }
       };
-      await Promise.all([...open].map(([id, members]) => ask(id, [...new Set(members.map(({ url }) => url))])));
+      await Promise.all(
+        [...open].map(([id, members]) => ask(id, [...new Set(members.map(({ url }) => url))])),
+      );
     }
-    return { states: [...states.values()].sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true })), failures };
+    return {
+      states: [...states.values()].sort((a, b) =>
+        a.id.localeCompare(b.id, 'en', { numeric: true }),
+      ),
+      failures,
+    };
   }
 
   /** Connects again if the member's connection has closed. `urls` are its own addresses. */
@@ -76,7 +90,8 @@ export class MemberCalls {
     const known = this.#connections.get(id);
     if (known?.open === true) return readState(known);
     const entries = [...this.#entries];
-    const isSafe = (url: string): boolean => entries.some((entry) => isSafeTokenDestination(url, entry));
+    const isSafe = (url: string): boolean =>
+      entries.some((entry) => isSafeTokenDestination(url, entry));
     let isAnswered = false;
     const attempt = async (url: string, delayMs: number): Promise<RecoveryState> => {
       await sleep(this.#clock, delayMs);
@@ -98,9 +113,14 @@ export class MemberCalls {
   }
 
   /** Uses the connection of the member's last answer, so that it never reaches another process. */
-  async call<M extends RecoveryMethod>(id: NodeId, method: M, params: RpcMethodParamsInput<M>): Promise<RpcMethodResult<M>> {
+  async call<M extends RecoveryMethod>(
+    id: NodeId,
+    method: M,
+    params: RpcMethodParamsInput<M>,
+  ): Promise<RpcMethodResult<M>> {
     const connection = this.#connections.get(id);
-    if (connection?.open !== true) throw new RpcError('NO_QUORUM', { detail: `The connection to ${id} has closed.` });
+    if (connection?.open !== true)
+      throw new RpcError('NO_QUORUM', { detail: `The connection to ${id} has closed.` });
     return parseRpcResult(method, await connection.request(method, params, STEP_MS));
   }
 
@@ -138,7 +158,10 @@ export class MemberCalls {
       }
     };
     await Promise.all(this.#access.urls.map(ask));
-    if (states.size === 0) throw new NoAnswerError(`No node answers, and --live needs running nodes: ${problems.join('; ')}`);
+    if (states.size === 0)
+      throw new NoAnswerError(
+        `No node answers, and --live needs running nodes: ${problems.join('; ')}`,
+      );
     return states;
   }
 
@@ -146,7 +169,14 @@ export class MemberCalls {
     const { adminToken: token, ca, dial } = this.#access;
     let connection: NodeConnection | undefined;
     try {
-      connection = await dial({ url, token, ca, timeoutMs: ANSWER_MS, onNotification: () => {}, onClose: () => {} });
+      connection = await dial({
+        url,
+        token,
+        ca,
+        timeoutMs: ANSWER_MS,
+        onNotification: () => {},
+        onClose: () => {},
+      });
       this.#opened.add(connection);
       if (this.#isClosed) connection.close();
       return { connection, state: await readState(connection) };
@@ -165,6 +195,7 @@ const readState = async (connection: NodeConnection): Promise<RecoveryState> =>
 function explainRefusal(url: string, { kind, message }: RpcError): string | null {
   if (kind === 'METHOD_NOT_FOUND')
     return `the node at ${url} runs a release before 0.6.0, which cannot leave its cluster. Upgrade it, or work without --live.`;
-  if (kind === 'FORBIDDEN' || kind === 'UNAUTHENTICATED') return `--live needs the admin token, and ${url} refuses: ${message}`;
+  if (kind === 'FORBIDDEN' || kind === 'UNAUTHENTICATED')
+    return `--live needs the admin token, and ${url} refuses: ${message}`;
   return kind === 'MEMBERSHIP_REFUSED' ? message : null;
 }

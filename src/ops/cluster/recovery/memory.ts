@@ -1,6 +1,7 @@
 /**
- * Offers the memory that a stop has saved to the planner, as one more disk. It is used whole or not at all. No log may continue it,
- * because a backup has no sessions, without which the later writes would be dropped.
+ * Offers the memory that a stop has saved to the planner, as one more disk. It is used whole or not
+ * at all. No log may continue it, because a backup has no sessions, without which the later writes
+ * would be dropped.
  */
 import { createReadStream } from 'node:fs';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
@@ -23,19 +24,33 @@ export interface MemoryChoice {
   readonly reasons: readonly SkipReason[];
 }
 
-/** A folder that was replaced by an older copy looks intact, so it would count towards a majority. */
-export function markOlderCopy({ folder, remains }: FolderReading, memory: readonly SavedMemory[]): FolderReading {
-  const isOlder = memory.some(({ durableIndex, node }) => node === remains.id && durableIndex > (remains.last?.index ?? 0));
+/**
+ * A folder that was replaced by an older copy looks intact, so it would count towards a majority.
+ */
+export function markOlderCopy(
+  { folder, remains }: FolderReading,
+  memory: readonly SavedMemory[],
+): FolderReading {
+  const isOlder = memory.some(
+    ({ durableIndex, node }) => node === remains.id && durableIndex > (remains.last?.index ?? 0),
+  );
   if (folder?.facts.disk !== 'whole' || !isOlder) return { folder, remains };
 
   return {
     folder: { ...folder, facts: { ...folder.facts, disk: 'damaged' } },
-    remains: { ...remains, state: 'damaged', problem: 'its node had later entries when it stopped' },
+    remains: {
+      ...remains,
+      state: 'damaged',
+      problem: 'its node had later entries when it stopped',
+    },
   };
 }
 
 /** `disk` is the best of the disks and the joined logs. */
-export async function chooseMemory(disk: DiskFacts | null, memory: readonly SavedMemory[]): Promise<MemoryChoice> {
+export async function chooseMemory(
+  disk: DiskFacts | null,
+  memory: readonly SavedMemory[],
+): Promise<MemoryChoice> {
   const reasons: SkipReason[] = [];
   for (const copy of memory.toSorted((a, b) => b.applied.index - a.applied.index)) {
     const objection = disk === null ? null : findObjection(copy, disk);
@@ -56,7 +71,10 @@ export async function chooseMemory(disk: DiskFacts | null, memory: readonly Save
   return { chosen: null, reasons };
 }
 
-function findObjection({ applied, life, savedAt }: SavedMemory, disk: DiskFacts): 'foreign-memory' | 'stale-memory' | null {
+function findObjection(
+  { applied, life, savedAt }: SavedMemory,
+  disk: DiskFacts,
+): 'foreign-memory' | 'stale-memory' | null {
   if (life !== undefined && disk.life !== undefined && life !== disk.life) return 'foreign-memory';
 
   // A start that has failed may still have had a leader for a moment.
@@ -64,7 +82,10 @@ function findObjection({ applied, life, savedAt }: SavedMemory, disk: DiskFacts)
   return hasLaterLeader ? 'stale-memory' : null;
 }
 
-function describeAsDisk({ applied, keys, life, node, savedAt }: SavedMemory, disk: DiskFacts | null): DiskFacts {
+function describeAsDisk(
+  { applied, keys, life, node, savedAt }: SavedMemory,
+  disk: DiskFacts | null,
+): DiskFacts {
   return {
     id: node,
     configuredId: disk?.configuredId ?? '',
@@ -87,6 +108,7 @@ async function load({ file, revision, savedAt }: SavedMemory): Promise<KvMachine
   for await (const bytes of createReadStream(file)) loader.push(bytes);
 
   const { description, machine } = loader.end();
-  if (description.revision !== revision || description.time !== savedAt) throw new Error('another backup has taken its place');
+  if (description.revision !== revision || description.time !== savedAt)
+    throw new Error('another backup has taken its place');
   return machine;
 }

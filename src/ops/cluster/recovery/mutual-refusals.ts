@@ -1,4 +1,7 @@
-/** Nodes that take each other's disks for outdated do not believe each other, so none of them notes a verdict in its folder. */
+/**
+ * Nodes that take each other's disks for outdated do not believe each other, so none of them notes
+ * a verdict in its folder.
+ */
 import { hasReplacedRun } from '../../../store/net/peers/disk-judge.ts';
 import { readKnownDisk, readOwnDisk } from '../../../store/node/data/disk-files.ts';
 import { realFiles } from '../../../store/node/data/file-reader.ts';
@@ -20,7 +23,9 @@ export function markMutualRefusals(readings: readonly FolderReading[]): readonly
 
 function isCutOff(folder: ReadableFolder, whole: readonly ReadableFolder[]): boolean {
   if (whole.length < 2 || !whole.includes(folder)) return false;
-  return whole.every((other) => other === folder || (refuses(folder, other) && refuses(other, folder)));
+  return whole.every(
+    (other) => other === folder || (refuses(folder, other) && refuses(other, folder)),
+  );
 }
 
 function refuses(judge: ReadableFolder, applicant: ReadableFolder): boolean {

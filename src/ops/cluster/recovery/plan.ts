@@ -1,6 +1,7 @@
 /**
- * Judges the remaining disks for both forms of `recover` (docs/decisions/0013-recovery.md). survivors.ts describes the folders of
- * stopped nodes to it, and live-plan.ts the answers of running ones.
+ * Judges the remaining disks for both forms of `recover` (docs/decisions/0013-recovery.md).
+ * survivors.ts describes the folders of stopped nodes to it, and live-plan.ts the answers of
+ * running ones.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
@@ -29,7 +30,10 @@ export interface PassedOverDisk {
 }
 
 export interface RecoveryPlan<Disk extends DiskFacts = DiskFacts> {
-  /** The disk from which the new cluster starts; null if none has a log. It has diverged only if all with a log have. */
+  /**
+   * The disk from which the new cluster starts; null if none has a log. It has diverged only if all
+   * with a log have.
+   */
   readonly best: Disk | null;
   /** The undamaged disks of the same history as `best`. */
   readonly intact: readonly Disk[];
@@ -48,7 +52,10 @@ export const mayHaveKeys = ({ hasUnappliedWrites, keys, leader }: DiskFacts): bo
   keys > 0 || (hasUnappliedWrites && leader === null);
 
 /** Throws an Obstacle that ends with `advice` if only the operator can choose between two disks. */
-export function planRecovery<Disk extends DiskFacts>(disks: readonly Disk[], advice: string): RecoveryPlan<Disk> {
+export function planRecovery<Disk extends DiskFacts>(
+  disks: readonly Disk[],
+  advice: string,
+): RecoveryPlan<Disk> {
   const history = chooseHistory(disks, advice);
   const conflict = history.some(mayHaveKeys) ? describeConflict(history) : null;
   if (conflict !== null) throw new Obstacle(`${conflict} ${advice}`);
@@ -69,7 +76,8 @@ export function planRecovery<Disk extends DiskFacts>(disks: readonly Disk[], adv
 export const isQuorumFor = ({ configuration }: DiskFacts, ids: readonly NodeId[]): boolean =>
   tallyVotes(configuration, new Set(ids), new Set()) === 'won';
 
-export const hasIntactQuorum = ({ best, intact }: RecoveryPlan): boolean => best !== null && isQuorumFor(best, idsOf(intact));
+export const hasIntactQuorum = ({ best, intact }: RecoveryPlan): boolean =>
+  best !== null && isQuorumFor(best, idsOf(intact));
 
 /** Whether every acknowledged write is on an intact disk. */
 export function losesNothing({ best, intact }: RecoveryPlan): boolean {
@@ -78,23 +86,38 @@ export function losesNothing({ best, intact }: RecoveryPlan): boolean {
   return !containsVoterMajority(best.configuration, new Set(others));
 }
 
-/** Logs can be compared only within one cluster and one life. A life without keys gives way to one with keys. */
-function chooseHistory<Disk extends DiskFacts>(disks: readonly Disk[], advice: string): readonly Disk[] {
+/**
+ * Logs can be compared only within one cluster and one life. A life without keys gives way to one
+ * with keys.
+ */
+function chooseHistory<Disk extends DiskFacts>(
+  disks: readonly Disk[],
+  advice: string,
+): readonly Disk[] {
   const trusted = disks.filter(({ disk }) => disk === 'whole' || disk === 'damaged');
-  const usable = trusted.length > 0 ? trusted : disks.filter(({ disk, last }) => disk === 'diverged' && last.index > 0);
+  const usable =
+    trusted.length > 0
+      ? trusted
+      : disks.filter(({ disk, last }) => disk === 'diverged' && last.index > 0);
   const newest = usable.filter((disk) => originOf(disk) === Math.max(...usable.map(originOf)));
   const lives = [...Map.groupBy(newest, (disk) => `${clusterIdOf(disk)} ${disk.life}`).values()];
   const known = lives.filter(([first]) => first?.life !== undefined);
   if (known.length < 2) return newest;
   const withKeys = known.filter((life) => life.some(mayHaveKeys));
-  if (withKeys.length > 1) throw new Obstacle(`the members hold different stores (${describeGroups(withKeys)}). ${advice}`);
+  if (withKeys.length > 1)
+    throw new Obstacle(
+      `the members hold different stores (${describeGroups(withKeys)}). ${advice}`,
+    );
   return withKeys[0] ?? known[0] ?? [];
 }
 
 /** If two logs conflict, each may have acknowledged writes that the other lacks. */
 function describeConflict(disks: readonly DiskFacts[]): string | null {
   for (const one of disks) {
-    const rival = disks.find((other) => other !== one && (areInConflict(one.lineage, other.lineage) || haveForked(one, other)));
+    const rival = disks.find(
+      (other) =>
+        other !== one && (areInConflict(one.lineage, other.lineage) || haveForked(one, other)),
+    );
     if (rival !== undefined)
       return `${one.id} and ${rival.id} have committed different entries. One of them may have a folder from a rehearsal.`;
   }
@@ -102,19 +125,25 @@ function describeConflict(disks: readonly DiskFacts[]): string | null {
 }
 
 /**
- * Folders of releases before 0.6.0 have no lineage. In one history, an index and a term identify an entry (Raft §5.3). So the
- * last committed entry of one log is compared with the other log, as far as that reaches.
+ * Folders of releases before 0.6.0 have no lineage. In one history, an index and a term identify an
+ * entry (Raft §5.3). So the last committed entry of one log is compared with the other log, as far
+ * as that reaches.
  */
 function haveForked(one: DiskFacts, other: DiskFacts): boolean {
   return [one, other].some(({ commitIndex }) => {
     const index = Math.min(commitIndex, one.last.index, other.last.index);
     const a = one.checksumAt?.(index);
     const b = other.checksumAt?.(index);
-    return a !== undefined && b !== undefined && a !== b && termAt(one, index) === termAt(other, index);
+    return (
+      a !== undefined && b !== undefined && a !== b && termAt(one, index) === termAt(other, index)
+    );
   });
 }
 
-/** Compares the entries known to be committed first, then the last entries as in an election (Raft §5.4.1). */
+/**
+ * Compares the entries known to be committed first, then the last entries as in an election (Raft
+ * §5.4.1).
+ */
 function hasMore(one: DiskFacts, other: DiskFacts): boolean {
   if (!holdsCommitted(one, other)) return false;
   if (!holdsCommitted(other, one)) return true;

@@ -1,8 +1,10 @@
 /**
- * Replaces the contents of data folders. All work happens inside each folder, which may be a mount point or behind a link.
+ * Replaces the contents of data folders. All work happens inside each folder, which may be a mount
+ * point or behind a link.
  *
  * 1. The new data of every node are written to `.recover/new`.
- * 2. Every folder gets the journal. From then on its node refuses to start, and a repeated command continues.
+ * 2. Every folder gets the journal. From then on its node refuses to start, and a repeated command
+ *    continues.
  * 3. The old files move to `old-STAMP`, `new` is renamed to `moving`, and its files move up.
  * 4. The caller writes the configuration, and the journals are deleted.
  */
@@ -46,13 +48,23 @@ export async function deleteJournal(dataDir: string): Promise<void> {
   await fsyncDir(dataDir);
 }
 
-/** Puts the draft in place. The paths in `spared` stay. Returns the folder of the old data, or null if there were none. */
-export async function replaceData(dataDir: string, stamp: string, spared: readonly string[]): Promise<string | null> {
+/**
+ * Puts the draft in place. The paths in `spared` stay. Returns the folder of the old data, or null
+ * if there were none.
+ */
+export async function replaceData(
+  dataDir: string,
+  stamp: string,
+  spared: readonly string[],
+): Promise<string | null> {
   const draft = join(dataDir, WORK, 'new');
   const moving = join(dataDir, WORK, 'moving');
   const old = join(dataDir, `old-${stamp}`);
   if (existsSync(draft)) {
-    await copyOwner(existsSync(join(old, 'wal')) ? old : dataDir, [draft, ...(await listAll(draft))]);
+    await copyOwner(existsSync(join(old, 'wal')) ? old : dataDir, [
+      draft,
+      ...(await listAll(draft)),
+    ]);
     await moveContents(dataDir, old, spared);
     await rename(draft, moving);
     await fsyncDir(dirname(moving));
@@ -61,8 +73,14 @@ export async function replaceData(dataDir: string, stamp: string, spared: readon
   return moveOut(old, `${await realpath(dataDir)}-${stamp}`);
 }
 
-/** Empties the data folder of a node that does not run. Returns the folder of the old data, or null if there were none. */
-export async function moveDataAside(dataDir: string, prefix: string = dataDir): Promise<string | null> {
+/**
+ * Empties the data folder of a node that does not run. Returns the folder of the old data, or null
+ * if there were none.
+ */
+export async function moveDataAside(
+  dataDir: string,
+  prefix: string = dataDir,
+): Promise<string | null> {
   const stamp = fileStamp();
   const old = join(dataDir, `old-${stamp}`);
   await moveContents(dataDir, old, []);
@@ -80,22 +98,31 @@ async function moveOut(old: string, beside: string): Promise<string | null> {
 
 /** A lock file that root has left looks like a held lock to the node's user. */
 export async function returnLockFiles(dataDir: string): Promise<void> {
-  const locks = (await readdir(dataDir)).filter((name) => LOCK.test(name)).map((name) => join(dataDir, name));
+  const locks = (await readdir(dataDir))
+    .filter((name) => LOCK.test(name))
+    .map((name) => join(dataDir, name));
   await copyOwner(dataDir, locks);
 }
 
 async function moveContents(from: string, to: string, spared: readonly string[]): Promise<void> {
-  const isSpared = (name: string): boolean => spared.some((path) => (path + sep).startsWith(join(from, name) + sep));
-  const names = (await readdir(from)).filter((name) => !LOCK.test(name) && !NOT_DATA.test(name) && !isSpared(name));
+  const isSpared = (name: string): boolean =>
+    spared.some((path) => (path + sep).startsWith(join(from, name) + sep));
+  const names = (await readdir(from)).filter(
+    (name) => !LOCK.test(name) && !NOT_DATA.test(name) && !isSpared(name),
+  );
   if (names.length === 0) return;
-  if ((await mkdir(to, { recursive: true, mode: 0o700 })) !== undefined) await copyOwner(from, [to]);
+  if ((await mkdir(to, { recursive: true, mode: 0o700 })) !== undefined)
+    await copyOwner(from, [to]);
   await moveData(realFiles, nodeFsDisk, from, to, names);
 }
 
 const listAll = async (dir: string): Promise<string[]> =>
   (await readdir(dir, { recursive: true })).map((name) => join(dir, name));
 
-/** Gives `paths` to the owner of the log in `dataDir`. The folder itself may belong to root, as volumes do. */
+/**
+ * Gives `paths` to the owner of the log in `dataDir`. The folder itself may belong to root, as
+ * volumes do.
+ */
 async function copyOwner(dataDir: string, paths: readonly string[]): Promise<void> {
   if (process.getuid?.() !== 0) return;
   const { uid, gid } = await stat(join(dataDir, 'wal')).catch(() => stat(dataDir));

@@ -6,25 +6,46 @@ import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { fsyncDir, removeFolder, rename } from '../../../base/file-system.ts';
 import { FIRST_START_FILE } from '../../../store/node/data/first-start-mark.ts';
 import type { RestoredClusterInitialData } from '../../../store/node/recovery/seed.ts';
-import { clusterFilePaths, fsyncClusterDir, listNodeFolders, writeNodeConfigs } from '../files/directory.ts';
+import {
+  clusterFilePaths,
+  fsyncClusterDir,
+  listNodeFolders,
+  writeNodeConfigs,
+} from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
-import { type ClusterSelector, resolveClusterDir, resolveClustersHome } from '../files/find-cluster.ts';
+import {
+  type ClusterSelector,
+  resolveClusterDir,
+  resolveClustersHome,
+} from '../files/find-cluster.ts';
 import { cliCommandForCluster } from '../files/home.ts';
 import { createPrivateFile, ensureClustersHome } from '../files/private-files.ts';
-import { createClusterFolder, removeCluster, type StartClusterOptions } from '../launch/lifecycle.ts';
+import {
+  createClusterFolder,
+  removeCluster,
+  type StartClusterOptions,
+} from '../launch/lifecycle.ts';
 import { nameSavedHome } from '../saving/saved-files.ts';
 import { writeInitialNodeData } from './seed-data.ts';
 
 export interface RestoreClusterOptions
   extends ClusterSelector,
-    Pick<StartClusterOptions, 'heartbeatMs' | 'electionMs' | 'quotaBytes' | 'leaseReads' | 'etcdApi'> {
+    Pick<
+      StartClusterOptions,
+      'heartbeatMs' | 'electionMs' | 'quotaBytes' | 'leaseReads' | 'etcdApi'
+    > {
   readonly count: number;
-  /** What to do if a cluster has that name already. It is moved or deleted only once the new one is complete. */
+  /**
+   * What to do if a cluster has that name already. It is moved or deleted only once the new one is
+   * complete.
+   */
   readonly ifExists: 'refuse' | 'keep' | 'delete';
 }
 
 /** `home` is the folder that contains the kept cluster. */
-export type FormerCluster = { readonly fate: 'kept'; readonly home: string } | { readonly fate: 'deleted' };
+export type FormerCluster =
+  | { readonly fate: 'kept'; readonly home: string }
+  | { readonly fate: 'deleted' };
 
 export interface RestoredCluster {
   readonly dir: string;
@@ -56,9 +77,17 @@ export async function createClusterFromBackup(
     const draft = await createClusterFolder({ ...which, home: draftHome });
     const ids = draft.file.nodes.map(({ id }) => id);
     for (const id of ids) {
-      await writeInitialNodeData({ id, dataDir: clusterFilePaths.data(draft.dir, id) }, draft.file.clusterId, ids, seed);
+      await writeInitialNodeData(
+        { id, dataDir: clusterFilePaths.data(draft.dir, id) },
+        draft.file.clusterId,
+        ids,
+        seed,
+      );
       // These folders are used in place, so no disk came before them.
-      await createPrivateFile(join(clusterFilePaths.data(draft.dir, id), FIRST_START_FILE), 'new cluster\n');
+      await createPrivateFile(
+        join(clusterFilePaths.data(draft.dir, id), FIRST_START_FILE),
+        'new cluster\n',
+      );
     }
     await writeNodeConfigs(draft.dir, draft.file, ids);
     await fsyncClusterDir(draft.dir, ids);
@@ -75,7 +104,10 @@ export async function createClusterFromBackup(
   }
 }
 
-async function makeRoom(which: ClusterSelector, ifExists: RestoreClusterOptions['ifExists']): Promise<FormerCluster | null> {
+async function makeRoom(
+  which: ClusterSelector,
+  ifExists: RestoreClusterOptions['ifExists'],
+): Promise<FormerCluster | null> {
   const dir = resolveClusterDir(which);
   if (ifExists === 'refuse' || (await listNodeFolders(dir)) === null) return null;
   if (ifExists === 'delete') {

@@ -1,4 +1,7 @@
-/** Writes the initial data of a cluster's nodes: each node gets the same snapshot, and a log that starts after it. */
+/**
+ * Writes the initial data of a cluster's nodes: each node gets the same snapshot, and a log that
+ * starts after it.
+ */
 
 import { asNodeId } from '../../../base/brand.ts';
 import { acquireDataDirLock } from '../../../store/node/data/data-lock.ts';
@@ -10,7 +13,10 @@ export interface InitialDataTargetNode {
   readonly dataDir: string;
 }
 
-/** Writes the initial data of a new cluster's node and syncs them to disk. `voters` are all members of the cluster. */
+/**
+ * Writes the initial data of a new cluster's node and syncs them to disk. `voters` are all members
+ * of the cluster.
+ */
 export async function writeInitialNodeData(
   node: InitialDataTargetNode,
   clusterId: string,
@@ -20,7 +26,11 @@ export async function writeInitialNodeData(
   const lock = await acquireDataDirLock(node.dataDir);
   try {
     const configuration = { voters: voters.map(asNodeId), outgoing: [], learners: [] };
-    await writeSeed({ disk: nodeFsDisk, dir: node.dataDir, clusterId, nodeId: asNodeId(node.id) }, { configuration }, seed);
+    await writeSeed(
+      { disk: nodeFsDisk, dir: node.dataDir, clusterId, nodeId: asNodeId(node.id) },
+      { configuration },
+      seed,
+    );
   } finally {
     await lock.release();
   }

@@ -21,37 +21,59 @@ export class NodeStillRunningError extends ClusterError {
   override readonly name = 'NodeStillRunningError';
 }
 
-/** Rejects with a NodeStillRunningError if the node runs, or with a ClusterError that ends in `advice` if `dir` does not exist. */
-export async function readStoppedNodeData(dir: string, advice = ''): Promise<DataDirectoryInspection> {
+/**
+ * Rejects with a NodeStillRunningError if the node runs, or with a ClusterError that ends in
+ * `advice` if `dir` does not exist.
+ */
+export async function readStoppedNodeData(
+  dir: string,
+  advice = '',
+): Promise<DataDirectoryInspection> {
   const data = dataDirIn(resolve(dir), advice);
   await assertStopped(data);
-  const found = await toPromise<DataDirectoryInspection>((done) => inspectDataDirectory(readOnlyNodeFsDisk, data, done));
-  // Checks again that the node is stopped: a node that has started meanwhile may have changed the data that were read.
+  const found = await toPromise<DataDirectoryInspection>((done) =>
+    inspectDataDirectory(readOnlyNodeFsDisk, data, done),
+  );
+  // Checks again that the node is stopped: a node that has started meanwhile may have changed the
+  // data that were read.
   await assertStopped(data);
   return found;
 }
 
-/** Loads the snapshot that ends at `last` again. Null if the folder has none, and `last` lies before the first entry. */
+/**
+ * Loads the snapshot that ends at `last` again. Null if the folder has none, and `last` lies before
+ * the first entry.
+ */
 export async function readNewestSnapshot(
   dir: string,
   owner: StorageOwner,
   last: LogEntryId,
 ): Promise<SnapshotSearchResult['newest']> {
-  const { newest } = await toPromise<SnapshotSearchResult>((done) => loadSnapshotOf(readOnlyNodeFsDisk, dir, owner, done));
+  const { newest } = await toPromise<SnapshotSearchResult>((done) =>
+    loadSnapshotOf(readOnlyNodeFsDisk, dir, owner, done),
+  );
   if ((newest?.snapshot.last.index ?? 0) === last.index) return newest;
-  throw new ClusterError(`Nothing was changed: the snapshots in ${dir} have changed while they were read. Try again.`);
+  throw new ClusterError(
+    `Nothing was changed: the snapshots in ${dir} have changed while they were read. Try again.`,
+  );
 }
 
 export const readDataOwner = (dir: string): Promise<StorageOwner> =>
   toPromise((done) => identifyOwner(readOnlyNodeFsDisk, dir, done));
 
 function toPromise<T>(read: (done: ErrorFirstResultCallback<T>) => void): Promise<T> {
-  return new Promise((resolved, reject) => read((...[error, value]) => (error === null ? resolved(value) : reject(error))));
+  return new Promise((resolved, reject) =>
+    read((...[error, value]) => (error === null ? resolved(value) : reject(error))),
+  );
 }
 
-/** Returns the data folder for `dir`, which is either a data folder itself or a node's folder that contains `data`. */
+/**
+ * Returns the data folder for `dir`, which is either a data folder itself or a node's folder that
+ * contains `data`.
+ */
 function dataDirIn(dir: string, advice: string): string {
-  const isThere = (path: string): boolean => statSync(path, { throwIfNoEntry: false }) !== undefined;
+  const isThere = (path: string): boolean =>
+    statSync(path, { throwIfNoEntry: false }) !== undefined;
   if (!isThere(dir)) throw new ClusterError(`There is no folder ${dir}. ${advice}`.trimEnd());
   const isData = [...HARD_STATE_FILE_NAMES, 'wal'].some((name) => isThere(join(dir, name)));
   return !isData && isThere(join(dir, 'data')) ? join(dir, 'data') : dir;
@@ -63,6 +85,8 @@ async function assertStopped(data: string): Promise<void> {
   } catch (error) {
     if (!(error instanceof DirectoryLockHeldError)) throw error;
     const holder = error.pid === null ? 'another process' : `process ${error.pid}`;
-    throw new NodeStillRunningError(`A node is running on ${data} (${holder}). Use status to query it, or stop it first.`);
+    throw new NodeStillRunningError(
+      `A node is running on ${data} (${holder}). Use status to query it, or stop it first.`,
+    );
   }
 }

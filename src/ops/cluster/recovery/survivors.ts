@@ -1,19 +1,36 @@
-/** Reads the folders of stopped nodes for `recover`, and lets plan.ts choose among them and the memory that a stop has saved. */
+/**
+ * Reads the folders of stopped nodes for `recover`, and lets plan.ts choose among them and the
+ * memory that a stop has saved.
+ */
 
 import { ClusterError } from '../../../base/cluster-error.ts';
 import { formatLine, type TypedFlags } from '../../../base/text/advised-line.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
 import type { KvMachine } from '../../../store/kv/machine.ts';
 import type { SavedMemory } from '../saving/saved-memory.ts';
-import { type FolderReading, type ReplayableLog, readFolder, replayLog, type SurvivingNodeData } from './folder-facts.ts';
+import {
+  type FolderReading,
+  type ReplayableLog,
+  readFolder,
+  replayLog,
+  type SurvivingNodeData,
+} from './folder-facts.ts';
 import { improveByJoins } from './join/joined-plan.ts';
 import { describeUnusedRecords, type UnusedRecords } from './join/unused-records.ts';
 import { type ChosenMemory, chooseMemory, markOlderCopy } from './memory.ts';
 import { markMutualRefusals } from './mutual-refusals.ts';
-import { type DiskFacts, hasIntactQuorum, idsOf, Obstacle, planRecovery, type RecoveryPlan } from './plan.ts';
+import {
+  type DiskFacts,
+  hasIntactQuorum,
+  idsOf,
+  Obstacle,
+  planRecovery,
+  type RecoveryPlan,
+} from './plan.ts';
 import { readStoppedNodeData } from './stopped-node.ts';
 
-const CONFLICT_ADVICE = 'Compare them with raftkv-tui inspect, and move the wrong data folder aside.';
+const CONFLICT_ADVICE =
+  'Compare them with raftkv-tui inspect, and move the wrong data folder aside.';
 
 interface Choice extends RecoveryPlan, UnusedRecords {
   readonly best: DiskFacts;
@@ -43,14 +60,20 @@ export interface LocalSources {
   readonly memory: readonly SavedMemory[];
 }
 
-/** The state from which the new cluster starts. Call it once, since it changes the plan's snapshot. */
-export const buildState = (plan: FolderPlan): KvMachine => ('memory' in plan ? plan.memory.machine : replayLog(plan.source));
+/**
+ * The state from which the new cluster starts. Call it once, since it changes the plan's snapshot.
+ */
+export const buildState = (plan: FolderPlan): KvMachine =>
+  'memory' in plan ? plan.memory.machine : replayLog(plan.source);
 
 /**
- * `members` are the original members. Throws a ClusterError if a node is running, if no data survived, if two disks conflict, or if
- * a majority survived.
+ * `members` are the original members. Throws a ClusterError if a node is running, if no data
+ * survived, if two disks conflict, or if a majority survived.
  */
-export function planFromFolders(dirs: ReadonlyMap<string, string>, members: readonly string[]): Promise<DiskPlan>;
+export function planFromFolders(
+  dirs: ReadonlyMap<string, string>,
+  members: readonly string[],
+): Promise<DiskPlan>;
 export function planFromFolders(
   dirs: ReadonlyMap<string, string>,
   members: readonly string[],
@@ -68,15 +91,30 @@ export async function planFromFolders(
 
   const { chosen, reasons } = await chooseMemory(plan?.best ?? null, memory);
   if (chosen !== null)
-    return { best: chosen.facts, memory: chosen, intact: [], longer: [], nodes, isJoined: false, leftBehind: 0, reasons };
+    return {
+      best: chosen.facts,
+      memory: chosen,
+      intact: [],
+      longer: [],
+      nodes,
+      isJoined: false,
+      leftBehind: 0,
+      reasons,
+    };
 
   const unused = { leftBehind: ofLogs.leftBehind, reasons: [...ofLogs.reasons, ...reasons] };
-  if (plan === null) throw new ClusterError(explainMissingLog(nodes, unused, adviseWithoutData(members.length, local)));
+  if (plan === null)
+    throw new ClusterError(
+      explainMissingLog(nodes, unused, adviseWithoutData(members.length, local)),
+    );
   return { ...plan, ...unused };
 }
 
 /** Whether `recover` would say that the stopped cluster only needs a start. */
-export async function hasIntactMajority(dirs: ReadonlyMap<string, string>, memory: readonly SavedMemory[]): Promise<boolean> {
+export async function hasIntactMajority(
+  dirs: ReadonlyMap<string, string>,
+  memory: readonly SavedMemory[],
+): Promise<boolean> {
   try {
     return hasIntactQuorum(planUpToDamage(await readFolders(dirs, [...dirs.keys()], memory)));
   } catch (error) {
@@ -97,9 +135,14 @@ export async function planFromReadings(readings: readonly FolderReading[]): Prom
   const { best } = plan;
   if (best === null) return { ...unused, plan: null };
 
-  const source = joinedLog ?? (await readStoppedNodeData(folders.find(({ facts }) => facts.id === best.id)?.dir ?? ''));
+  const source =
+    joinedLog ??
+    (await readStoppedNodeData(folders.find(({ facts }) => facts.id === best.id)?.dir ?? ''));
   const nodes = readings.map(({ remains }) => remains);
-  return { ...unused, plan: { ...plan, ...unused, best, nodes, source, isJoined: joinedLog !== null } };
+  return {
+    ...unused,
+    plan: { ...plan, ...unused, best, nodes, source, isJoined: joinedLog !== null },
+  };
 }
 
 async function readFolders(
@@ -122,14 +165,22 @@ async function planUnlessIntact(readings: readonly FolderReading[]): Promise<Log
   try {
     const plan = planUpToDamage(readings);
     if (!hasIntactQuorum(plan)) return await planFromReadings(readings);
-    throw new Obstacle(`a majority is intact (${idsOf(plan.intact).join(', ')}). The cluster needs no recovery: start it.`);
+    throw new Obstacle(
+      `a majority is intact (${idsOf(plan.intact).join(', ')}). The cluster needs no recovery: start it.`,
+    );
   } catch (error) {
-    throw error instanceof Obstacle ? new ClusterError(`Nothing was changed: ${error.message}`) : error;
+    throw error instanceof Obstacle
+      ? new ClusterError(`Nothing was changed: ${error.message}`)
+      : error;
   }
 }
 
 /** `lastResort` discards the folders, so it is left out while one of them may be intact. */
-function explainMissingLog(nodes: readonly SurvivingNodeData[], unused: UnusedRecords, lastResort: string): string {
+function explainMissingLog(
+  nodes: readonly SurvivingNodeData[],
+  unused: UnusedRecords,
+  lastResort: string,
+): string {
   const problems = nodes.flatMap(({ problem }) => (problem === null ? [] : [`  ${problem}`]));
   const unreadable = listUnreadable(nodes);
   if (unreadable.length > 0) {
@@ -137,8 +188,13 @@ function explainMissingLog(nodes: readonly SurvivingNodeData[], unused: UnusedRe
     return [summary, ...problems].join('\n');
   }
   if (nodes.every(({ state }) => state !== 'damaged'))
-    return [`No disk has any data left. ${lastResort}`, ...describeUnusedRecords(unused), ...problems].join('\n');
-  const summary = 'Nothing was changed: no disk has a usable snapshot, or a log that can be used from its first entry on.';
+    return [
+      `No disk has any data left. ${lastResort}`,
+      ...describeUnusedRecords(unused),
+      ...problems,
+    ].join('\n');
+  const summary =
+    'Nothing was changed: no disk has a usable snapshot, or a log that can be used from its first entry on.';
   return [summary, ...describeUnusedRecords(unused), lastResort, ...problems].join('\n');
 }
 
@@ -151,7 +207,9 @@ function adviseWithoutData(nodeCount: number, local: LocalSources | undefined): 
   const { clusterFlags, savedFiles } = local;
   return [
     `Restore a backup: ${formatLine('argv', 'restore FILE', [String(nodeCount)], { ...clusterFlags, replace: true })}`,
-    ...savedFiles.map((file) => `An earlier stop has saved this backup, which may be out of date: ${file}`),
+    ...savedFiles.map(
+      (file) => `An earlier stop has saved this backup, which may be out of date: ${file}`,
+    ),
     `Without a backup, delete the cluster before you start a new one: ${formatLine('argv', 'rm', [], clusterFlags)}`,
     "rm deletes the nodes' folders with any damaged files in data/wal and data/quarantine, so copy those first if you want to examine them.",
   ].join('\n');

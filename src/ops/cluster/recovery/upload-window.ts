@@ -1,6 +1,7 @@
 /**
- * Keeps as many parts of a backup in flight as the link needs, which on a narrow link is one. The caller awaits `send` for each
- * part, and then `finish`. Both reject with the error of the first part that has failed.
+ * Keeps as many parts of a backup in flight as the link needs, which on a narrow link is one. The
+ * caller awaits `send` for each part, and then `finish`. Both reject with the error of the first
+ * part that has failed.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';

@@ -7,12 +7,19 @@ import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { MemberAddress } from '../../../store/net/api/service.ts';
 import { listMemberIds } from '../../../store/raft/quorum.ts';
 import type { MemberStatus } from '../../../store/replica/status.ts';
-import { clusterIdOf, type RecoveryState, type Successor } from '../../../store/wire/recovery-methods.ts';
+import {
+  clusterIdOf,
+  type RecoveryState,
+  type Successor,
+} from '../../../store/wire/recovery-methods.ts';
 import type { MemberCalls } from './member-calls.ts';
 import { idsOf, originOf } from './plan.ts';
 
 const POLL_MS = 200;
-/** How long the command waits without any progress. A member shows none while it loads a large snapshot. */
+/**
+ * How long the command waits without any progress. A member shows none while it loads a large
+ * snapshot.
+ */
 const STALLED_MS = 60_000;
 const STALLED_MS_PER_KEY = 0.1;
 /** Without a terminal, each change of the text is a new line. */
@@ -37,14 +44,21 @@ export async function waitForMembers(
   let shown = '';
   let changedAt = clock.now();
   for (; ; await sleep(clock, POLL_MS)) {
-    const answers = await Promise.all(addresses.map(({ id, url }) => calls.stateOf(id, [url]).catch(errorMessageOf)));
-    const members = answers.filter((answer) => typeof answer !== 'string').filter((state) => clusterIdOf(state) === clusterId);
+    const answers = await Promise.all(
+      addresses.map(({ id, url }) => calls.stateOf(id, [url]).catch(errorMessageOf)),
+    );
+    const members = answers
+      .filter((answer) => typeof answer !== 'string')
+      .filter((state) => clusterIdOf(state) === clusterId);
     const serving = idsOf(members.filter(hasJoined));
     const missing = addresses.map(({ id }) => id).filter((id) => !serving.includes(id));
     const successor = members[0]?.successor;
     if (successor !== undefined && missing.length === 0) return { successor, members };
     const leader = members.find((state) => state.id === state.leader);
-    const peers = leader === undefined ? [] : (await calls.peersOf(leader.id)).filter(({ id }) => missing.includes(id));
+    const peers =
+      leader === undefined
+        ? []
+        : (await calls.peersOf(leader.id)).filter(({ id }) => missing.includes(id));
     if (progress.update(missing, peers, leader?.last.index ?? 0)) changedAt = clock.now();
     const text = `waiting for ${list(missing)} to join the new cluster${describeTransfers(peers)}`;
     if (text !== shown) onProgress(text);
@@ -54,7 +68,10 @@ export async function waitForMembers(
   }
 }
 
-/** Only a new low of the remaining work counts, so that neither clients' writes nor a transfer that restarts prolong the wait. */
+/**
+ * Only a new low of the remaining work counts, so that neither clients' writes nor a transfer that
+ * restarts prolong the wait.
+ */
 class JoinProgress {
   readonly #lows = new Map<string, number>();
 
@@ -62,7 +79,10 @@ class JoinProgress {
     const changes = peers.map(({ id, matchIndex, snapshot }) =>
       snapshot === undefined
         ? this.#lower(`entries for ${id}`, lastIndex - matchIndex)
-        : this.#lower(`${snapshot.totalBytes} bytes for ${id}`, snapshot.totalBytes - snapshot.receivedBytes),
+        : this.#lower(
+            `${snapshot.totalBytes} bytes for ${id}`,
+            snapshot.totalBytes - snapshot.receivedBytes,
+          ),
     );
     return this.#lower(`members ${missing.join()}`, 0) || changes.includes(true);
   }
@@ -75,7 +95,9 @@ class JoinProgress {
 }
 
 function describeTransfers(peers: Peers): string {
-  const shares = peers.flatMap(({ snapshot }) => (snapshot ? snapshot.receivedBytes / Math.max(1, snapshot.totalBytes) : []));
+  const shares = peers.flatMap(({ snapshot }) =>
+    snapshot ? snapshot.receivedBytes / Math.max(1, snapshot.totalBytes) : [],
+  );
   const percent = SHOWN_PERCENT_STEP * Math.floor((100 * Math.min(...shares)) / SHOWN_PERCENT_STEP);
   return shares.length === 0 || percent === 0 ? '' : ` (${percent} % of the data sent)`;
 }
@@ -86,15 +108,28 @@ function giveUp(
   answers: readonly (RecoveryState | string)[],
   clusterFlags?: TypedFlags,
 ): ClusterError {
-  const problems = answers.filter((answer) => typeof answer === 'string').map((problem) => `\n  ${problem}`);
-  const next = successor === undefined ? 'It may not have begun' : 'It has begun, and its nodes continue by themselves';
+  const problems = answers
+    .filter((answer) => typeof answer === 'string')
+    .map((problem) => `\n  ${problem}`);
+  const next =
+    successor === undefined
+      ? 'It may not have begun'
+      : 'It has begun, and its nodes continue by themselves';
   const doctor = formatLine('argv', 'doctor', [], clusterFlags);
-  return new ClusterError(`Stopped ${text}. ${next}. Repeat the command, or run ${doctor}${problems.join('')}`);
+  return new ClusterError(
+    `Stopped ${text}. ${next}. Repeat the command, or run ${doctor}${problems.join('')}`,
+  );
 }
 
 function hasJoined(state: RecoveryState): boolean {
   const { configuration, disk, halt, id, leader, revision } = state;
   const isSettled = configuration.outgoing.length === 0 && !configuration.joining.includes(id);
   const hasData = disk === 'whole' && revision >= originOf(state);
-  return hasData && halt === undefined && leader !== null && isSettled && listMemberIds(configuration).includes(id);
+  return (
+    hasData &&
+    halt === undefined &&
+    leader !== null &&
+    isSettled &&
+    listMemberIds(configuration).includes(id)
+  );
 }

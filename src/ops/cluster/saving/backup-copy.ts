@@ -20,7 +20,10 @@ export interface BackupSummary {
 export interface BackupCopy {
   readonly kv: KvClient;
   readonly dialect?: ClusterDriver['dialect'];
-  readonly target: { write(bytes: Uint8Array): Promise<unknown>; readonly restart: (() => Promise<void>) | null };
+  readonly target: {
+    write(bytes: Uint8Array): Promise<unknown>;
+    readonly restart: (() => Promise<void>) | null;
+  };
   /** The store revision to back up; null for the newest. */
   readonly revision: number | null;
   /** The node whose own data are saved; null for the cluster's. */
@@ -30,14 +33,24 @@ export interface BackupCopy {
 
 type OnProgress = (keys: number, total: number) => void;
 
-export function copyIntoBackup(work: BackupCopy, onProgress: OnProgress = () => {}): Promise<BackupSummary> {
-  return copyRevision(work.kv, { ...work, prefix: null }, work.target, (pages) => writePages(work, pages, onProgress));
+export function copyIntoBackup(
+  work: BackupCopy,
+  onProgress: OnProgress = () => {},
+): Promise<BackupSummary> {
+  return copyRevision(work.kv, { ...work, prefix: null }, work.target, (pages) =>
+    writePages(work, pages, onProgress),
+  );
 }
 
 async function readQuota({ kv, from, signal }: BackupCopy): Promise<number | undefined> {
   try {
-    return (await kv.call('node.status', {}, { deadlineMs: PAGE_DEADLINE_MS, signal, ...(from !== null && { node: from }) }))
-      .quotaBytes;
+    return (
+      await kv.call(
+        'node.status',
+        {},
+        { deadlineMs: PAGE_DEADLINE_MS, signal, ...(from !== null && { node: from }) },
+      )
+    ).quotaBytes;
   } catch (error) {
     // etcd's quota measures something else.
     if (error instanceof RpcError && error.kind === 'METHOD_NOT_FOUND') return undefined;
@@ -45,7 +58,11 @@ async function readQuota({ kv, from, signal }: BackupCopy): Promise<number | und
   }
 }
 
-async function writePages(work: BackupCopy, pages: Pages, onProgress: OnProgress): Promise<BackupSummary> {
+async function writePages(
+  work: BackupCopy,
+  pages: Pages,
+  onProgress: OnProgress,
+): Promise<BackupSummary> {
   const { dialect, target } = work;
   const mayBeStale = work.from !== null;
   const quotaBytes = await readQuota(work);
@@ -57,7 +74,8 @@ async function writePages(work: BackupCopy, pages: Pages, onProgress: OnProgress
   const leaseIds = new Map<number, number>();
   const withSavedLease = (each: KeyValue): KeyValue => {
     if (each.lease === undefined) return each;
-    const lease = leaseIds.get(each.lease) ?? (dialect?.hasHexLeaseIds ? leaseIds.size + 1 : each.lease);
+    const lease =
+      leaseIds.get(each.lease) ?? (dialect?.hasHexLeaseIds ? leaseIds.size + 1 : each.lease);
     leaseIds.set(each.lease, lease);
     return lease === each.lease ? each : { ...each, lease };
   };
@@ -78,7 +96,10 @@ async function writePages(work: BackupCopy, pages: Pages, onProgress: OnProgress
   return { keys, revision: at, time, keysHash, mayBeStale };
 }
 
-/** Reads the leases of the store, to save them in the backup: the time to live in milliseconds of each one, by id. */
+/**
+ * Reads the leases of the store, to save them in the backup: the time to live in milliseconds of
+ * each one, by id.
+ */
 async function readLeaseTtls(
   { kv, from, signal }: BackupCopy,
   savedIds: ReadonlyMap<number, number>,
@@ -90,7 +111,9 @@ async function readLeaseTtls(
       ? kv.listLeases({ after, ...options })
       : kv.call('view.leases', { after }, { ...options, node: from }).catch((error: unknown) => {
           if (!(error instanceof RpcError) || error.kind !== 'METHOD_NOT_FOUND') throw error;
-          throw new Error(`${from} runs an older release, which cannot list its leases without a quorum: upgrade it first`);
+          throw new Error(
+            `${from} runs an older release, which cannot list its leases without a quorum: upgrade it first`,
+          );
         }));
     for (const { id, ttlMs } of page.leases) {
       const saved = savedIds.get(id);

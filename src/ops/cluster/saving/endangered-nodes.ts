@@ -1,13 +1,18 @@
 /**
- * Finds the nodes whose memory may be the last copy of the data. A node whose files were removed, replaced or damaged has its data
- * only in memory. That matters unless a majority serves from intact files.
+ * Finds the nodes whose memory may be the last copy of the data. A node whose files were removed,
+ * replaced or damaged has its data only in memory. That matters unless a majority serves from
+ * intact files.
  */
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { poll } from '../../../base/wait.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { tallyVotes } from '../../../store/raft/quorum.ts';
 import { hasLostFiles } from '../../../store/replica/halt.ts';
-import { hasDamagedFiles, type MemberStatus, whyNotServing } from '../../../store/replica/status.ts';
+import {
+  hasDamagedFiles,
+  type MemberStatus,
+  whyNotServing,
+} from '../../../store/replica/status.ts';
 import { mayHoldLog } from '../files/data-files.ts';
 import { clusterFilePaths } from '../files/directory.ts';
 import type { ClusterConfig } from '../files/file-schemas.ts';
@@ -31,7 +36,10 @@ export interface RunningMember extends Pick<MemberWithProcess, 'pid'> {
 export interface StopRequest {
   /** Null for all nodes. */
   readonly nodes: readonly string[] | null;
-  /** False for nodes that have only just started, and so have nothing but what they read from their disks. Default true. */
+  /**
+   * False for nodes that have only just started, and so have nothing but what they read from their
+   * disks. Default true.
+   */
   readonly awaitsSilent?: boolean;
   readonly signal?: AbortSignal | undefined;
 }
@@ -46,9 +54,11 @@ export interface Danger {
 }
 
 /** A node needs up to a second to notice a deletion, and a script may stop it sooner. */
-export const hasLostData = ({ lacksLog, status }: RunningMember): boolean => lacksLog || hasLostFiles(status?.halted ?? null);
+export const hasLostData = ({ lacksLog, status }: RunningMember): boolean =>
+  lacksLog || hasLostFiles(status?.halted ?? null);
 
-const isEndangered = (member: RunningMember): boolean => hasLostData(member) || hasDamagedFiles(member.status);
+const isEndangered = (member: RunningMember): boolean =>
+  hasLostData(member) || hasDamagedFiles(member.status);
 
 const isSilent = ({ isPaused, status }: RunningMember): boolean => status === null && !isPaused;
 
@@ -57,10 +67,16 @@ function hasServingMajority(members: readonly RunningMember[]): boolean {
     .flatMap((member) => (isEndangered(member) ? [] : (member.status ?? [])))
     .filter((status) => whyNotServing(status) === null);
   const ids = new Set(serving.map(({ id }) => id));
-  return serving.some(({ configuration, role }) => role === 'leader' && tallyVotes(configuration, ids, new Set()) === 'won');
+  return serving.some(
+    ({ configuration, role }) =>
+      role === 'leader' && tallyVotes(configuration, ids, new Set()) === 'won',
+  );
 }
 
-/** One look at a cluster before a stop. Call `findDanger` once, and `pauseAgain` when the stop has ended or was given up. */
+/**
+ * One look at a cluster before a stop. Call `findDanger` once, and `pauseAgain` when the stop has
+ * ended or was given up.
+ */
 export class StopSurvey {
   readonly #client: ClusterClient;
   readonly #dir: string;
@@ -73,10 +89,15 @@ export class StopSurvey {
     this.#request = request;
   }
 
-  /** Null if the stop is safe. All nodes are asked at once, but the others' answers are awaited only if a stopping node is suspect. */
+  /**
+   * Null if the stop is safe. All nodes are asked at once, but the others' answers are awaited only
+   * if a stopping node is suspect.
+   */
   async findDanger(config: ClusterConfig): Promise<Danger | null> {
     const answers = await this.#askAll(config);
-    const stopping = await Promise.all([...answers].flatMap(([id, answer]) => (this.#isStopping(id) ? answer : [])));
+    const stopping = await Promise.all(
+      [...answers].flatMap(([id, answer]) => (this.#isStopping(id) ? answer : [])),
+    );
     if (!stopping.some((member) => this.#isSuspect(member))) return null;
 
     const firstAnswers = await Promise.all(answers.values());
@@ -105,38 +126,70 @@ export class StopSurvey {
     return isSilent(member) && this.#request.awaitsSilent !== false;
   }
 
-  /** While other nodes continue to run, a resumed node could change what they do. So only a missing log is a reason then. */
+  /**
+   * While other nodes continue to run, a resumed node could change what they do. So only a missing
+   * log is a reason then.
+   */
   #needsResuming({ isPaused, lacksLog }: RunningMember): boolean {
     return isPaused && (lacksLog || this.#request.nodes === null);
   }
 
   #isSuspect(member: RunningMember): boolean {
     const hasWithdrawn = member.status !== null && whyNotServing(member.status) !== null;
-    return isEndangered(member) || hasWithdrawn || this.#isAwaited(member) || this.#needsResuming(member);
+    return (
+      isEndangered(member) || hasWithdrawn || this.#isAwaited(member) || this.#needsResuming(member)
+    );
   }
 
   async #askAll(config: ClusterConfig): Promise<ReadonlyMap<string, Promise<RunningMember>>> {
     const processes = await findMemberProcesses(this.#dir, config).catch(() => []);
-    return new Map(processes.filter(({ state }) => state !== 'down').map((node) => [node.id, this.#ask(node)]));
+    return new Map(
+      processes.filter(({ state }) => state !== 'down').map((node) => [node.id, this.#ask(node)]),
+    );
   }
 
   async #ask({ id: name, pid, state }: MemberWithProcess): Promise<RunningMember> {
     const id = asNodeId(name);
-    const status = state === 'up' ? await this.#askStatus(id, STATUS_TIMEOUT_MS, this.#request.signal) : null;
-    return { id, pid, status, isPaused: state === 'paused', lacksLog: !mayHoldLog(clusterFilePaths.data(this.#dir, id)) };
+    const status =
+      state === 'up' ? await this.#askStatus(id, STATUS_TIMEOUT_MS, this.#request.signal) : null;
+    return {
+      id,
+      pid,
+      status,
+      isPaused: state === 'paused',
+      lacksLog: !mayHoldLog(clusterFilePaths.data(this.#dir, id)),
+    };
   }
 
-  #askStatus(id: NodeId, deadlineMs: number, signal: AbortSignal | undefined): Promise<MemberStatus | null> {
-    return this.#client.status(id, { deadlineMs, retry: false, ...(signal && { signal }) }).catch(() => null);
+  #askStatus(
+    id: NodeId,
+    deadlineMs: number,
+    signal: AbortSignal | undefined,
+  ): Promise<MemberStatus | null> {
+    return this.#client
+      .status(id, { deadlineMs, retry: false, ...(signal && { signal }) })
+      .catch(() => null);
   }
 
-  /** Waits for the stopping nodes that are paused or silent. Null if a majority begins to serve while one of them is silent. */
-  async #askAgain(config: ClusterConfig, members: readonly RunningMember[]): Promise<readonly RunningMember[] | null> {
+  /**
+   * Waits for the stopping nodes that are paused or silent. Null if a majority begins to serve
+   * while one of them is silent.
+   */
+  async #askAgain(
+    config: ClusterConfig,
+    members: readonly RunningMember[],
+  ): Promise<readonly RunningMember[] | null> {
     const ended = new AbortController();
-    const signal = AbortSignal.any([ended.signal, ...(this.#request.signal ? [this.#request.signal] : [])]);
+    const signal = AbortSignal.any([
+      ended.signal,
+      ...(this.#request.signal ? [this.#request.signal] : []),
+    ]);
     const answers = Promise.all(members.map((member) => this.#askPatiently(member, signal)));
-    const hasSilent = members.some((member) => this.#isStopping(member.id) && this.#isAwaited(member));
-    if (hasSilent) void this.#awaitMajority(config, signal).then((serves) => serves && ended.abort());
+    const hasSilent = members.some(
+      (member) => this.#isStopping(member.id) && this.#isAwaited(member),
+    );
+    if (hasSilent)
+      void this.#awaitMajority(config, signal).then((serves) => serves && ended.abort());
 
     const found = await answers;
     const serves = ended.signal.aborted;
@@ -145,7 +198,8 @@ export class StopSurvey {
   }
 
   async #awaitMajority(config: ClusterConfig, signal: AbortSignal): Promise<boolean> {
-    const serves = async (): Promise<boolean> => hasServingMajority(await Promise.all((await this.#askAll(config)).values()));
+    const serves = async (): Promise<boolean> =>
+      hasServingMajority(await Promise.all((await this.#askAll(config)).values()));
     return (await poll(serves, { timeoutMs: BUSY_TIMEOUT_MS, signal })) !== null;
   }
 
@@ -161,14 +215,19 @@ export class StopSurvey {
     const signal = AbortSignal.any([interrupt, AbortSignal.timeout(timeoutMs)]);
     const ask = async (): Promise<MemberStatus | 'ended' | null> => {
       const status = await this.#askStatus(member.id, timeoutMs, signal);
-      return status ?? ((await findNodeProcess(this.#dir, member.id)).state === 'down' ? 'ended' : null);
+      return (
+        status ?? ((await findNodeProcess(this.#dir, member.id)).state === 'down' ? 'ended' : null)
+      );
     };
 
     const answer = await poll(ask, { timeoutMs, signal });
     return answer === 'ended' ? null : { ...member, status: answer };
   }
 
-  /** A paused node notices that its files were replaced only once it runs. The stop would resume it too. */
+  /**
+   * A paused node notices that its files were replaced only once it runs. The stop would resume it
+   * too.
+   */
   async #resumeAndAsk(paused: RunningMember, signal: AbortSignal): Promise<RunningMember | null> {
     if ((await resumeNode(this.#dir, paused.id).catch(() => null)) === null) return paused;
     this.#resumed.push(paused);
@@ -180,6 +239,9 @@ export class StopSurvey {
       const status = await this.#askStatus(member.id, BUSY_TIMEOUT_MS, signal);
       return hasLostFiles(status?.halted ?? null) ? status : null;
     };
-    return { ...member, status: (await poll(findHalt, { timeoutMs: HALT_TIMEOUT_MS, signal })) ?? member.status };
+    return {
+      ...member,
+      status: (await poll(findHalt, { timeoutMs: HALT_TIMEOUT_MS, signal })) ?? member.status,
+    };
   }
 }

@@ -30,7 +30,10 @@ interface Rescue {
   readonly undo: () => Promise<void>;
 }
 
-/** A cluster whose own files cannot be read must still stop, so nothing is saved then. After an abort, the caller must not stop a node. */
+/**
+ * A cluster whose own files cannot be read must still stop, so nothing is saved then. After an
+ * abort, the caller must not stop a node.
+ */
 export async function saveLastCopies(dir: string, request: StopRequest): Promise<LastCopies> {
   const config = await readUncheckedClusterConfig(dir).catch(() => null);
   if (config === null || config.engine !== undefined) return NONE;
@@ -47,7 +50,8 @@ export async function saveLastCopies(dir: string, request: StopRequest): Promise
     const danger = await survey.findDanger(config);
     const finish = (): Promise<readonly string[]> => undo().then(() => []);
     if (danger === null || signal.aborted) return { ...NONE, finish };
-    if (!mayNeedRecovery(danger)) return { ...NONE, failures: danger.silent.map(describeSilent), finish };
+    if (!mayNeedRecovery(danger))
+      return { ...NONE, failures: danger.silent.map(describeSilent), finish };
     return await saveEndangered({ client, dir, config, signal, undo }, danger);
   } catch (error) {
     await undo();
@@ -56,14 +60,24 @@ export async function saveLastCopies(dir: string, request: StopRequest): Promise
 }
 
 const mayNeedRecovery = ({ endangered, members }: Danger): boolean =>
-  endangered.length > 0 || members.some(({ status }) => status !== null && whyNotServing(status) !== null);
+  endangered.length > 0 ||
+  members.some(({ status }) => status !== null && whyNotServing(status) !== null);
 
-async function saveEndangered(rescue: Rescue, { endangered, members, silent }: Danger): Promise<LastCopies> {
+async function saveEndangered(
+  rescue: Rescue,
+  { endangered, members, silent }: Danger,
+): Promise<LastCopies> {
   const { client, config, dir } = rescue;
-  const [{ WriteHold }, { prepareNextSteps }] = await Promise.all([import('./write-hold.ts'), import('./next-steps.ts')]);
+  const [{ WriteHold }, { prepareNextSteps }] = await Promise.all([
+    import('./write-hold.ts'),
+    import('./next-steps.ts'),
+  ]);
 
   // Any node that has not halted can acknowledge a write, since a follower forwards it.
-  const serving = endangered.length === 0 ? [] : members.filter(({ status }) => status !== null && status.halted === undefined);
+  const serving =
+    endangered.length === 0
+      ? []
+      : members.filter(({ status }) => status !== null && status.halted === undefined);
   const hold = new WriteHold(client, dir);
   const unheld = await hold.begin(serving);
   const { copies, failures } = await saveEach(rescue, endangered);
@@ -97,7 +111,9 @@ async function saveEach(
       copies.push(await saveNodeAnywhere(client, dir, member.id, signal));
     } catch (error) {
       if (signal.aborted) break;
-      failures.push(`${describeDanger(member)}, and its memory could not be saved: ${errorMessageOf(error)}`);
+      failures.push(
+        `${describeDanger(member)}, and its memory could not be saved: ${errorMessageOf(error)}`,
+      );
     }
   }
   return { copies, failures };
@@ -107,15 +123,22 @@ async function saveEach(
 function placeInLog({ copy, savedAt, status }: SavedNode): readonly SavedMemory[] {
   const { appliedIndex: index, divergence, durableIndex, halted, life } = status;
   const term = findAppliedTerm(status);
-  if (term === undefined || divergence?.stopped === true || halted?.cause === 'log-conflict') return [];
+  if (term === undefined || divergence?.stopped === true || halted?.cause === 'log-conflict')
+    return [];
   return [{ ...copy, savedAt, life, applied: { index, term }, durableIndex }];
 }
 
-const findAppliedTerm = ({ appliedIndex, lastIndex, lastTerm, tail }: MemberStatus): MemberStatus['lastTerm'] | undefined =>
+const findAppliedTerm = ({
+  appliedIndex,
+  lastIndex,
+  lastTerm,
+  tail,
+}: MemberStatus): MemberStatus['lastTerm'] | undefined =>
   appliedIndex === lastIndex ? lastTerm : tail.terms[appliedIndex - tail.first];
 
 /** A leader applies each write before it acknowledges it. */
-const isLeader = ({ status }: RunningMember): boolean => status?.role === 'leader' && whyNotServing(status) === null;
+const isLeader = ({ status }: RunningMember): boolean =>
+  status?.role === 'leader' && whyNotServing(status) === null;
 
 /** A follower applies a write only after its leader has acknowledged it. */
 function warnOfUnapplied(copies: readonly SavedNode[]): readonly string[] {

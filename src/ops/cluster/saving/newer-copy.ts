@@ -1,4 +1,7 @@
-/** Warns if a stop has saved a higher revision than the disks have, since they then lack acknowledged writes. */
+/**
+ * Warns if a stop has saved a higher revision than the disks have, since they then lack
+ * acknowledged writes.
+ */
 import { createReadStream } from 'node:fs';
 import { SnapshotSummarizer } from '../../../store/kv/snapshot-summarizer.ts';
 import { SnapshotParser } from '../../../store/storage/snapshots/snapshot-format.ts';
@@ -9,7 +12,9 @@ import { listRestoreSteps, listSavedFiles } from './saved-files.ts';
 
 type SavedRevision = Pick<SavedCopy, 'file' | 'revision'>;
 
-/** The store that has the `revision`: one that runs, or the one that a recovery is about to write. */
+/**
+ * The store that has the `revision`: one that runs, or the one that a recovery is about to write.
+ */
 type Store = 'running' | 'recovered';
 
 export async function warnOfNewerCopy(
@@ -33,7 +38,10 @@ export async function warnOfNewerCopy(
   ];
 }
 
-/** Reads only as far as the first chunk, which has the revision. Null if the file is unreadable, since that must not fail a start. */
+/**
+ * Reads only as far as the first chunk, which has the revision. Null if the file is unreadable,
+ * since that must not fail a start.
+ */
 async function readRevision(file: string): Promise<SavedRevision | null> {
   const summary = new SnapshotSummarizer();
   let hasChunk = false;

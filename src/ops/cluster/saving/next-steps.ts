@@ -1,4 +1,7 @@
-/** Says how to continue after nodes with lost or damaged data have stopped. It never chooses among the copies, as `recover` does. */
+/**
+ * Says how to continue after nodes with lost or damaged data have stopped. It never chooses among
+ * the copies, as `recover` does.
+ */
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import type { SavedCopy } from '../driver.ts';
 import { withClusterFolderLock } from '../files/control-lock.ts';
@@ -18,20 +21,34 @@ export interface SavedNodes {
   readonly warnings: readonly string[];
 }
 
-/** If the whole cluster is down, it also leaves the saved memory for `recover`. The lock keeps a start from coming between. */
-export async function prepareNextSteps(dir: string, config: ClusterConfig, nodes: SavedNodes): Promise<readonly string[]> {
+/**
+ * If the whole cluster is down, it also leaves the saved memory for `recover`. The lock keeps a
+ * start from coming between.
+ */
+export async function prepareNextSteps(
+  dir: string,
+  config: ClusterConfig,
+  nodes: SavedNodes,
+): Promise<readonly string[]> {
   const { saved, warnings } = nodes;
-  const asBackup = saved.length === 0 ? [] : [...warnings, ...adviseSecondCluster(dir, config, saved)];
+  const asBackup =
+    saved.length === 0 ? [] : [...warnings, ...adviseSecondCluster(dir, config, saved)];
   try {
     return await withClusterFolderLock(dir, async () =>
       (await isClusterDown(dir, config)) ? handOver(dir, config, nodes) : asBackup,
     );
   } catch (error) {
-    return saved.length === 0 ? [] : [`warning: recover cannot use the saved memory: ${errorMessageOf(error)}`, ...asBackup];
+    return saved.length === 0
+      ? []
+      : [`warning: recover cannot use the saved memory: ${errorMessageOf(error)}`, ...asBackup];
   }
 }
 
-async function handOver(dir: string, config: ClusterConfig, { memory, saved, warnings }: SavedNodes): Promise<readonly string[]> {
+async function handOver(
+  dir: string,
+  config: ClusterConfig,
+  { memory, saved, warnings }: SavedNodes,
+): Promise<readonly string[]> {
   const dataDirs = new Map(config.nodes.map(({ id }) => [id, clusterFilePaths.data(dir, id)]));
   if (await hasIntactMajority(dataDirs, memory)) return saved.length === 0 ? [] : adviseStart(dir);
 
@@ -45,10 +62,19 @@ const adviseStart = (dir: string): readonly string[] => [
 ];
 
 /** A node that runs may write, after which saved memory is only a backup. */
-function adviseSecondCluster(dir: string, config: ClusterConfig, saved: readonly SavedCopy[]): readonly string[] {
+function adviseSecondCluster(
+  dir: string,
+  config: ClusterConfig,
+  saved: readonly SavedCopy[],
+): readonly string[] {
   const [newest] = saved.toSorted((a, b) => b.revision - a.revision);
   if (newest === undefined) return [];
 
-  const steps = listRestoreSteps(newest.file, config, findUnusedClusterDir(dir), { replace: false });
-  return ['If keys are missing, you can open the saved ones as a second cluster:', ...steps.map((step) => `  ${step}`)];
+  const steps = listRestoreSteps(newest.file, config, findUnusedClusterDir(dir), {
+    replace: false,
+  });
+  return [
+    'If keys are missing, you can open the saved ones as a second cluster:',
+    ...steps.map((step) => `  ${step}`),
+  ];
 }

@@ -13,7 +13,10 @@ import { type BackupSummary, copyIntoBackup } from './backup-copy.ts';
 import { PAGE_DEADLINE_MS } from './revision-reader.ts';
 import { nameSavedFile, savedFilesFolder } from './saved-files.ts';
 
-/** A write that the disk had begun before the hold can still be applied, so a backup may have to be repeated. */
+/**
+ * A write that the disk had begun before the hold can still be applied, so a backup may have to be
+ * repeated.
+ */
 const MAX_ATTEMPTS = 3;
 
 export interface SavedNode {
@@ -46,9 +49,17 @@ export async function saveNodeAnywhere(
   throw new ClusterError(reasons.join('; '));
 }
 
-/** Saves the node again if it has applied more meanwhile. If that fails, the earlier backup stays. */
-async function saveSettledNode(client: ClusterClient, node: NodeId, file: string, signal: AbortSignal): Promise<SavedNode> {
-  const askStatus = (): Promise<MemberStatus> => client.status(node, { deadlineMs: PAGE_DEADLINE_MS, signal });
+/**
+ * Saves the node again if it has applied more meanwhile. If that fails, the earlier backup stays.
+ */
+async function saveSettledNode(
+  client: ClusterClient,
+  node: NodeId,
+  file: string,
+  signal: AbortSignal,
+): Promise<SavedNode> {
+  const askStatus = (): Promise<MemberStatus> =>
+    client.status(node, { deadlineMs: PAGE_DEADLINE_MS, signal });
   const save = async (status: MemberStatus, path: string): Promise<SavedNode> => {
     const { keys, revision, time } = await saveNode(client, node, path, signal);
     if (path !== file) await rename(path, file).then(() => fsyncDir(dirname(file)));
@@ -64,7 +75,12 @@ async function saveSettledNode(client: ClusterClient, node: NodeId, file: string
   return saved;
 }
 
-async function saveNode(kv: ClusterClient, node: NodeId, file: string, signal: AbortSignal): Promise<BackupSummary> {
+async function saveNode(
+  kv: ClusterClient,
+  node: NodeId,
+  file: string,
+  signal: AbortSignal,
+): Promise<BackupSummary> {
   const handle = await open(file, 'wx', 0o600);
   try {
     const target = { write: (bytes: Uint8Array) => handle.appendFile(bytes), restart: null };

@@ -1,6 +1,7 @@
 /**
- * Reads all keys at one revision, for `backup` and `export`. A node keeps a view of the revision. Without a view (etcd, nodes up
- * to release 0.2.0, a node that fails meanwhile), pages come from the history, which heavy writes can outrun.
+ * Reads all keys at one revision, for `backup` and `export`. A node keeps a view of the revision.
+ * Without a view (etcd, nodes up to release 0.2.0, a node that fails meanwhile), pages come from
+ * the history, which heavy writes can outrun.
  */
 import { asRevision, type NodeId, type Revision } from '../../../base/brand.ts';
 import { type ErrorKind, RpcError } from '../../../base/errors.ts';
@@ -26,7 +27,10 @@ export interface Selection {
 /** Each call reads the same keys from the start. */
 export type Pages = () => AsyncIterable<RangeResult>;
 
-/** Lets `write` copy the pages to `target`. If the revision is lost, a file starts again at a newer one. */
+/**
+ * Lets `write` copy the pages to `target`. If the revision is lost, a file starts again at a newer
+ * one.
+ */
 export async function copyRevision<T>(
   kv: KvClient,
   selection: Selection,
@@ -39,7 +43,9 @@ export async function copyRevision<T>(
     await reader.open();
     return write(() => reader.pages()).finally(() => reader.close());
   };
-  return selection.revision === null && target.restart !== null ? retryReadWhenCompacted(copy) : copy(1);
+  return selection.revision === null && target.restart !== null
+    ? retryReadWhenCompacted(copy)
+    : copy(1);
 }
 
 /** Explains the COMPACTED of a copy of the newest revision; null for any other error. */
@@ -69,7 +75,11 @@ class RevisionReader {
       const selection = { prefix: this.#prefix ?? '', ...this.#at };
       this.#view = await (this.#from === null
         ? this.#kv.call('view.open', selection, this.#options)
-        : this.#kv.call('view.openStale', selection, { ...this.#options, node: this.#from, retry: false }));
+        : this.#kv.call('view.openStale', selection, {
+            ...this.#options,
+            node: this.#from,
+            retry: false,
+          }));
       this.#at = { revision: this.#view.revision };
     } catch (error) {
       if (!(error instanceof RpcError) || !NO_VIEW.includes(error.kind)) throw error;
@@ -85,11 +95,15 @@ class RevisionReader {
         .catch(() => null);
       if (page === null) break;
       const more = page.next !== null;
-      if (page.kvs.length > 0 || !more) yield { kvs: decodeWireKeyValues(page.kvs), count, more, revision };
+      if (page.kvs.length > 0 || !more)
+        yield { kvs: decodeWireKeyValues(page.kvs), count, more, revision };
       if (page.next === null) return;
       start = page.next;
     }
-    const source = this.#from === null ? {} : ({ node: this.#from, consistency: 'stale', diverged: true } as const);
+    const source =
+      this.#from === null
+        ? {}
+        : ({ node: this.#from, consistency: 'stale', diverged: true } as const);
     const options = { ...this.#options, ...this.#at, ...source };
     for await (const page of readRangePages(this.#kv, { prefix: this.#prefix, start }, options)) {
       this.#at = { revision: page.revision };
@@ -98,6 +112,9 @@ class RevisionReader {
   }
 
   async close(): Promise<void> {
-    if (this.#view !== null) await this.#kv.call('view.close', {}, { node: this.#view.node, retry: false }).catch(() => null);
+    if (this.#view !== null)
+      await this.#kv
+        .call('view.close', {}, { node: this.#view.node, retry: false })
+        .catch(() => null);
   }
 }

@@ -1,4 +1,7 @@
-/** Names and finds what commands have saved: backups from the memory of a cluster's nodes, and clusters that a restore replaced. */
+/**
+ * Names and finds what commands have saved: backups from the memory of a cluster's nodes, and
+ * clusters that a restore replaced.
+ */
 import { readdirSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { formatLine } from '../../../base/text/advised-line.ts';
@@ -9,15 +12,23 @@ import { fileStamp } from '../files/private-files.ts';
 const SAVED_FILE = /^(.+)-n\d+-(\d{4}-.+Z)\.backup$/;
 const SAVED_HOME = /^(.+)-\d{4}-\d\d-\d\dT[\d-]+Z$/;
 
-/** It lies beside the cluster's folder, which `restore` and `rm` delete. Scripts take every visible name there for a cluster. */
+/**
+ * It lies beside the cluster's folder, which `restore` and `rm` delete. Scripts take every visible
+ * name there for a cluster.
+ */
 export const savedFilesFolder = (dir: string): string => resolve(dirname(dir), '.saved');
 
-export const nameSavedFile = (dir: string, node: string): string => `${basename(dir)}-${node}-${fileStamp()}.backup`;
+export const nameSavedFile = (dir: string, node: string): string =>
+  `${basename(dir)}-${node}-${fileStamp()}.backup`;
 
 /** The cluster keeps its name inside this folder, so every command reaches it with `--home`. */
-export const nameSavedHome = (dir: string): string => resolve(savedFilesFolder(dir), `${basename(dir)}-${fileStamp()}`);
+export const nameSavedHome = (dir: string): string =>
+  resolve(savedFilesFolder(dir), `${basename(dir)}-${fileStamp()}`);
 
-/** The backups of this cluster. A restore creates the cluster again, so the files from before it are left out. */
+/**
+ * The backups of this cluster. A restore creates the cluster again, so the files from before it are
+ * left out.
+ */
 export function listSavedFiles(dir: string, createdAt: number): readonly string[] {
   const isOwn = (name: string): boolean => {
     const [, cluster, stamp = ''] = SAVED_FILE.exec(name) ?? [];
@@ -28,7 +39,10 @@ export function listSavedFiles(dir: string, createdAt: number): readonly string[
     .map((name) => resolve(savedFilesFolder(dir), name));
 }
 
-/** All that was kept of clusters with this name: backups, and the clusters that a restore has replaced. */
+/**
+ * All that was kept of clusters with this name: backups, and the clusters that a restore has
+ * replaced.
+ */
 export function listKeptPaths(dir: string): readonly string[] {
   return listNames(savedFilesFolder(dir))
     .filter((name) => (SAVED_FILE.exec(name) ?? SAVED_HOME.exec(name))?.[1] === basename(dir))
@@ -59,7 +73,10 @@ export function listRestoreSteps(
   target: string,
   { replace }: { readonly replace: boolean },
 ): readonly string[] {
-  const restore = formatLine('argv', 'restore', [file, String(nodes.length)], { ...clusterFlagsOfFolder(target), replace });
+  const restore = formatLine('argv', 'restore', [file, String(nodes.length)], {
+    ...clusterFlagsOfFolder(target),
+    replace,
+  });
   return [restore, cliCommandForCluster(target, 'start --detach')];
 }
 

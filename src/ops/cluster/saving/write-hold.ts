@@ -1,9 +1,11 @@
 /**
- * Keeps nodes from acknowledging writes, which their saved memory would lack. It adds two faults to the active ones. A hung disk
- * stops the writes of all callers, and lost replies cover those that the disk has already begun. Lost replies alone would not do,
- * since faults of clients spare the console and the commands.
+ * Keeps nodes from acknowledging writes, which their saved memory would lack. It adds two faults to
+ * the active ones. A hung disk stops the writes of all callers, and lost replies cover those that
+ * the disk has already begun. Lost replies alone would not do, since faults of clients spare the
+ * console and the commands.
  *
- * The faults are not in the ledger, so a node that starts does not get them. They expire unless this process renews them.
+ * The faults are not in the ledger, so a node that starts does not get them. They expire unless
+ * this process renews them.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { pause, poll } from '../../../base/wait.ts';
@@ -25,7 +27,15 @@ function addHold(rules: ActiveFaultRules, node: NodeId): ActiveFaultRules {
     disks: [...rules.disks, { node, slowMs: [0, 0], hang: true, full: false, fail: null, until }],
     clients: [
       ...(rules.clients ?? []),
-      { id: 'stop', client: null, nodes: [node], effect: 'lose-reply', share: 1, count: null, until },
+      {
+        id: 'stop',
+        client: null,
+        nodes: [node],
+        effect: 'lose-reply',
+        share: 1,
+        count: null,
+        until,
+      },
     ],
   };
 }
@@ -45,7 +55,9 @@ export class WriteHold {
   /** Resolves with the nodes that could not be held. */
   async begin(members: readonly RunningMember[]): Promise<readonly NodeId[]> {
     this.#members = members;
-    const unheld = await Promise.all(members.map(async (member) => ((await this.#insist(member, true)) ? [] : member.id)));
+    const unheld = await Promise.all(
+      members.map(async (member) => ((await this.#insist(member, true)) ? [] : member.id)),
+    );
     this.#renewals = Promise.all(members.map((member) => this.#renew(member)));
     return unheld.flat();
   }
@@ -59,7 +71,8 @@ export class WriteHold {
 
   async #renew(member: RunningMember): Promise<void> {
     const { signal } = this.#released;
-    for (await pause(RENEW_MS, signal); !signal.aborted; await pause(RENEW_MS, signal)) await this.#push(member, true);
+    for (await pause(RENEW_MS, signal); !signal.aborted; await pause(RENEW_MS, signal))
+      await this.#push(member, true);
   }
 
   async #insist(member: RunningMember, holds: boolean): Promise<boolean> {

@@ -22,7 +22,9 @@ export interface InFlightMessage {
 
 const AUXILIARY = new Set(['hello', 'state-hash', 'lease-promise']);
 
-/** Whether a message is this implementation's own, and not part of Raft as the paper describes it. */
+/**
+ * Whether a message is this implementation's own, and not part of Raft as the paper describes it.
+ */
 export const isAuxiliary = ({ kind }: TracedMessage): boolean => AUXILIARY.has(kind);
 
 export interface GoalStatus {
@@ -59,7 +61,10 @@ export interface DebuggerStatus {
   readonly violation: string | null;
   /** What the last move did, and why; null if its last message says it. */
   readonly summary: string | null;
-  /** The newest entries of each node, also of a stopped one, without those that the cluster wrote while it was set up. */
+  /**
+   * The newest entries of each node, also of a stopped one, without those that the cluster wrote
+   * while it was set up.
+   */
   readonly logs: ReadonlyMap<NodeId, readonly LogRow[]>;
   /** The entry that the next `propose` writes. */
   readonly nextWrite: string;
@@ -79,8 +84,14 @@ export type DebuggerRequest =
   | { readonly type: 'run-or-pause' }
   | { readonly type: 'speed'; readonly speed: number }
   | { readonly type: 'flight'; readonly verb: FlightVerb; readonly id: number }
-  | { readonly type: 'timeout' | 'nominate' | 'replicate' | 'kill-or-restart'; readonly node: NodeId }
-  /** Goes to this node if it leads, otherwise to the leader. `write` is `KEY=VALUE`, or `KEY=VALUE to NODE`. */
+  | {
+      readonly type: 'timeout' | 'nominate' | 'replicate' | 'kill-or-restart';
+      readonly node: NodeId;
+    }
+  /**
+   * Goes to this node if it leads, otherwise to the leader. `write` is `KEY=VALUE`, or
+   * `KEY=VALUE to NODE`.
+   */
   | { readonly type: 'propose'; readonly node: NodeId | null; readonly write?: string }
   | { readonly type: 'until'; readonly condition: string }
   | { readonly type: 'save'; readonly file: string | null };
@@ -96,6 +107,13 @@ export interface ClusterDebugger {
   status(): DebuggerStatus;
   /** Requests are executed in order. Resolves with a line for the user, which may be empty. */
   request(request: DebuggerRequest): Promise<string>;
-  /** Sends a command on keys as a client would. Resolves when enough virtual time has passed, or when `signal` aborts. */
-  send(line: string, signal: AbortSignal, emit: (lines: readonly string[]) => void): Promise<SentCommandResult>;
+  /**
+   * Sends a command on keys as a client would. Resolves when enough virtual time has passed, or
+   * when `signal` aborts.
+   */
+  send(
+    line: string,
+    signal: AbortSignal,
+    emit: (lines: readonly string[]) => void,
+  ): Promise<SentCommandResult>;
 }

@@ -1,6 +1,6 @@
 /**
- * Joins the trace records of all nodes into one list of messages. Messages carry no number on the wire, so the records of the
- * sender and the receiver are paired by content.
+ * Joins the trace records of all nodes into one list of messages. Messages carry no number on the
+ * wire, so the records of the sender and the receiver are paired by content.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type {
@@ -45,7 +45,10 @@ export interface MessageTrace {
 
 export const EMPTY_MESSAGE_TRACE: MessageTrace = { rows: [], omitted: 0, problems: new Map() };
 
-/** Each class has its own bound, so that heartbeats do not evict appends, nor appends or pre-votes an election. */
+/**
+ * Each class has its own bound, so that heartbeats do not evict appends, nor appends or pre-votes
+ * an election.
+ */
 export const MAX_ROWS = { routine: 1_000, other: 3_000, preVote: 1_000, election: 2_000 } as const;
 const EVICT_EVERY = 500;
 /** Equal records further apart than this are different messages. */
@@ -59,7 +62,10 @@ export class MessageLog {
   #rows: TraceRow[] = [];
   /** Rows that lack one of their two records, by content. */
   readonly #open = new Map<string | number, readonly MessageRow[]>();
-  /** For each end of a link, the index that its last append reply matched. A reply that repeats it is routine. */
+  /**
+   * For each end of a link, the index that its last append reply matched. A reply that repeats it
+   * is routine.
+   */
   readonly #matched = new Map<string, unknown>();
   readonly #problems = new Map<NodeId, string>();
   #nextId = 0;
@@ -137,9 +143,18 @@ export class MessageLog {
     // The receiver's clock may be behind the sender's.
     const time = Math.max(sent?.time ?? 0, end?.time ?? 0);
     const id = half?.id ?? this.#nextId++;
-    const row: MessageRow = { type: 'message', id, time, message, sent, end, isRoutine: isRoutine && (half?.isRoutine ?? true) };
+    const row: MessageRow = {
+      type: 'message',
+      id,
+      time,
+      message,
+      sent,
+      end,
+      isRoutine: isRoutine && (half?.isRoutine ?? true),
+    };
     if (half === null) this.#open.set(key, [...(this.#open.get(key) ?? []), row]);
-    if (end?.isElection === false) this.#receivedOnly += Number(sent === null) - Number(half?.sent === null);
+    if (end?.isElection === false)
+      this.#receivedOnly += Number(sent === null) - Number(half?.sent === null);
     return row;
   }
 
@@ -149,7 +164,9 @@ export class MessageLog {
     let best: MessageRow | null = null;
     for (const row of open) {
       const distance = Math.abs(row.time - time);
-      const fits = (row.sent === null) === (type === 'sent') && (typeof key === 'number' || distance < PAIR_MS);
+      const fits =
+        (row.sent === null) === (type === 'sent') &&
+        (typeof key === 'number' || distance < PAIR_MS);
       if (fits && (best === null || distance < Math.abs(best.time - time))) best = row;
     }
     if (best === null) return null;
@@ -169,14 +186,16 @@ export class MessageLog {
     const { kind, from, to, fields } = record.message;
     if (record.type === 'dropped') return record.reason !== 'by-user';
     const isQuiet = record.type === 'sent' || QUIET_VERDICTS.has(record.verdict);
-    if (kind !== 'append-reply' && kind !== 'append' && kind !== 'heartbeat') return isQuiet && ROUTINE_KINDS.has(kind);
+    if (kind !== 'append-reply' && kind !== 'append' && kind !== 'heartbeat')
+      return isQuiet && ROUTINE_KINDS.has(kind);
     const name = record.type === 'sent' ? `${from} ${to}` : `${to} ${from}`;
     if (kind !== 'append-reply') {
       // The trace may begin with this request.
       if (!this.#matched.has(name)) this.#matched.set(name, fields['prevLogIndex']);
       return isQuiet && kind === 'heartbeat';
     }
-    const isSame = fields['matchIndex'] !== null && this.#matched.get(name) === fields['matchIndex'];
+    const isSame =
+      fields['matchIndex'] !== null && this.#matched.get(name) === fields['matchIndex'];
     this.#matched.set(name, fields['matchIndex']);
     return isQuiet && isSame;
   }
@@ -189,7 +208,8 @@ export class MessageLog {
       const kind = classOf(row);
       // The pre-votes just before an election belong to it.
       beforeElection = kind === 'election' ? 100 : beforeElection - Number(kind === 'preVote');
-      if (room[kind === 'preVote' && beforeElection > 0 ? 'election' : kind]-- > 0) retained.push(row);
+      if (room[kind === 'preVote' && beforeElection > 0 ? 'election' : kind]-- > 0)
+        retained.push(row);
       else if (row.type === 'message' && (row.sent === null || row.end === null)) this.#close(row);
     }
     this.#rows = retained.reverse();
@@ -202,7 +222,8 @@ function keyOf({ id, kind, from, to, fields }: TracedMessage): string | number {
 
 function classOf(row: TraceRow): keyof typeof MAX_ROWS {
   if (row.type === 'note') return 'other';
-  if (row.type === 'role') return row.role === 'leader' || row.role === 'candidate' ? 'election' : 'preVote';
+  if (row.type === 'role')
+    return row.role === 'leader' || row.role === 'candidate' ? 'election' : 'preVote';
   if (row.message.kind.startsWith('pre-')) return 'preVote';
   if (row.sent?.isElection || row.end?.isElection) return 'election';
   return row.isRoutine ? 'routine' : 'other';
@@ -219,10 +240,15 @@ export function recordsOf(rows: readonly TraceRow[]): readonly TraceRecord[] {
   return records.sort((a, b) => a.time - b.time);
 }
 
-/** The rows as they were at `time`: later messages are missing, and those that ended later are in flight. */
+/**
+ * The rows as they were at `time`: later messages are missing, and those that ended later are in
+ * flight.
+ */
 export function rowsAt(rows: readonly TraceRow[], time: number): readonly TraceRow[] {
   return rows.flatMap((row) => {
     if (row.time <= time) return row;
-    return row.type === 'message' && row.sent !== null && row.sent.time <= time ? { ...row, time: row.sent.time, end: null } : [];
+    return row.type === 'message' && row.sent !== null && row.sent.time <= time
+      ? { ...row, time: row.sent.time, end: null }
+      : [];
   });
 }

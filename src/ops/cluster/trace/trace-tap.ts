@@ -1,4 +1,7 @@
-/** A tap reads all messages of one node for a short time. Unlike the Messages view, it must know where records are missing. */
+/**
+ * A tap reads all messages of one node for a short time. Unlike the Messages view, it must know
+ * where records are missing.
+ */
 
 import type { TraceRecord } from '../../../store/replica/trace.ts';
 import type { TraceSample } from '../../../store/replica/trace-sample.ts';
@@ -25,8 +28,9 @@ export interface TraceBatch {
 const GAP = { type: 'gap' } as const;
 
 /**
- * Divides a node's notification between its two readers. Messages gets only the sample, since the other ends of further records
- * are not traced. `sample` repeats the node's own count, so it must see every notification of that node.
+ * Divides a node's notification between its two readers. Messages gets only the sample, since the
+ * other ends of further records are not traced. `sample` repeats the node's own count, so it must
+ * see every notification of that node.
  */
 export function splitBatch(
   { records, omitted, isComplete }: TraceBatch,

@@ -1,10 +1,17 @@
 /**
- * The events for processes that start, pause or resume, and for faults that end. A program notices these changes late, so each
- * event gets the time of the change itself, and stands before its effects.
+ * The events for processes that start, pause or resume, and for faults that end. A program notices
+ * these changes late, so each event gets the time of the change itself, and stands before its
+ * effects.
  */
 
 import { findLeaderLoss } from '../../../base/text/election-reason.ts';
-import type { ActiveFault, ClusterEvent, ClusterStatus, EndedFault, ObservedNode } from '../driver.ts';
+import type {
+  ActiveFault,
+  ClusterEvent,
+  ClusterStatus,
+  EndedFault,
+  ObservedNode,
+} from '../driver.ts';
 import { createBriefFault } from '../faults/ended-faults.ts';
 
 export type ChangeEvent = Pick<ClusterEvent, 'severity' | 'text' | 'time' | 'action'>;
@@ -28,7 +35,14 @@ export function describeRunChange(
   if (state === 'down') return { events: [] };
   const isNew = pid !== old.pid;
   const events: ChangeEvent[] = isNew
-    ? [{ severity: 'info', text: `started (pid ${pid})`, time: dateRun(old, context), action: 'restart' }]
+    ? [
+        {
+          severity: 'info',
+          text: `started (pid ${pid})`,
+          time: dateRun(old, context),
+          action: 'restart',
+        },
+      ]
     : [];
   if (state === 'paused' && (isNew || old.state !== 'paused'))
     events.push({
@@ -39,25 +53,39 @@ export function describeRunChange(
     });
   if (state !== 'up' || old.state !== 'paused' || isNew) return { events };
   const since = context.events.findLast((event) => isProcessEventOf(old, event))?.time;
-  const isThisPause = (fault: ActiveFault): boolean => pauses(fault, old) && (fault.until ?? 0) >= (since ?? 0);
+  const isThisPause = (fault: ActiveFault): boolean =>
+    pauses(fault, old) && (fault.until ?? 0) >= (since ?? 0);
   const healed = context.cluster.endedFaults?.findLast(isThisPause);
   const time = Math.min(dateRun(old, context), healed?.until ?? context.wall);
-  const resumed = { severity: 'info', text: `resumed (pid ${pid})`, time, action: 'resume' } as const;
+  const resumed = {
+    severity: 'info',
+    text: `resumed (pid ${pid})`,
+    time,
+    action: 'resume',
+  } as const;
   if (healed !== undefined) return { events: [resumed] };
-  return { events: [resumed], outsidePause: createBriefFault('freeze', [old.id], since ?? time, time - (since ?? time)) };
+  return {
+    events: [resumed],
+    outsidePause: createBriefFault('freeze', [old.id], since ?? time, time - (since ?? time)),
+  };
 }
 
-const isProcessEventOf = ({ id }: ObservedNode, { kind, node }: ClusterEvent): boolean => kind === 'process' && node === id;
+const isProcessEventOf = ({ id }: ObservedNode, { kind, node }: ClusterEvent): boolean =>
+  kind === 'process' && node === id;
 
-const pauses = ({ kind, nodes }: ActiveFault, { id }: ObservedNode): boolean => kind === 'pause' && nodes.includes(id);
+const pauses = ({ kind, nodes }: ActiveFault, { id }: ObservedNode): boolean =>
+  kind === 'pause' && nodes.includes(id);
 
 /** A process runs before the first event that it reports. */
 function dateRun(node: ObservedNode, { events, wall }: ChangeContext): number {
   const last = events.findLastIndex((event) => isProcessEventOf(node, event));
   const after = events[last]?.time ?? Number.NEGATIVE_INFINITY;
-  // Without an earlier event of the process, those of a former one cannot be told from the new ones.
+  // Without an earlier event of the process, those of a former one cannot be told from the new
+  // ones.
   if (last < 0 && node.seenAt !== null) return wall;
-  const first = events.slice(last + 1).find((event) => event.node === node.id && event.raft !== undefined && event.time > after);
+  const first = events
+    .slice(last + 1)
+    .find((event) => event.node === node.id && event.raft !== undefined && event.time > after);
   return first === undefined ? wall : Math.min(wall, first.time - 1);
 }
 

@@ -19,7 +19,10 @@ export interface HistoryVerdict {
   readonly verdict: 'linearizable' | 'not-linearizable' | 'gave-up';
   readonly violations: readonly string[];
   readonly states: number;
-  /** The timeline of a violation, for a terminal and in `page` as HTML. Without a violation, empty and null. */
+  /**
+   * The timeline of a violation, for a terminal and in `page` as HTML. Without a violation, empty
+   * and null.
+   */
   readonly timeline: readonly string[];
   readonly page: string | null;
 }
@@ -41,6 +44,8 @@ function checkHistory(title: string, operations: readonly RecordedOperation[]): 
 
 parentPort?.on('message', ({ operations, ...request }: CheckRequest) => {
   parentPort?.postMessage(
-    request.type === 'history' ? checkHistory(request.title, operations) : checkInWindows(operations, WINDOW_BUDGET),
+    request.type === 'history'
+      ? checkHistory(request.title, operations)
+      : checkInWindows(operations, WINDOW_BUDGET),
   );
 });

@@ -9,8 +9,9 @@ import type { CheckRequest, HistoryVerdict } from './check-thread.ts';
 const YOUNG_GENERATION_MB = 8;
 
 /**
- * Checks linearizability in a thread, so that a search blocks neither the console nor a load. An idle thread does not keep the
- * program running. If the thread ends, the open checks reject and the next one starts another.
+ * Checks linearizability in a thread, so that a search blocks neither the console nor a load. An
+ * idle thread does not keep the program running. If the thread ends, the open checks reject and the
+ * next one starts another.
  */
 export class CheckWorker {
   #thread: Worker | null = null;

@@ -6,7 +6,10 @@ import { describeMemberChange } from '../../../base/text/member-text.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { AddressProbes } from '../../../store/net/address-probes.ts';
 import { classifyConnectFailure, isSilentFailure } from '../../../store/net/connect-problem.ts';
-import { describeStateDivergence, type StateDivergence } from '../../../store/replica/state-comparison.ts';
+import {
+  describeStateDivergence,
+  type StateDivergence,
+} from '../../../store/replica/state-comparison.ts';
 import type { MemberStatus, NodeEvent } from '../../../store/replica/status.ts';
 import type { ActiveFault, ClusterEvent, EndedFault, NodeRoute, ObservedNode } from '../driver.ts';
 import { readActiveFaults, readEndedFaults } from '../faults/ledger.ts';
@@ -26,7 +29,9 @@ import type { ClusterStatusStore } from './status-store.ts';
 const POLL_MS = 500;
 /** Used while file notifications, closed connections and missing heartbeats report the changes. */
 const SLOW_POLL_MS = 10_000;
-/** Nodes send their status every second. After this time without one, the node's process is checked. */
+/**
+ * Nodes send their status every second. After this time without one, the node's process is checked.
+ */
 const SILENT_MS = 1_400;
 
 const REMEMBERED_EVENTS = 512;
@@ -35,11 +40,17 @@ export interface ClusterMonitorOptions {
   readonly client: ClusterClient;
   readonly statuses: ClusterStatusStore;
   readonly members: Pick<MemberTracker, 'poll' | 'onStatus'>;
-  /** Folder of the cluster. Null if it is known only by URLs: a node then counts as up while it is connected. */
+  /**
+   * Folder of the cluster. Null if it is known only by URLs: a node then counts as up while it is
+   * connected.
+   */
   readonly dir: string | null;
   readonly checks: Pick<LiveChecks, 'observe' | 'event' | 'lost'>;
   readonly routeOf?: ((id: NodeId) => NodeRoute | undefined) | undefined;
-  /** Called after each periodic check of the node processes, and when a pause has ended, to end the faults that are over. */
+  /**
+   * Called after each periodic check of the node processes, and when a pause has ended, to end the
+   * faults that are over.
+   */
   readonly onPoll: () => void;
 }
 
@@ -87,7 +98,8 @@ export class ClusterWatch {
     }
     // A local cluster is replaced when its folder says so.
     const onOtherCluster = (): void => {
-      if (dir === null) statuses.updateReplaced([...this.#nodes.values()].every(({ connected }) => !connected));
+      if (dir === null)
+        statuses.updateReplaced([...this.#nodes.values()].every(({ connected }) => !connected));
     };
     for (const id of ids) {
       if (this.#nodes.has(id)) continue;
@@ -95,7 +107,18 @@ export class ClusterWatch {
       const onEvent = (event: NodeEvent): void => this.#onEvent(event);
       const onFailure = (error: unknown): void => this.noteFailure(id, error);
       const onLate = (): void => this.#noteSilence(id, NO_ANSWER);
-      this.#nodes.set(id, new NodeWatch({ client, node: id, onEvent, onConnected, onFailure, onLate, onOtherCluster }));
+      this.#nodes.set(
+        id,
+        new NodeWatch({
+          client,
+          node: id,
+          onEvent,
+          onConnected,
+          onFailure,
+          onLate,
+          onOtherCluster,
+        }),
+      );
     }
     this.#folder?.stop();
     if (dir !== null) this.#folder = new FolderWatch(dir, ids, () => void this.#pollAgain());
@@ -112,7 +135,8 @@ export class ClusterWatch {
 
   /** Replays the past events, sorted by time and not by arrival, then reports each new one. */
   onEvent(listener: (event: ClusterEvent) => void): () => void {
-    for (const event of this.#past.toSorted((a, b) => a.time - b.time || a.seq - b.seq)) listener(event);
+    for (const event of this.#past.toSorted((a, b) => a.time - b.time || a.seq - b.seq))
+      listener(event);
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
@@ -144,14 +168,19 @@ export class ClusterWatch {
       this.#probes.noteFailure(id, node.url, silence);
   }
 
-  /** Waits until it is known what answers at the failing addresses. For a silent one, that takes over a second. */
+  /**
+   * Waits until it is known what answers at the failing addresses. For a silent one, that takes
+   * over a second.
+   */
   awaitAnswers(which: 'all' | 'prompt'): Promise<void> {
     return this.#probes.settle((failure) => which === 'all' || !isSilentFailure(failure));
   }
 
   #noteAnswer(id: NodeId): void {
     const { statuses } = this.#options;
-    statuses.updateNode(id, { answer: this.#probes.answerOf(id, statuses.node(id)?.silence ?? '') });
+    statuses.updateNode(id, {
+      answer: this.#probes.answerOf(id, statuses.node(id)?.silence ?? ''),
+    });
   }
 
   #noteSilence(id: NodeId, silence: string): void {
@@ -163,24 +192,32 @@ export class ClusterWatch {
   #judgeSilentNodes(): void {
     const { dir, statuses } = this.#options;
     const { nodes } = statuses.status;
-    for (const node of nodes) statuses.updateNode(node.id, judgeSilentNode(node, nodes, dir !== null));
+    for (const node of nodes)
+      statuses.updateNode(node.id, judgeSilentNode(node, nodes, dir !== null));
   }
 
   breach(text: string): void {
     this.#emit(null, 'note', 'error', text);
   }
 
-  /** Reads the node processes and the active faults. Never rejects: after an error, the next call tries again. */
+  /**
+   * Reads the node processes and the active faults. Never rejects: after an error, the next call
+   * tries again.
+   */
   poll(): Promise<void> {
     this.#polling ??= this.#pollAll()
-      .catch((error: unknown) => this.#emit(null, 'note', 'warn', `cannot read the cluster's status: ${String(error)}`))
+      .catch((error: unknown) =>
+        this.#emit(null, 'note', 'warn', `cannot read the cluster's status: ${String(error)}`),
+      )
       .finally(() => {
         this.#polling = null;
       });
     return this.#polling;
   }
 
-  /** Reads the node processes and active faults again, after a read that is still running has ended. */
+  /**
+   * Reads the node processes and active faults again, after a read that is still running has ended.
+   */
   async #pollAgain(): Promise<void> {
     await this.#polling;
     await this.poll();
@@ -188,7 +225,9 @@ export class ClusterWatch {
 
   #schedulePoll(): void {
     if (this.#stopped) return;
-    const isWatched = this.#folder?.works === true && this.#options.statuses.status.faults.every(({ until }) => until === null);
+    const isWatched =
+      this.#folder?.works === true &&
+      this.#options.statuses.status.faults.every(({ until }) => until === null);
     const due = async (): Promise<void> => {
       await this.poll();
       this.#options.onPoll();
@@ -197,7 +236,10 @@ export class ClusterWatch {
     this.#timer = setTimeout(() => void due(), isWatched ? SLOW_POLL_MS : POLL_MS);
   }
 
-  /** Checks the processes if a message from `id` contradicts the status: that node runs, and others may be silent. */
+  /**
+   * Checks the processes if a message from `id` contradicts the status: that node runs, and others
+   * may be silent.
+   */
   #notice(id: NodeId): void {
     const now = performance.now();
     if (now - this.#lookedAt < POLL_MS) return;
@@ -229,33 +271,53 @@ export class ClusterWatch {
     const ended = await readEndedFaults(dir);
     this.#lookedOnce = true;
     if (!first) this.#reportFaults(statuses.status.faults, active, ended);
-    // The cluster status is updated with faults before processes: faults explain why a process has ended.
+    // The cluster status is updated with faults before processes: faults explain why a process has
+    // ended.
     statuses.updateFaults(active, ended);
     for (const { id, state, pid, isStopped = false } of found) {
       const old = statuses.node(id);
       if (old === null) continue;
-      statuses.updateProcess(id, { state, pid, isStopped }, this.#nodes.get(id)?.connected ?? false);
+      statuses.updateProcess(
+        id,
+        { state, pid, isStopped },
+        this.#nodes.get(id)?.connected ?? false,
+      );
       if (state !== 'down') statuses.updateNode(id, { exitReason: undefined });
-      else if (!isStopped) statuses.updateNode(id, { exitReason: (await findNodeExitError(dir, id))?.slice(0, 1_000) });
+      else if (!isStopped)
+        statuses.updateNode(id, {
+          exitReason: (await findNodeExitError(dir, id))?.slice(0, 1_000),
+        });
       if (!first) await this.#reportProcess(old, { state, pid });
       if (state === 'up') this.#nodes.get(id)?.retryNow();
     }
     this.#judgeSilentNodes();
   }
 
-  #reportFaults(old: readonly ActiveFault[], now: readonly ActiveFault[], ended: readonly EndedFault[]): void {
+  #reportFaults(
+    old: readonly ActiveFault[],
+    now: readonly ActiveFault[],
+    ended: readonly EndedFault[],
+  ): void {
     for (const { id, kind, label, since } of now) {
-      // The event for a new fault has the time of injection: effects of the fault may be reported before the ledger is read.
-      if (!old.some((each) => each.id === id)) this.#emit(null, 'fault', 'warn', label, { fault: id, time: since, action: kind });
+      // The event for a new fault has the time of injection: effects of the fault may be reported
+      // before the ledger is read.
+      if (!old.some((each) => each.id === id))
+        this.#emit(null, 'fault', 'warn', label, { fault: id, time: since, action: kind });
     }
     for (const fault of old) {
       if (now.some(({ id }) => id === fault.id)) continue;
       const word = now.some((each) => replaces(each, fault)) ? 'replaced' : 'healed';
-      this.#emit(null, 'fault', 'info', `${word}: ${fault.label}`, { fault: fault.id, time: dateHeal(fault, ended, Date.now()) });
+      this.#emit(null, 'fault', 'info', `${word}: ${fault.label}`, {
+        fault: fault.id,
+        time: dateHeal(fault, ended, Date.now()),
+      });
     }
   }
 
-  async #reportProcess(old: ObservedNode, { state, pid }: Pick<ObservedNode, 'state' | 'pid'>): Promise<void> {
+  async #reportProcess(
+    old: ObservedNode,
+    { state, pid }: Pick<ObservedNode, 'state' | 'pid'>,
+  ): Promise<void> {
     const { id } = old;
     if (state === old.state && pid === old.pid) return;
     if (state === 'down' || (old.pid !== null && pid !== old.pid)) {
@@ -263,10 +325,16 @@ export class ClusterWatch {
       await this.#reportExit(old);
     }
     const { statuses } = this.#options;
-    const context = { cluster: statuses.status, events: this.#past, wall: Date.now(), now: performance.now() };
+    const context = {
+      cluster: statuses.status,
+      events: this.#past,
+      wall: Date.now(),
+      now: performance.now(),
+    };
     const { events, outsidePause } = describeRunChange(old, { state, pid }, context);
     if (outsidePause !== undefined) statuses.addOutsidePause(outsidePause);
-    for (const { severity, text, ...details } of events) this.#emit(id, 'process', severity, text, details);
+    for (const { severity, text, ...details } of events)
+      this.#emit(id, 'process', severity, text, details);
     if (old.state === 'paused') this.#options.onPoll();
   }
 
@@ -278,12 +346,17 @@ export class ClusterWatch {
       ({ kind, nodes }) => (kind === 'kill' || kind === 'power-loss') && nodes.includes(id),
     );
     if (killed !== undefined || dir === null) {
-      return this.#emit(id, 'process', 'warn', `killed (pid ${pid})`, { time: killed?.since ?? time });
+      return this.#emit(id, 'process', 'warn', `killed (pid ${pid})`, {
+        time: killed?.since ?? time,
+      });
     }
-    const isRemoved = this.#configuration !== null && !listMembers(this.#configuration).includes(id);
-    if (isRemoved) return this.#emit(id, 'process', 'info', `stopped after its removal (pid ${pid})`, { time });
+    const isRemoved =
+      this.#configuration !== null && !listMembers(this.#configuration).includes(id);
+    if (isRemoved)
+      return this.#emit(id, 'process', 'info', `stopped after its removal (pid ${pid})`, { time });
     const startedAt = (status?.wallTime ?? Date.now()) - (status?.uptimeMs ?? 0);
-    const isOrderly = statuses.node(id)?.isStopped === true || (await hasNodeStoppedInOrder(dir, id, startedAt));
+    const isOrderly =
+      statuses.node(id)?.isStopped === true || (await hasNodeStoppedInOrder(dir, id, startedAt));
     if (isOrderly) return this.#emit(id, 'process', 'warn', `stopped (pid ${pid})`, { time });
     const last = await findNodeExitError(dir, id);
     const cause = last === undefined ? '' : `; its log says: ${last.slice(0, 200)}`;
@@ -299,9 +372,19 @@ export class ClusterWatch {
       return;
     }
     if (connected) this.#options.statuses.updateReplaced(false);
-    else this.#noteSilence(id, this.#options.statuses.node(id)?.silence ?? 'its connection was closed');
+    else
+      this.#noteSilence(
+        id,
+        this.#options.statuses.node(id)?.silence ?? 'its connection was closed',
+      );
     const via = this.#options.routeOf?.(id)?.via;
-    if (connected) this.#emit(id, 'process', 'info', via === undefined ? 'connected' : `connected through ${via}`);
+    if (connected)
+      this.#emit(
+        id,
+        'process',
+        'info',
+        via === undefined ? 'connected' : `connected through ${via}`,
+      );
     else this.#emit(id, 'process', 'warn', 'not reachable');
   }
 
@@ -315,7 +398,11 @@ export class ClusterWatch {
     const { statuses, dir } = this.#options;
     switch (event.topic) {
       case 'status':
-        this.#reportDivergence(event.node, statuses.node(event.node)?.status?.divergence, event.status.divergence);
+        this.#reportDivergence(
+          event.node,
+          statuses.node(event.node)?.status?.divergence,
+          event.status.divergence,
+        );
         this.noteStatus(event.node, event.status);
         this.#reportMembers(event.status, event.time);
         if (dir !== null) this.#notice(event.node);
@@ -325,18 +412,30 @@ export class ClusterWatch {
       case 'raft': {
         this.#options.checks.event(event.node, event.event);
         const lists = statuses.node(event.node)?.status?.configuration;
-        const voters = lists === undefined ? statuses.status.nodes.length : new Set([...lists.voters, ...lists.outgoing]).size;
-        const words = this.#words.describe(event.node, event.time, event.event, voters, this.#isRemoved(event.node));
+        const voters =
+          lists === undefined
+            ? statuses.status.nodes.length
+            : new Set([...lists.voters, ...lists.outgoing]).size;
+        const words = this.#words.describe(
+          event.node,
+          event.time,
+          event.event,
+          voters,
+          this.#isRemoved(event.node),
+        );
         if (words !== null)
-          this.#emit(event.node, words.kind, words.severity, words.text, { time: event.time, raft: event.event });
+          this.#emit(event.node, words.kind, words.severity, words.text, {
+            time: event.time,
+            raft: event.event,
+          });
         // The election may be over before the silence of a frozen leader is noticed.
         const lost = findLeaderLoss({ node: event.node, raft: event.event })?.leader;
         if (dir !== null && this.#lookedOnce && lost === statuses.status.leader) void this.poll();
         return;
       }
       case 'fault':
-        // A node reports that a fault affects it. For a local cluster this is ignored: the fault ledger reports the fault once,
-        // with its command.
+        // A node reports that a fault affects it. For a local cluster this is ignored: the fault
+        // ledger reports the fault once, with its command.
         if (dir === null) this.#emit(event.node, 'fault', 'info', event.text, { time: event.time });
     }
   }
@@ -344,7 +443,10 @@ export class ClusterWatch {
   #reportMembers({ id, configuration, term }: MemberStatus, time: number): void {
     const { status } = this.#options.statuses;
     if (id !== status.leader || term < status.term) return;
-    const text = this.#configuration === null ? null : describeMemberChange(this.#configuration, configuration);
+    const text =
+      this.#configuration === null
+        ? null
+        : describeMemberChange(this.#configuration, configuration);
     this.#configuration = configuration;
     for (const member of listMembers(configuration)) this.#seenMembers.add(member);
     if (text !== null) this.#emit(id, 'log', 'info', text, { time });
@@ -352,14 +454,24 @@ export class ClusterWatch {
 
   /** A node that waits to be added is not a member either, but has never been one. */
   #isRemoved(id: NodeId): boolean {
-    return this.#seenMembers.has(id) && this.#configuration !== null && !listMembers(this.#configuration).includes(id);
+    return (
+      this.#seenMembers.has(id) &&
+      this.#configuration !== null &&
+      !listMembers(this.#configuration).includes(id)
+    );
   }
 
-  #reportDivergence(node: NodeId, before: StateDivergence | undefined, now: StateDivergence | undefined): void {
+  #reportDivergence(
+    node: NodeId,
+    before: StateDivergence | undefined,
+    now: StateDivergence | undefined,
+  ): void {
     if (now?.stopped === before?.stopped) return;
-    if (now === undefined) this.#emit(node, 'note', 'info', 'has the same data as the others again');
+    if (now === undefined)
+      this.#emit(node, 'note', 'info', 'has the same data as the others again');
     // An event is shown after the name of its node.
-    else this.#emit(node, 'note', 'error', describeStateDivergence(node, now).replace(`${node} `, ''));
+    else
+      this.#emit(node, 'note', 'error', describeStateDivergence(node, now).replace(`${node} `, ''));
   }
 
   #emit(
@@ -370,17 +482,40 @@ export class ClusterWatch {
     details: Partial<Pick<ClusterEvent, 'fault' | 'time' | 'action' | 'raft'>> = {},
   ): void {
     this.#seq += 1;
-    const event: ClusterEvent = { seq: this.#seq, time: Date.now(), node, kind, severity, text, fault: null, ...details };
+    const event: ClusterEvent = {
+      seq: this.#seq,
+      time: Date.now(),
+      node,
+      kind,
+      severity,
+      text,
+      fault: null,
+      ...details,
+    };
     this.#past.push(event);
-    if (this.#past.length > 2 * REMEMBERED_EVENTS) this.#past = this.#past.slice(-REMEMBERED_EVENTS);
+    if (this.#past.length > 2 * REMEMBERED_EVENTS)
+      this.#past = this.#past.slice(-REMEMBERED_EVENTS);
     for (const listener of [...this.#listeners]) listener(event);
   }
 }
 
-function listMembers({ voters, outgoing, learners }: MemberStatus['configuration']): readonly NodeId[] {
+function listMembers({
+  voters,
+  outgoing,
+  learners,
+}: MemberStatus['configuration']): readonly NodeId[] {
   return [...voters, ...outgoing, ...learners];
 }
 
-function replaces({ id, action: fresh }: ActiveFault, { id: oldId, action: old }: ActiveFault): boolean {
-  return id > oldId && fresh.type === 'link' && old.type === 'link' && fresh.from === old.from && fresh.to === old.to;
+function replaces(
+  { id, action: fresh }: ActiveFault,
+  { id: oldId, action: old }: ActiveFault,
+): boolean {
+  return (
+    id > oldId &&
+    fresh.type === 'link' &&
+    old.type === 'link' &&
+    fresh.from === old.from &&
+    fresh.to === old.to
+  );
 }

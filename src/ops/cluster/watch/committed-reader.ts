@@ -1,35 +1,56 @@
 /**
- * Reads the committed log entries of one node page by page, to compare them with those of other nodes. It reads slowly enough not
- * to burden the node.
+ * Reads the committed log entries of one node page by page, to compare them with those of other
+ * nodes. It reads slowly enough not to burden the node.
  */
 import { asLogIndex, type LogIndex, type Term } from '../../../base/brand.ts';
 import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
 
 const PAGE_ROWS = 256;
-/** Interval in milliseconds between reads of log pages, which allows more than a thousand entries a second per node. */
+/**
+ * Interval in milliseconds between reads of log pages, which allows more than a thousand entries a
+ * second per node.
+ */
 const PAGE_EVERY_MS = 200;
-/** The longest wait for a growing log to commit the next whole page. Pages end at the same indexes on all nodes. */
+/**
+ * The longest wait for a growing log to commit the next whole page. Pages end at the same indexes
+ * on all nodes.
+ */
 const WHOLE_PAGE_MS = 1_000;
 const AFTER_FAILURE_MS = 1_000;
-/** Number of committed log entries before the newest one that are still read when the checks of a running cluster begin. */
+/**
+ * Number of committed log entries before the newest one that are still read when the checks of a
+ * running cluster begin.
+ */
 const LOOK_BACK = 512;
-/** Maximum number of entries by which reading a node's log may lag behind its commit index. Beyond that, entries are skipped. */
+/**
+ * Maximum number of entries by which reading a node's log may lag behind its commit index. Beyond
+ * that, entries are skipped.
+ */
 const MAX_BEHIND = 4_096;
 
 export interface CommittedReaderOptions {
   readonly read: (from: LogIndex, limit: number) => Promise<readonly LogRow[]>;
   /** `previous` is the term of the entry before the first row; null if that entry was not read. */
   readonly onRows: (status: MemberStatus, previous: Term | null, rows: readonly LogRow[]) => void;
-  /** Reserves a time for the next read, and returns the milliseconds until then. Default: reads start at once. */
+  /**
+   * Reserves a time for the next read, and returns the milliseconds until then. Default: reads
+   * start at once.
+   */
   readonly turn?: () => number;
 }
 
-/** Reads the pages of all nodes one after the other, since each occupies this program for some milliseconds. */
+/**
+ * Reads the pages of all nodes one after the other, since each occupies this program for some
+ * milliseconds.
+ */
 export class LogPageReadScheduler {
   static readonly APART_MS = 25;
   #next = 0;
 
-  /** Reserves the next free time for a read of a log page. Returns the milliseconds from `now` until then. */
+  /**
+   * Reserves the next free time for a read of a log page. Returns the milliseconds from `now` until
+   * then.
+   */
   take(now: number): number {
     const at = Math.max(now, this.#next);
     this.#next = at + LogPageReadScheduler.APART_MS;
@@ -40,7 +61,9 @@ export class LogPageReadScheduler {
 export class CommittedReader {
   readonly #options: CommittedReaderOptions;
   #status: MemberStatus | null = null;
-  /** Log index up to which entries of the node were read or skipped; null before its first status. */
+  /**
+   * Log index up to which entries of the node were read or skipped; null before its first status.
+   */
   #upTo: number | null = null;
   #previous: Term | null = null;
   #skipped = 0;
@@ -67,7 +90,10 @@ export class CommittedReader {
     return this.#skipped;
   }
 
-  /** Takes the newest status of the node and reads its newly committed log entries, to compare them with those of other nodes. */
+  /**
+   * Takes the newest status of the node and reads its newly committed log entries, to compare them
+   * with those of other nodes.
+   */
   update(status: MemberStatus): void {
     this.#status = status;
     this.#upTo ??= Math.max(status.compactedIndex, status.commitIndex - LOOK_BACK, 0);
@@ -79,7 +105,10 @@ export class CommittedReader {
     if (!this.#reading && this.#timer === null) this.#begin();
   }
 
-  /** Called when the connection is lost, so that a page in flight is not compared with a later status. */
+  /**
+   * Called when the connection is lost, so that a page in flight is not compared with a later
+   * status.
+   */
   pause(): void {
     this.#status = null;
   }
@@ -119,7 +148,8 @@ export class CommittedReader {
     this.#reading = false;
     if (this.#stopped || this.#status === null) return;
     const follows = ({ index }: LogRow, position: number): boolean => index === from + 1 + position;
-    const page = rows.length <= limit && rows.every(follows) ? rows : rows.slice(0, limit).filter(follows);
+    const page =
+      rows.length <= limit && rows.every(follows) ? rows : rows.slice(0, limit).filter(follows);
     const last = page.at(-1);
     if (last !== undefined) {
       this.#options.onRows(status, this.#previous, page);
@@ -131,7 +161,11 @@ export class CommittedReader {
 
   #skipTo({ commitIndex, compactedIndex }: MemberStatus): void {
     const upTo = this.#upTo ?? 0;
-    const next = Math.max(upTo, compactedIndex, commitIndex - upTo > MAX_BEHIND ? commitIndex - PAGE_ROWS : 0);
+    const next = Math.max(
+      upTo,
+      compactedIndex,
+      commitIndex - upTo > MAX_BEHIND ? commitIndex - PAGE_ROWS : 0,
+    );
     if (next === upTo) return;
     this.#skipped += next - upTo;
     this.#upTo = next;

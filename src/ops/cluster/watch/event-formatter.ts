@@ -1,7 +1,14 @@
-/** Describes Raft events as text. Remembers candidates and leaders, to describe how an election ended. */
+/**
+ * Describes Raft events as text. Remembers candidates and leaders, to describe how an election
+ * ended.
+ */
 
 import type { NodeId, Term } from '../../../base/brand.ts';
-import { formatElectionReason, namesNewLeader, parseElectionReason } from '../../../base/text/election-reason.ts';
+import {
+  formatElectionReason,
+  namesNewLeader,
+  parseElectionReason,
+} from '../../../base/text/election-reason.ts';
 import type { RaftEvent, VoteRefusalReason } from '../../../store/raft/messages.ts';
 import type { ClusterEvent } from '../driver.ts';
 
@@ -28,7 +35,9 @@ export class EventFormatter {
   readonly #leaders = new Map<NodeId, Term>();
   readonly #learners = new Set<NodeId>();
 
-  /** Null if another event describes the same better. `voters` is the number of voters, if known. */
+  /**
+   * Null if another event describes the same better. `voters` is the number of voters, if known.
+   */
   describe(
     node: NodeId,
     time: number,
@@ -39,7 +48,8 @@ export class EventFormatter {
     switch (event.type) {
       case 'role':
         // A node calls itself a learner whenever it has no vote.
-        if (isRemoved && event.role === 'learner') return info('role', 'is no longer a member, and can be stopped');
+        if (isRemoved && event.role === 'learner')
+          return info('role', 'is no longer a member, and can be stopped');
         return this.#describeRole(node, time, event, voters);
       case 'election':
         return this.#describeElection(node, time, event);
@@ -53,7 +63,11 @@ export class EventFormatter {
       case 'snapshot':
         return info('log', SNAPSHOTS[event.state](event.index, event.peer));
       case 'transfer':
-        return info('election', TRANSFERS[event.state](event.to), event.state === 'aborted' ? 'warn' : 'info');
+        return info(
+          'election',
+          TRANSFERS[event.state](event.to),
+          event.state === 'aborted' ? 'warn' : 'info',
+        );
       case 'repair':
         return REPAIR[event.state];
       default:
@@ -62,7 +76,10 @@ export class EventFormatter {
     }
   }
 
-  /** Forgets the role of `node`, whose process has ended, so that the events of its next process are described correctly. */
+  /**
+   * Forgets the role of `node`, whose process has ended, so that the events of its next process are
+   * described correctly.
+   */
   forget(node: NodeId): void {
     this.#candidacies.delete(node);
     this.#leaders.delete(node);
@@ -91,43 +108,67 @@ export class EventFormatter {
         if (leader === null && led) return info('role', stepsDown, 'warn');
         if (leader === null && (kind === 'newer-term' || kind === 'newer-candidate'))
           return info('role', `enters term ${term}${because(reason, node)}`);
-        const what = leader === null ? `has no leader yet in term ${term}` : `follows ${leader} in term ${term}`;
-        const text = leader !== null && namesNewLeader(kind) ? what : `${what}${because(reason, node)}`;
+        const what =
+          leader === null
+            ? `has no leader yet in term ${term}`
+            : `follows ${leader} in term ${term}`;
+        const text =
+          leader !== null && namesNewLeader(kind) ? what : `${what}${because(reason, node)}`;
         return led ? info('role', `steps down and ${text}`, 'warn') : info('role', text);
       }
       case 'learner':
         this.#learners.add(node);
         if (!learned) return info('role', `is a learner, without a vote, in term ${term}`);
-        return leader === null ? null : info('role', `follows ${leader} in term ${term}, as a learner`);
+        return leader === null
+          ? null
+          : info('role', `follows ${leader} in term ${term}, as a learner`);
       case 'pre-candidate':
       case 'candidate':
         return led ? info('role', stepsDown, 'warn') : null;
       default:
-        return info('role', `is now ${role satisfies never} in term ${term}${because(reason, node)}`);
+        return info(
+          'role',
+          `is now ${role satisfies never} in term ${term}${because(reason, node)}`,
+        );
     }
   }
 
-  #describeElection(node: NodeId, time: number, event: RaftEvent & { readonly type: 'election' }): ClusterEventDescription {
+  #describeElection(
+    node: NodeId,
+    time: number,
+    event: RaftEvent & { readonly type: 'election' },
+  ): ClusterEventDescription {
     const { term, preVote, reason } = event;
-    if (preVote) return info('election', `asks for pre-votes for term ${term}${because(reason, node)}`);
+    if (preVote)
+      return info('election', `asks for pre-votes for term ${term}${because(reason, node)}`);
     this.#candidacies.set(node, { term, since: time, votes: new Set([node]) });
     return info('election', `starts an election for term ${term}${because(reason, node)}`);
   }
 
-  #describeVote(node: NodeId, event: RaftEvent & { readonly type: 'vote-received' }): ClusterEventDescription {
+  #describeVote(
+    node: NodeId,
+    event: RaftEvent & { readonly type: 'vote-received' },
+  ): ClusterEventDescription {
     const { from, term, preVote, granted, refusal } = event;
     if (granted && !preVote) this.#candidacies.get(node)?.votes.add(from);
     const what = preVote ? `pre-vote for term ${term}` : `vote for term ${term}`;
     if (granted) return info('vote', `${what}: granted by ${from}`);
-    return info('vote', `${what}: refused by ${from}${refusal === null ? '' : ` (${REFUSALS[refusal]})`}`);
+    return info(
+      'vote',
+      `${what}: refused by ${from}${refusal === null ? '' : ` (${REFUSALS[refusal]})`}`,
+    );
   }
 
   #describeWin(node: NodeId, time: number, term: Term, voters: number | null): string {
     const candidacy = this.#candidacies.get(node);
     this.#candidacies.delete(node);
     if (candidacy === undefined || candidacy.term !== term) return `leads in term ${term}`;
-    // The number of voters comes from the latest status, which during a member change may be older or newer than the election.
-    const of = voters === null || voters < candidacy.votes.size || voters >= 2 * candidacy.votes.size ? '' : ` of ${voters}`;
+    // The number of voters comes from the latest status, which during a member change may be older
+    // or newer than the election.
+    const of =
+      voters === null || voters < candidacy.votes.size || voters >= 2 * candidacy.votes.size
+        ? ''
+        : ` of ${voters}`;
     const votes = `${candidacy.votes.size}${of} ${of === '' && candidacy.votes.size === 1 ? 'vote' : 'votes'}`;
     return `won term ${term} with ${votes} in ${Math.max(0, Math.round(time - candidacy.since))} ms`;
   }
@@ -150,8 +191,10 @@ const REPAIR = {
 
 const SNAPSHOTS = {
   taken: (index: number) => `took a snapshot up to entry ${index}`,
-  sending: (index: number, peer: NodeId | null) => `sends ${peer ?? 'a follower'} its snapshot up to entry ${index}`,
-  installed: (index: number, peer: NodeId | null) => `installed ${peer ?? 'a leader'}'s snapshot up to entry ${index}`,
+  sending: (index: number, peer: NodeId | null) =>
+    `sends ${peer ?? 'a follower'} its snapshot up to entry ${index}`,
+  installed: (index: number, peer: NodeId | null) =>
+    `installed ${peer ?? 'a leader'}'s snapshot up to entry ${index}`,
 } as const;
 
 function truncation({ from, to, leader }: RaftEvent & { readonly type: 'truncated' }): string {

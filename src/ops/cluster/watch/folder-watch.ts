@@ -1,4 +1,6 @@
-/** Watches the files of a local cluster that change when members, faults or node processes change. */
+/**
+ * Watches the files of a local cluster that change when members, faults or node processes change.
+ */
 import { type FSWatcher, watch } from 'node:fs';
 import { basename } from 'node:path';
 import { CAN_MOVE_OPEN_FOLDERS } from '../../../base/file-system.ts';
@@ -16,12 +18,18 @@ export class FolderWatch {
       { folder: dir, file: clusterFilePaths.faults(dir) },
       { folder: dir, file: clusterFilePaths.endedFaults(dir) },
       { folder: dir, file: clusterFilePaths.cluster(dir) },
-      ...ids.map((id) => ({ folder: clusterFilePaths.node(dir, id), file: clusterFilePaths.process(dir, id) })),
+      ...ids.map((id) => ({
+        folder: clusterFilePaths.node(dir, id),
+        file: clusterFilePaths.process(dir, id),
+      })),
     ];
     for (const { folder, file } of folders) this.#watch(folder, basename(file), onChange);
   }
 
-  /** False if the system has no suitable file notifications, or none left. The caller must then poll. */
+  /**
+   * False if the system has no suitable file notifications, or none left. The caller must then
+   * poll.
+   */
   get works(): boolean {
     return this.#works;
   }
@@ -33,7 +41,8 @@ export class FolderWatch {
   #watch(folder: string, name: string, onChange: () => void): void {
     try {
       const watcher = watch(folder, { persistent: false }, (_, changed) => {
-        // Some systems do not report which file in the folder changed. Each change then counts as one of the watched file.
+        // Some systems do not report which file in the folder changed. Each change then counts as
+        // one of the watched file.
         if (changed === null || changed === name) onChange();
       });
       watcher.on('error', () => {

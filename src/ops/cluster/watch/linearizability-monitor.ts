@@ -1,6 +1,7 @@
 /**
- * Checks whether the responses to this program's calls are linearizable. Revisions are compared with real time immediately; the
- * full check runs on batches. Memory is bounded: under high load some operations are left out and counted.
+ * Checks whether the responses to this program's calls are linearizable. Revisions are compared
+ * with real time immediately; the full check runs on batches. Memory is bounded: under high load
+ * some operations are left out and counted.
  */
 import { asWallClockTime } from '../../../base/brand.ts';
 import type { RecordedOperation } from '../../../check/history.ts';
@@ -14,7 +15,10 @@ import type { WindowedVerdict } from '../../../check/windows.ts';
 import { StateHasher } from '../../../store/kv/state-hash.ts';
 import type { LinearizabilityStatus } from '../driver.ts';
 
-/** Number of waiting operations at which their linearizability check starts at once, instead of after a pause in the calls. */
+/**
+ * Number of waiting operations at which their linearizability check starts at once, instead of
+ * after a pause in the calls.
+ */
 const BATCH_SIZE = 1_024;
 /** Operations that may wait while others are checked. At the limit, the older ones are left out. */
 export const MAX_WAITING = 4_096;
@@ -23,7 +27,10 @@ const PAUSE_MS = 200;
 const MAX_WAIT_MS = 3_000;
 /** Longer values are shortened, and distinguished by a checksum. */
 const SHORT_VALUE = 48;
-/** Maximum number of rows of a range response that are recorded for the linearizability check. Further rows are left out. */
+/**
+ * Maximum number of rows of a range response that are recorded for the linearizability check.
+ * Further rows are left out.
+ */
 const MAX_ROWS = 64;
 
 export interface LinearizabilityCallbacks {
@@ -35,7 +42,10 @@ export interface LinearizabilityCallbacks {
 export interface InFlightKvOperation {
   readonly id: number;
   readonly slot: number;
-  /** Highest revision that any response had reported before this call began. A response with a lower revision is out of date. */
+  /**
+   * Highest revision that any response had reported before this call began. A response with a lower
+   * revision is out of date.
+   */
   readonly floor: number;
 }
 
@@ -80,7 +90,8 @@ export class LinearizabilityMonitor {
     this.#freeSlots.push(call.slot);
     const { revision } = answer;
     if (revision === undefined) return;
-    const changed = this.#newest?.op === 'put' || answer.deleted === true || answer.swapped === true;
+    const changed =
+      this.#newest?.op === 'put' || answer.deleted === true || answer.swapped === true;
     if (revision < call.floor + (changed ? 1 : 0)) this.#tooOld(call.floor);
     this.#floor = Math.max(this.#floor, revision);
   }
@@ -139,7 +150,11 @@ export class LinearizabilityMonitor {
     this.#omit(gaveUp);
     const checked = this.#status.checked + linearizable;
     this.#status = { ...this.#status, checked, lastAt: asWallClockTime(Date.now()) };
-    if (culprit !== null) this.#reportViolation(culprit.violations[0]?.text ?? 'no order explains the answers', culprit);
+    if (culprit !== null)
+      this.#reportViolation(
+        culprit.violations[0]?.text ?? 'no order explains the answers',
+        culprit,
+      );
     else if (this.#status.verdict !== 'not-linearizable') {
       this.#status = { ...this.#status, verdict: checked > 0 ? 'linearizable' : 'gave-up' };
     }
@@ -148,13 +163,22 @@ export class LinearizabilityMonitor {
 
   #tooOld(floor: number): void {
     const words = this.#newest === null ? '' : describeOperation(this.#newest);
-    this.#reportViolation(`${words}: an earlier response had already reported revision ${floor}`, null);
+    this.#reportViolation(
+      `${words}: an earlier response had already reported revision ${floor}`,
+      null,
+    );
     this.#options.onVerdict();
   }
 
   #reportViolation(detail: string, culprit: LinearizabilityStatus['culprit']): void {
     if (this.#status.verdict === 'not-linearizable') return;
-    this.#status = { ...this.#status, verdict: 'not-linearizable', lastAt: asWallClockTime(Date.now()), detail, culprit };
+    this.#status = {
+      ...this.#status,
+      verdict: 'not-linearizable',
+      lastAt: asWallClockTime(Date.now()),
+      detail,
+      culprit,
+    };
   }
 
   #omit(operations: number): void {
@@ -182,8 +206,14 @@ function shortRequest(request: RecordedOperationRequest): RecordedOperationReque
   }
 }
 
-function shortResponse({ value, current, range, ...rest }: RecordedOperationResponse): RecordedOperationResponse {
-  const orNull = (text: string | null): string | null => (text === null ? null : shortenValue(text));
+function shortResponse({
+  value,
+  current,
+  range,
+  ...rest
+}: RecordedOperationResponse): RecordedOperationResponse {
+  const orNull = (text: string | null): string | null =>
+    text === null ? null : shortenValue(text);
   return {
     ...rest,
     ...(value === undefined ? {} : { value: orNull(value) }),
@@ -196,8 +226,12 @@ function shortRange({
   kvs,
   count,
   more,
-}: NonNullable<RecordedOperationResponse['range']>): NonNullable<RecordedOperationResponse['range']> {
-  const rows = kvs.slice(0, MAX_ROWS).map(({ key, value }) => ({ key, value: shortenValue(value) }));
+}: NonNullable<RecordedOperationResponse['range']>): NonNullable<
+  RecordedOperationResponse['range']
+> {
+  const rows = kvs
+    .slice(0, MAX_ROWS)
+    .map(({ key, value }) => ({ key, value: shortenValue(value) }));
   return { kvs: rows, count, more: more === true || kvs.length > MAX_ROWS };
 }
 

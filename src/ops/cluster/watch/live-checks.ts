@@ -1,4 +1,7 @@
-/** All checks of a running cluster in one result: Raft's invariants, and the linearizability of this program's calls. */
+/**
+ * All checks of a running cluster in one result: Raft's invariants, and the linearizability of this
+ * program's calls.
+ */
 import type { LogIndex, NodeId } from '../../../base/brand.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
 import type { RaftEvent } from '../../../store/raft/messages.ts';
@@ -49,7 +52,10 @@ export class LiveChecks implements DriverChecks {
   }
 
   status(): SafetyChecks {
-    const { promises, coverage } = { promises: this.#invariants.results(), coverage: this.#invariants.coverage() };
+    const { promises, coverage } = {
+      promises: this.#invariants.results(),
+      coverage: this.#invariants.coverage(),
+    };
     return { promises, coverage, traffic: this.#traffic.status() };
   }
 

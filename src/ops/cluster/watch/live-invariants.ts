@@ -19,7 +19,10 @@ import {
   type ClusterInvariantId,
   type ClusterInvariantViolation,
 } from '../../../store/raft/invariants/invariant-list.ts';
-import type { KnownLogRange, LogEntryForInvariantCheck } from '../../../store/raft/invariants/observed-member.ts';
+import type {
+  KnownLogRange,
+  LogEntryForInvariantCheck,
+} from '../../../store/raft/invariants/observed-member.ts';
 import type { RaftEvent } from '../../../store/raft/messages.ts';
 import type { LogEntryId } from '../../../store/raft/stored-state.ts';
 import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
@@ -27,7 +30,10 @@ import type { ComparedLogRange, InvariantCheckResult } from '../driver.ts';
 import { CommittedReader, LogPageReadScheduler } from './committed-reader.ts';
 import { WriteCounter } from './write-counter.ts';
 
-/** Entries, state hashes and acknowledgements are kept for this many indexes below the newest commit index. */
+/**
+ * Entries, state hashes and acknowledgements are kept for this many indexes below the newest commit
+ * index.
+ */
 const MAX_ENTRIES = 8_192;
 const FORGET_STEP = 1_024;
 const MAX_TERMS = 1_024;
@@ -54,20 +60,30 @@ export class LiveInvariants {
   readonly #writes = new WriteCounter(({ from, to, writes }) => {
     const grown = to.revision - from.revision;
     const holds = grown >= 0 && grown <= writes;
-    this.#checker.noted('exactly-once', holds, 'the revision grows by one for each write, not for its retries', () => ({
-      from,
-      to,
-      writes,
-    }));
+    this.#checker.noted(
+      'exactly-once',
+      holds,
+      'the revision grows by one for each write, not for its retries',
+      () => ({
+        from,
+        to,
+        writes,
+      }),
+    );
   });
   readonly #verdicts = new Map<ClusterInvariantId, Verdict>(
     CLUSTER_INVARIANTS.map(({ id }) => [id, { checked: 0, lastAt: null, detail: null }] as const),
   );
   readonly #readers = new Map<NodeId, CommittedReader>();
   readonly #turns = new LogPageReadScheduler();
-  /** Newest vote of each node, as reported by candidates. A node must still have it after a restart. */
+  /**
+   * Newest vote of each node, as reported by candidates. A node must still have it after a restart.
+   */
   readonly #votes = new Map<NodeId, Vote>();
-  /** Disconnected nodes with their last known vote. They may have restarted, so the vote is checked when they reconnect. */
+  /**
+   * Disconnected nodes with their last known vote. They may have restarted, so the vote is checked
+   * when they reconnect.
+   */
   readonly #lost = new Map<NodeId, Vote | null>();
   #forgotten = 0;
   #newestCommit = 0;
@@ -80,9 +96,19 @@ export class LiveInvariants {
 
   results(): readonly InvariantCheckResult[] {
     return CLUSTER_INVARIANTS.map((invariant) => {
-      const { checked, lastAt, detail } = this.#verdicts.get(invariant.id) ?? { checked: 0, lastAt: null, detail: null };
+      const { checked, lastAt, detail } = this.#verdicts.get(invariant.id) ?? {
+        checked: 0,
+        lastAt: null,
+        detail: null,
+      };
       const unbroken = checked === 0 ? 'not-yet' : 'holds';
-      return { ...invariant, state: detail === null ? unbroken : 'broken', checked, lastAt, detail };
+      return {
+        ...invariant,
+        state: detail === null ? unbroken : 'broken',
+        checked,
+        lastAt,
+        detail,
+      };
     });
   }
 
@@ -129,7 +155,10 @@ export class LiveInvariants {
     this.#readers.get(node)?.pause();
   }
 
-  /** Records that the write at log position `at` was acknowledged, so that its loss is reported as a violation. */
+  /**
+   * Records that the write at log position `at` was acknowledged, so that its loss is reported as a
+   * violation.
+   */
   acknowledged(at: LogEntryId): void {
     this.#checker.acknowledged(at);
     this.#count();
@@ -139,7 +168,10 @@ export class LiveInvariants {
     for (const reader of this.#readers.values()) reader.stop();
   }
 
-  /** A node that has lost all or part of its disk has lost the state it reported (docs/decisions/0005-repair.md). */
+  /**
+   * A node that has lost all or part of its disk has lost the state it reported
+   * (docs/decisions/0005-repair.md).
+   */
   #onDiskLost(id: NodeId): void {
     this.#checker.diskLost(id);
     this.#votes.delete(id);
@@ -152,11 +184,11 @@ export class LiveInvariants {
   }
 
   /**
-   * Checks that a node still has its last vote after a reconnection. A node syncs its vote to disk before it sends it,
-   * so no crash may undo it.
+   * Checks that a node still has its last vote after a reconnection. A node syncs its vote to disk
+   * before it sends it, so no crash may undo it.
    *
-   * Terms are not compared, since a status may report a term that is not durable yet. Votes are not compared while a
-   * connection lasts, since a status may then be older than the vote.
+   * Terms are not compared, since a status may report a term that is not durable yet. Votes are not
+   * compared while a connection lasts, since a status may then be older than the vote.
    */
   #checkVoteHeld({ term, candidate }: Vote, { id, term: now, votedFor }: MemberStatus): void {
     const voteHolds = now > term || (now === term && votedFor === candidate);
@@ -225,9 +257,12 @@ function tailOf({ tail, lastIndex }: MemberStatus): {
     known: { first, last: lastIndex, exact: true },
     entries: (from, limit) => {
       const start = Math.max(0, from - first);
-      return terms
-        .slice(start, start + limit)
-        .map((term, index) => ({ index: logIndexAfter(first, start + index), term, kind: null, data: null }));
+      return terms.slice(start, start + limit).map((term, index) => ({
+        index: logIndexAfter(first, start + index),
+        term,
+        kind: null,
+        data: null,
+      }));
     },
   };
 }

@@ -1,4 +1,7 @@
-/** Updates the list of nodes when members join, leave or move: from the cluster's folder, or from node statuses. */
+/**
+ * Updates the list of nodes when members join, leave or move: from the cluster's folder, or from
+ * node statuses.
+ */
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
 import { listMemberIds } from '../../../store/raft/quorum.ts';
@@ -10,7 +13,9 @@ import type { ClusterStatusStore } from './status-store.ts';
 export interface MemberTrackerOptions {
   readonly clients: readonly ClusterClient[];
   readonly statuses: ClusterStatusStore;
-  /** Folder and configuration of a local cluster; null for a cluster that is known only by its URLs. */
+  /**
+   * Folder and configuration of a local cluster; null for a cluster that is known only by its URLs.
+   */
   readonly local: { readonly dir: string; readonly file: ClusterConfig } | null;
 }
 
@@ -31,7 +36,10 @@ export class MemberTracker {
     return this.#file;
   }
 
-  /** Reads the local cluster's configuration file again. Returns true if its list of nodes has changed. */
+  /**
+   * Reads the local cluster's configuration file again. Returns true if its list of nodes has
+   * changed.
+   */
   async poll(beforeChange?: () => Promise<void>): Promise<boolean> {
     const { local } = this.#options;
     if (local === null) return false;
@@ -43,21 +51,30 @@ export class MemberTracker {
     return this.#replace(file.nodes.map(({ id, url }) => ({ id: asNodeId(id), url })));
   }
 
-  /** Returns whether the nodes have changed. Only the leader's status counts, since it has the newest configuration. */
+  /**
+   * Returns whether the nodes have changed. Only the leader's status counts, since it has the
+   * newest configuration.
+   */
   async onStatus({ configuration, id, role }: MemberStatus): Promise<boolean> {
     const { clients, statuses, local } = this.#options;
     if (local !== null || role !== 'leader' || this.#isFetching) return false;
     const members = listMemberIds(configuration);
     const known = statuses.status.nodes;
-    if (members.length === known.length && known.every((node) => members.includes(node.id))) return false;
+    if (members.length === known.length && known.every((node) => members.includes(node.id)))
+      return false;
     this.#isFetching = true;
     try {
-      const present = (await clients[0]?.members(id, { deadlineMs: REQUEST_MS, retry: false })) ?? [];
+      const present =
+        (await clients[0]?.members(id, { deadlineMs: REQUEST_MS, retry: false })) ?? [];
       return this.#replace(
-        present.map((member) => ({ id: member.id, url: member.url || (statuses.node(member.id)?.url ?? '') })),
+        present.map((member) => ({
+          id: member.id,
+          url: member.url || (statuses.node(member.id)?.url ?? ''),
+        })),
       );
     } catch {
-      // A failed request for the list of members is ignored: the next status of the leader triggers it again.
+      // A failed request for the list of members is ignored: the next status of the leader triggers
+      // it again.
       return false;
     } finally {
       this.#isFetching = false;

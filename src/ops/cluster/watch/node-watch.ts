@@ -32,7 +32,10 @@ export class NodeWatch {
   #connected = false;
   #lost = false;
   #stopped = false;
-  /** A new subscription repeats earlier events. Time is compared too, since sequence numbers restart with a process. */
+  /**
+   * A new subscription repeats earlier events. Time is compared too, since sequence numbers restart
+   * with a process.
+   */
   #newest = { time: 0, seq: 0 };
 
   constructor(options: NodeWatchOptions) {
@@ -44,7 +47,10 @@ export class NodeWatch {
     return this.#connected;
   }
 
-  /** Reconnects to the node immediately instead of after the pause between attempts, since its process has probably started. */
+  /**
+   * Reconnects to the node immediately instead of after the pause between attempts, since its
+   * process has probably started.
+   */
   retryNow(): void {
     this.#pauseMs = FIRST_PAUSE_MS;
     if (this.#timer === null) return;
@@ -72,8 +78,8 @@ export class NodeWatch {
         { deadlineMs: SUBSCRIBE_MS, retry: false },
       );
       this.#connecting = false;
-      // The connection to the node may have closed before the response to the subscription was processed. It is then opened again
-      // later.
+      // The connection to the node may have closed before the response to the subscription was
+      // processed. It is then opened again later.
       if (this.#lost) return this.#retryLater();
       this.#pauseMs = FIRST_PAUSE_MS;
       this.#connected = true;
@@ -100,7 +106,8 @@ export class NodeWatch {
   }
 
   #checkLate(): void {
-    if (!this.#stopped && this.#connected && performance.now() - this.#heardAt > LATE_MS / 2) this.#options.onLate();
+    if (!this.#stopped && this.#connected && performance.now() - this.#heardAt > LATE_MS / 2)
+      this.#options.onLate();
   }
 
   #onEnd(): void {

@@ -1,6 +1,9 @@
 /** Records the calls of a client as operations of a history, for the linearizability check. */
 import { RpcError } from '../../../base/errors.ts';
-import type { RecordedOperationRequest, RecordedOperationResponse } from '../../../check/operation-recorder.ts';
+import type {
+  RecordedOperationRequest,
+  RecordedOperationResponse,
+} from '../../../check/operation-recorder.ts';
 import { dispatch, isStale } from '../../../client/call.ts';
 import type { KvClient, Written } from '../../../client/kv-client.ts';
 import { decodeSwap, decodeWireKeyValue, decodeWireKeyValues } from '../../../client/values.ts';
@@ -34,18 +37,28 @@ export async function record<Id, Result>(
 }
 
 /**
- * Records writes of one key and linearizable reads of the newest state. A retry is not recorded again: the check assumes that a
- * write of unknown outcome may take effect at any time.
+ * Records writes of one key and linearizable reads of the newest state. A retry is not recorded
+ * again: the check assumes that a write of unknown outcome may take effect at any time.
  */
-export function recordCalls<Id>(kv: KvClient, log: CallLog<Id>, onWritten?: (written: Written) => void): KvClient {
+export function recordCalls<Id>(
+  kv: KvClient,
+  log: CallLog<Id>,
+  onWritten?: (written: Written) => void,
+): KvClient {
   return kv.wrap((call) =>
     dispatch(
       {
         'kv.put': async (params, options) => {
           const { key, lease } = params;
-          const put = { key, value: decodeRequestValue(params).toString(), ...(lease !== undefined && { lease: String(lease) }) };
+          const put = {
+            key,
+            value: decodeRequestValue(params).toString(),
+            ...(lease !== undefined && { lease: String(lease) }),
+          };
           const send = () => call('kv.put', params, options);
-          const written = await record(log, { op: 'put', ...put }, send, ({ revision }) => ({ revision }));
+          const written = await record(log, { op: 'put', ...put }, send, ({ revision }) => ({
+            revision,
+          }));
           onWritten?.(written);
           return written;
         },
@@ -69,10 +82,19 @@ export function recordCalls<Id>(kv: KvClient, log: CallLog<Id>, onWritten?: (wri
         'kv.range': (params, options) => {
           const send = () => call('kv.range', params, options);
           if (isStale(params) || params.revision !== undefined) return send();
-          return record(log, { op: 'range', range: rangeQueryOf(params) }, send, ({ kvs, count, more, revision }) => ({
-            range: { kvs: decodeWireKeyValues(kvs).map(({ key, value }) => ({ key, value })), count, more },
-            revision,
-          }));
+          return record(
+            log,
+            { op: 'range', range: rangeQueryOf(params) },
+            send,
+            ({ kvs, count, more, revision }) => ({
+              range: {
+                kvs: decodeWireKeyValues(kvs).map(({ key, value }) => ({ key, value })),
+                count,
+                more,
+              },
+              revision,
+            }),
+          );
         },
       },
       call,

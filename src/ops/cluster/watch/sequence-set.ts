@@ -10,7 +10,9 @@ export class SequenceSet {
     this.#last = only;
   }
 
-  /** Number of members outside of this set's contiguous range. Each of them needs memory of its own. */
+  /**
+   * Number of members outside of this set's contiguous range. Each of them needs memory of its own.
+   */
   get apart(): number {
     return this.#apart.size;
   }

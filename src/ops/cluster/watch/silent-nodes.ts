@@ -1,5 +1,11 @@
-/** Decides the state of a node that this program cannot ask, from what the other nodes report of it. */
-import { classifyConnectFailure, describeDialFailure, isReplacedFailure } from '../../../store/net/connect-problem.ts';
+/**
+ * Decides the state of a node that this program cannot ask, from what the other nodes report of it.
+ */
+import {
+  classifyConnectFailure,
+  describeDialFailure,
+  isReplacedFailure,
+} from '../../../store/net/connect-problem.ts';
 import { isPeerHeard } from '../../../store/replica/status.ts';
 import type { ObservedNode } from '../driver.ts';
 
@@ -31,7 +37,8 @@ export function judgeSilentNode(
   // Such a node has said itself that it does not serve.
   if (isReplacedFailure(silence)) return { state: 'down', status: null, unknown: undefined };
   if (isHeard) return { state: 'up', status: null, unknown: undefined };
-  // Only a refused connection proves that a node is down. A silent one may serve on the other side of a partition.
+  // Only a refused connection proves that a node is down. A silent one may serve on the other side
+  // of a partition.
   const failures = [silence, ...links.flatMap(({ failure }) => failure ?? [])];
   const isDown = failures.some((failure) => classifyConnectFailure(failure) === 'not-listening');
   return { state: 'down', status: null, unknown: isDown ? undefined : silence };

@@ -1,7 +1,17 @@
-/** Stores the latest status of a cluster. Unchanged parts stay the same objects; listeners are called once per turn. */
+/**
+ * Stores the latest status of a cluster. Unchanged parts stay the same objects; listeners are
+ * called once per turn.
+ */
 import { asTerm, type NodeId, type Term } from '../../../base/brand.ts';
 import type { NamedRules } from '../../../store/net/access/key-rights.ts';
-import type { ActiveFault, ClusterStatus, EndedFault, EtcdDatabasesStatus, ObservedNode, StatusPollingLoad } from '../driver.ts';
+import type {
+  ActiveFault,
+  ClusterStatus,
+  EndedFault,
+  EtcdDatabasesStatus,
+  ObservedNode,
+  StatusPollingLoad,
+} from '../driver.ts';
 import { addEndedFaults } from '../faults/ended-faults.ts';
 
 export interface ClusterNameAndNodes {
@@ -40,12 +50,20 @@ export class ClusterStatusStore {
     return () => this.#listeners.delete(listener);
   }
 
-  /** Replaces the list of the cluster's nodes and keeps the status of those that remain. Returns false if nothing has changed. */
+  /**
+   * Replaces the list of the cluster's nodes and keeps the status of those that remain. Returns
+   * false if nothing has changed.
+   */
   replaceNodes(nodes: ClusterNameAndNodes['nodes']): boolean {
     const old = this.#status.nodes;
-    if (nodes.length === old.length && nodes.every(({ id, url }, index) => old[index]?.id === id && old[index]?.url === url))
+    if (
+      nodes.length === old.length &&
+      nodes.every(({ id, url }, index) => old[index]?.id === id && old[index]?.url === url)
+    )
       return false;
-    const views = nodes.map(({ id, url }): ObservedNode => ({ ...(this.node(id) ?? unseenNode(id, url)), url }));
+    const views = nodes.map(
+      ({ id, url }): ObservedNode => ({ ...(this.node(id) ?? unseenNode(id, url)), url }),
+    );
     this.#status = { ...this.#status, nodes: views, leader: leaderOf(views) };
     this.#announce();
     return true;
@@ -60,8 +78,14 @@ export class ClusterStatusStore {
     this.#announce();
   }
 
-  /** A new process clears the status of the former one, unless it has already `reported` its own. */
-  updateProcess(id: NodeId, process: Pick<ObservedNode, 'state' | 'pid' | 'isStopped'>, reported: boolean): void {
+  /**
+   * A new process clears the status of the former one, unless it has already `reported` its own.
+   */
+  updateProcess(
+    id: NodeId,
+    process: Pick<ObservedNode, 'state' | 'pid' | 'isStopped'>,
+    reported: boolean,
+  ): void {
     const { state, pid, isStopped = false } = process;
     const isNew = pid !== null && pid !== this.node(id)?.pid && !reported;
     this.updateNode(id, {
@@ -79,7 +103,8 @@ export class ClusterStatusStore {
       this.#updateEndedFaults();
     }
     const old = this.#status.faults;
-    // Only the lost replies and the nodes of an active fault can change, and `command` contains the nodes.
+    // Only the lost replies and the nodes of an active fault can change, and `command` contains the
+    // nodes.
     const isSame = ({ id, command, lostReplies, hits }: ActiveFault, at: number): boolean =>
       id === old[at]?.id &&
       command === old[at].command &&
@@ -103,7 +128,11 @@ export class ClusterStatusStore {
 
   updatePolling(polling: StatusPollingLoad): void {
     const old = this.#status.polling;
-    if (old?.requestsPerSecond === polling.requestsPerSecond && old.isSlowedDown === polling.isSlowedDown) return;
+    if (
+      old?.requestsPerSecond === polling.requestsPerSecond &&
+      old.isSlowedDown === polling.isSlowedDown
+    )
+      return;
     this.#status = { ...this.#status, polling };
     this.#announce();
   }
@@ -136,39 +165,59 @@ export class ClusterStatusStore {
   }
 }
 
-const unseenNode = (id: NodeId, url: string): ObservedNode => ({ id, url, pid: null, state: 'down', status: null, seenAt: null });
+const unseenNode = (id: NodeId, url: string): ObservedNode => ({
+  id,
+  url,
+  pid: null,
+  state: 'down',
+  status: null,
+  seenAt: null,
+});
 
 function isSame(view: ObservedNode, change: Partial<ObservedNode>): boolean {
-  return (Object.keys(change) as (keyof ObservedNode)[]).every((field) => view[field] === change[field]);
+  return (Object.keys(change) as (keyof ObservedNode)[]).every(
+    (field) => view[field] === change[field],
+  );
 }
 
 /**
- * Returns the leader with the highest term: a replaced leader may still report itself, with an older term. If this
- * program cannot reach the leader, its followers name it.
+ * Returns the leader with the highest term: a replaced leader may still report itself, with an
+ * older term. If this program cannot reach the leader, its followers name it.
  */
 export function leaderOf(nodes: readonly ObservedNode[]): NodeId | null {
   let leader: ObservedNode | null = null;
   for (const node of nodes) {
-    if (node.state !== 'up' || node.silence !== undefined || node.status?.role !== 'leader') continue;
+    if (node.state !== 'up' || node.silence !== undefined || node.status?.role !== 'leader')
+      continue;
     if (leader === null || node.status.term > (leader.status?.term ?? 0)) leader = node;
   }
   return leader?.id ?? namedLeader(nodes);
 }
 
 function namedLeader(nodes: readonly ObservedNode[]): NodeId | null {
-  const reported = nodes.filter(({ silence, state, status }) => state === 'up' && silence === undefined && status !== null);
-  const newest = reported.sort((one, other) => (other.status?.term ?? 0) - (one.status?.term ?? 0))[0];
+  const reported = nodes.filter(
+    ({ silence, state, status }) => state === 'up' && silence === undefined && status !== null,
+  );
+  const newest = reported.sort(
+    (one, other) => (other.status?.term ?? 0) - (one.status?.term ?? 0),
+  )[0];
   const named = nodes.find(({ id }) => id === newest?.status?.leader);
   // A member of etcd may never be asked, if its address does not work from here.
   if (named?.unknown !== undefined && named.names !== undefined) return named.id;
-  return named?.state === 'up' && named.unknown === undefined && (named.status === null || named.silence !== undefined)
+  return named?.state === 'up' &&
+    named.unknown === undefined &&
+    (named.status === null || named.silence !== undefined)
     ? named.id
     : null;
 }
 
-/** Each life of a cluster counts its own terms, so nodes of another life than the leader's are left out. */
+/**
+ * Each life of a cluster counts its own terms, so nodes of another life than the leader's are left
+ * out.
+ */
 export function termOf(nodes: readonly ObservedNode[], leader: NodeId | null): Term {
   const life = nodes.find(({ id }) => id === leader)?.status?.life;
-  const comparable = life === undefined ? nodes : nodes.filter(({ status }) => (status?.life ?? life) === life);
+  const comparable =
+    life === undefined ? nodes : nodes.filter(({ status }) => (status?.life ?? life) === life);
   return asTerm(Math.max(0, ...comparable.map((node) => node.status?.term ?? 0)));
 }

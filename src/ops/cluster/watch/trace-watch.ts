@@ -1,4 +1,7 @@
-/** Collects the message trace of all running nodes, and subscribes again after a connection was lost. */
+/**
+ * Collects the message trace of all running nodes, and subscribes again after a connection was
+ * lost.
+ */
 import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type { ClusterClient } from '../../../client/cluster-client.ts';
@@ -6,7 +9,12 @@ import type { TraceRecord } from '../../../store/replica/trace.ts';
 import { TraceSample } from '../../../store/replica/trace-sample.ts';
 import type { ClusterDriver, MessageFeed } from '../driver.ts';
 import { MessageLog, type MessageTrace } from '../trace/message-log.ts';
-import { splitBatch, type TraceBatch, type TraceRefusal, type TraceTap } from '../trace/trace-tap.ts';
+import {
+  splitBatch,
+  type TraceBatch,
+  type TraceRefusal,
+  type TraceTap,
+} from '../trace/trace-tap.ts';
 
 const SUBSCRIBE_MS = 2_000;
 const RETRY_MS = 1_000;
@@ -29,7 +37,10 @@ interface Subscription {
   newest: number;
   readonly sample: TraceSample;
   tap: TraceTap | null;
-  /** Whether details were last requested only for a tap. In the log, they would lack their other ends. */
+  /**
+   * Whether details were last requested only for a tap. In the log, they would lack their other
+   * ends.
+   */
   isTapOnly: boolean;
   refusal: TraceRefusal | null;
 }
@@ -67,7 +78,10 @@ export class TraceWatch implements MessageFeed {
     this.#follow();
   }
 
-  /** Each tap subscribes again, since the node then leaves nothing out for a while. Returns a function that ends the tap. */
+  /**
+   * Each tap subscribes again, since the node then leaves nothing out for a while. Returns a
+   * function that ends the tap.
+   */
   tap(id: NodeId, tap: TraceTap): () => void {
     const node = this.#subscriptionOf(id);
     if (node.refusal !== null) {
@@ -91,7 +105,9 @@ export class TraceWatch implements MessageFeed {
     for (const { id, state } of this.#stopped ? [] : this.#cluster.status().nodes) {
       const node = this.#subscriptionOf(id);
       const isDue =
-        node.isDetailed === null ? performance.now() - node.sentAt >= RETRY_MS : node.isDetailed !== this.#wantsDetails(node);
+        node.isDetailed === null
+          ? performance.now() - node.sentAt >= RETRY_MS
+          : node.isDetailed !== this.#wantsDetails(node);
       if (state === 'up' && isDue && node.pendingRequests === 0) void this.#subscribe(id, node);
     }
   }
@@ -121,7 +137,11 @@ export class TraceWatch implements MessageFeed {
     node.pendingRequests += 1;
     node.sentAt = performance.now();
     if (isDetailed) node.isTapOnly = !this.#isDetailed;
-    const onRecords = (records: readonly TraceRecord[], omitted: number, isComplete?: boolean): void => {
+    const onRecords = (
+      records: readonly TraceRecord[],
+      omitted: number,
+      isComplete?: boolean,
+    ): void => {
       const { sampled, tapped } = splitBatch({ records, omitted, isComplete }, node.sample);
       this.#addToLog(node, sampled);
       node.tap?.onRecords(tapped);

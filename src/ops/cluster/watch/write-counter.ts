@@ -1,7 +1,7 @@
 /**
- * Checks from outside that each write is applied exactly once: between two applied indexes, the revision may grow at
- * most by the number of distinct writes in the log between them. A retry has the session and sequence number of the
- * first attempt, so it is not a distinct write.
+ * Checks from outside that each write is applied exactly once: between two applied indexes, the
+ * revision may grow at most by the number of distinct writes in the log between them. A retry has
+ * the session and sequence number of the first attempt, so it is not a distinct write.
  */
 import type { LogRow } from '../../../store/replica/status.ts';
 import { SequenceSet } from './sequence-set.ts';
@@ -17,13 +17,19 @@ interface Point {
 export interface WriteCount {
   readonly from: Point;
   readonly to: Point;
-  /** Distinct client writes between `from` and `to`, without retries. The revision may not grow by more. */
+  /**
+   * Distinct client writes between `from` and `to`, without retries. The revision may not grow by
+   * more.
+   */
   readonly writes: number;
 }
 
 export class WriteCounter {
   readonly #judge: (count: WriteCount) => void;
-  /** Counted sequence numbers by session, to recognise retries. When full, this map replaces `#olderNames`. */
+  /**
+   * Counted sequence numbers by session, to recognise retries. When full, this map replaces
+   * `#olderNames`.
+   */
   #names = new Map<number, SequenceSet>();
   #olderNames = new Map<number, SequenceSet>();
   #room = 0;
@@ -37,7 +43,10 @@ export class WriteCounter {
     this.#judge = judge;
   }
 
-  /** Takes committed rows in log order, from any node. Skips known rows. After a gap, counting starts again. */
+  /**
+   * Takes committed rows in log order, from any node. Skips known rows. After a gap, counting
+   * starts again.
+   */
   rows(rows: readonly LogRow[]): void {
     for (const row of rows) {
       const next = this.#base + this.#counts.length;
@@ -66,7 +75,11 @@ export class WriteCounter {
       if (point.index < this.#base) continue;
       this.#reference = point;
       if (from === null || from.index < this.#base) continue;
-      this.#judge({ from, to: point, writes: this.#countAt(point.index) - this.#countAt(from.index) });
+      this.#judge({
+        from,
+        to: point,
+        writes: this.#countAt(point.index) - this.#countAt(from.index),
+      });
     }
   }
 
@@ -77,10 +90,15 @@ export class WriteCounter {
   #countNew({ kind, request, sequences }: LogRow): number {
     if (kind !== 'command') return 0;
     if (request === null) return 1;
-    return (sequences ?? [request.sequence]).filter((sequence) => this.#isNew(request.session, sequence)).length;
+    return (sequences ?? [request.sequence]).filter((sequence) =>
+      this.#isNew(request.session, sequence),
+    ).length;
   }
 
-  /** A write that was dropped from memory counts as new, so the check may miss a violation but never invents one. */
+  /**
+   * A write that was dropped from memory counts as new, so the check may miss a violation but never
+   * invents one.
+   */
   #isNew(session: number, sequence: number): boolean {
     if (this.#olderNames.get(session)?.has(sequence)) return false;
     const known = this.#names.get(session);
@@ -95,7 +113,10 @@ export class WriteCounter {
     return true;
   }
 
-  /** Adds `by` to the number of stored sequence numbers of writes. At the limit, the older map of them is dropped. */
+  /**
+   * Adds `by` to the number of stored sequence numbers of writes. At the limit, the older map of
+   * them is dropped.
+   */
   #grow(by: number): void {
     this.#room += by;
     if (this.#room < MAX_COUNTS) return;

@@ -1,4 +1,7 @@
-/** The `can-stop` command: tells a script by its exit code whether writes continue without some nodes. */
+/**
+ * The `can-stop` command: tells a script by its exit code whether writes continue without some
+ * nodes.
+ */
 import type { NodeId } from '../../../base/brand.ts';
 import { poll } from '../../../base/wait.ts';
 import { judgeStop, type StopVerdict } from '../../explain/can-stop.ts';
@@ -17,8 +20,11 @@ const MAX_LAG_MS = 3_000;
 export const CAN_STOP_COMMAND = defineCommand({
   name: 'can-stop',
   group: 'clusters',
-  summary: 'Check whether writes continue if these nodes stop now. Exit 0: yes; 1: no; 4: no node answers.',
-  params: [{ name: 'nodes', kind: 'node-set', summary: 'one node or several: n2, n1,n3', required: true }],
+  summary:
+    'Check whether writes continue if these nodes stop now. Exit 0: yes; 1: no; 4: no node answers.',
+  params: [
+    { name: 'nodes', kind: 'node-set', summary: 'one node or several: n2, n1,n3', required: true },
+  ],
   flags: { wait: flag.duration('wait this long for the answer to become yes') },
   examples: ['can-stop n2', 'can-stop n2 --wait 2m', 'can-stop n1,n3'],
   effect: 'reads',
@@ -34,7 +40,8 @@ export const CAN_STOP_COMMAND = defineCommand({
       return verdict.canStop;
     };
     const timeoutMs = args.flags.wait;
-    if (timeoutMs !== null && !verdict.canStop) await poll(recheck, { timeoutMs, intervalMs: RETRY_MS, signal });
+    if (timeoutMs !== null && !verdict.canStop)
+      await poll(recheck, { timeoutMs, intervalMs: RETRY_MS, signal });
     if (driver.status().nodes.some(isReporting))
       return {
         lines: [verdict.text, ...verdict.reasons, ...describeSecondHand(driver.status())],
@@ -47,8 +54,14 @@ export const CAN_STOP_COMMAND = defineCommand({
   },
 });
 
-/** On a narrow link, even a few entries may take minutes. So the remaining voters must soon have all that is committed now. */
-async function judgeWithLag({ driver, signal, wall }: CommandContext, ids: readonly NodeId[]): Promise<StopVerdict> {
+/**
+ * On a narrow link, even a few entries may take minutes. So the remaining voters must soon have all
+ * that is committed now.
+ */
+async function judgeWithLag(
+  { driver, signal, wall }: CommandContext,
+  ids: readonly NodeId[],
+): Promise<StopVerdict> {
   const cluster = driver.status();
   const first = judgeStop(cluster, ids);
   // A past or simulated cluster does not advance meanwhile.

@@ -8,9 +8,11 @@ import { defineCommand } from '../command.ts';
 
 export const NO_CLIENT_LIST =
   "Only this store's own running nodes list their clients: etcd, virtual clusters and recordings do not.";
-export const NO_CLIENTS = 'No application is connected. The console and the commands are not listed.';
+export const NO_CLIENTS =
+  'No application is connected. The console and the commands are not listed.';
 
-export const formatClientName = ({ name }: ListedClient): string => (name === null ? '(others)' : escapeForTerminal(name));
+export const formatClientName = ({ name }: ListedClient): string =>
+  name === null ? '(others)' : escapeForTerminal(name);
 
 export const formatCallRate = ({ callsPerSecond: rate }: ListedClient): string =>
   rate < 10 ? String(rate) : formatWithCommas(Math.round(rate));
@@ -18,7 +20,10 @@ export const formatCallRate = ({ callsPerSecond: rate }: ListedClient): string =
 export const describeUnlisted = ({ unlisted }: ClientList): readonly string[] =>
   unlisted.map(({ node, reason }) => `The clients of ${node} are not listed: ${reason}.`);
 
-/** A node knows the client of a lease only from the calls since its start, so the rows need not add up to the total. */
+/**
+ * A node knows the client of a lease only from the calls since its start, so the rows need not add
+ * up to the total.
+ */
 export function describeLeases({ clients, leases = 0 }: ClientList): readonly string[] {
   if (leases === 0) return [];
   const total = `The cluster has ${formatWithCommas(leases)} ${leases === 1 ? 'lease' : 'leases'}.`;
@@ -26,7 +31,10 @@ export function describeLeases({ clients, leases = 0 }: ClientList): readonly st
   if (missing === 0) return [total];
   if (missing < 0) return [`${total} A lease counts at each node that has served it.`];
   const count = `${formatWithCommas(missing)} ${missing === 1 ? 'belongs' : 'belong'}`;
-  return [`${total} The command lease lists all.`, `At least ${count} to a console's traffic or to another unlisted client.`];
+  return [
+    `${total} The command lease lists all.`,
+    `At least ${count} to a console's traffic or to another unlisted client.`,
+  ];
 }
 
 export const CLIENTS_COMMAND = defineCommand({
@@ -36,11 +44,22 @@ export const CLIENTS_COMMAND = defineCommand({
   examples: ['clients'],
   effect: 'reads',
   run: async ({ driver, surface = 'shell' }) => {
-    if (driver.clients === undefined) throw new UsageError(NO_CLIENT_LIST, { next: 'try it after raftkv-tui start' });
+    if (driver.clients === undefined)
+      throw new UsageError(NO_CLIENT_LIST, { next: 'try it after raftkv-tui start' });
     // The number of leases comes from the status, which in a script may be old.
     if (surface === 'shell') await driver.refresh(1_000);
     const list = await driver.clients();
-    const columns = ['CLIENT', 'NODE', 'PORT', 'CONNECTIONS', 'CALLS/S', 'CALLS', 'ERRORS', 'WATCHES', 'LEASES'];
+    const columns = [
+      'CLIENT',
+      'NODE',
+      'PORT',
+      'CONNECTIONS',
+      'CALLS/S',
+      'CALLS',
+      'ERRORS',
+      'WATCHES',
+      'LEASES',
+    ];
     const rows = list.clients.map((each) => [
       formatClientName(each),
       each.node,
@@ -51,7 +70,12 @@ export const CLIENTS_COMMAND = defineCommand({
     ]);
     const hasAnswer = list.unlisted.length < driver.status().nodes.length;
     const withoutRows = hasAnswer ? [NO_CLIENTS] : [];
-    const listed = rows.length > 0 ? await alignNames([columns, ...rows], [3, 4, 5, 6, 7, 8]) : withoutRows;
-    return { lines: [...listed, ...describeUnlisted(list), ...describeLeases(list)], json: list, exit: hasAnswer ? 0 : 4 };
+    const listed =
+      rows.length > 0 ? await alignNames([columns, ...rows], [3, 4, 5, 6, 7, 8]) : withoutRows;
+    return {
+      lines: [...listed, ...describeUnlisted(list), ...describeLeases(list)],
+      json: list,
+      exit: hasAnswer ? 0 : 4,
+    };
   },
 });

@@ -1,15 +1,28 @@
-/** Commands that show the state of the whole cluster, and those that manage it without injecting faults. */
+/**
+ * Commands that show the state of the whole cluster, and those that manage it without injecting
+ * faults.
+ */
 
 import { alignTextColumns } from '../../../base/text/columns.ts';
 import { type CommandParamSpec, type CommandSpec, defineCommand } from '../command.ts';
 import { getRequiredArgument, nodeScope } from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { parseNodeSet, parseSingleNodeId } from '../node-set.ts';
-import { clusterStatusExitCode, clusterStatusJson, formatClusterStatus, isStopped } from '../status-report.ts';
+import {
+  clusterStatusExitCode,
+  clusterStatusJson,
+  formatClusterStatus,
+  isStopped,
+} from '../status-report.ts';
 import { awaitTransfer } from './await-transfer.ts';
 
 const REFRESH_MS = 1_000;
-const NODE: CommandParamSpec = { name: 'node', kind: 'node', summary: 'a node: n2, or random', required: true };
+const NODE: CommandParamSpec = {
+  name: 'node',
+  kind: 'node',
+  summary: 'a node: n2, or random',
+  required: true,
+};
 
 const status = defineCommand({
   name: 'status',
@@ -21,7 +34,10 @@ const status = defineCommand({
   run: async ({ driver }, { flags }) => {
     await driver.refresh(REFRESH_MS);
     const status = driver.status();
-    const exit = flags.failIfStopped && status.dir !== null && isStopped(status) ? 4 : clusterStatusExitCode(status);
+    const exit =
+      flags.failIfStopped && status.dir !== null && isStopped(status)
+        ? 4
+        : clusterStatusExitCode(status);
     return { lines: formatClusterStatus(status), json: clusterStatusJson(status), exit };
   },
 });
@@ -44,7 +60,15 @@ const nodes = defineCommand({
     ]);
     return {
       lines: alignTextColumns([['NODE', 'STATE', 'PID', 'URL'], ...rows], [2]),
-      json: { nodes: list.map(({ id, state, pid, url, unknown = null }) => ({ id, state, pid, url, unknown })) },
+      json: {
+        nodes: list.map(({ id, state, pid, url, unknown = null }) => ({
+          id,
+          state,
+          pid,
+          url,
+          unknown,
+        })),
+      },
       exit: 0,
     };
   },
@@ -84,12 +108,23 @@ const elect = defineCommand({
 const trust = defineCommand({
   name: 'trust',
   group: 'backup and recovery',
-  summary: 'Let nodes that have halted as out of date continue with the data that they have. Run doctor first.',
-  params: [{ name: 'nodes', kind: 'node-set', summary: 'the nodes whose disks are right: n1,n2', required: true }],
+  summary:
+    'Let nodes that have halted as out of date continue with the data that they have. Run doctor first.',
+  params: [
+    {
+      name: 'nodes',
+      kind: 'node-set',
+      summary: 'the nodes whose disks are right: n1,n2',
+      required: true,
+    },
+  ],
   examples: ['trust n1,n2'],
   effect: 'irreversible',
   needs: 'trust',
-  action: (context, args) => ({ type: 'trust', nodes: parseNodeSet(getRequiredArgument(args, 'nodes'), nodeScope(context)) }),
+  action: (context, args) => ({
+    type: 'trust',
+    nodes: parseNodeSet(getRequiredArgument(args, 'nodes'), nodeScope(context)),
+  }),
 });
 
 const stop = defineCommand({
@@ -104,4 +139,11 @@ const stop = defineCommand({
   action: () => ({ type: 'stop' }),
 });
 
-export const CLUSTER_COMMANDS: readonly CommandSpec[] = [status, nodes, transfer, elect, trust, stop];
+export const CLUSTER_COMMANDS: readonly CommandSpec[] = [
+  status,
+  nodes,
+  transfer,
+  elect,
+  trust,
+  stop,
+];

@@ -8,7 +8,8 @@ const defragment = defineCommand({
   name: 'defragment',
   aliases: ['defrag'],
   group: 'clusters',
-  summary: 'Shrink the database files one node at a time, the leader last (etcd only). Each node is blocked during its turn.',
+  summary:
+    'Shrink the database files one node at a time, the leader last (etcd only). Each node is blocked during its turn.',
   params: [{ name: 'nodes', kind: 'node-set', summary: 'nodes: n2, n1,n3 or all', required: true }],
   examples: ['defragment all', 'defragment n2'],
   effect: 'changes',

@@ -1,4 +1,7 @@
-/** The `member` command: lists the members of the running cluster, adds, removes, promotes and moves them. */
+/**
+ * The `member` command: lists the members of the running cluster, adds, removes, promotes and moves
+ * them.
+ */
 
 import { asNodeId, type NodeId } from '../../../base/brand.ts';
 import { majority } from '../../../base/majority.ts';
@@ -7,11 +10,23 @@ import { didYouMean } from '../../../base/text/suggest.ts';
 import { formatCountWithNoun, joinWithConjunction } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { whyNotServing } from '../../../store/replica/status.ts';
-import type { ClusterStatus, Dialect, MembershipChangeAction, NewMemberAddress, ObservedNode } from '../../cluster/driver.ts';
+import type {
+  ClusterStatus,
+  Dialect,
+  MembershipChangeAction,
+  NewMemberAddress,
+  ObservedNode,
+} from '../../cluster/driver.ts';
 import { parseMachineAddresses } from '../../cluster/files/machine-address.ts';
 import { isServing, listVoters } from '../../explain/connectivity.ts';
 import { countTolerated, formatTolerated, observeMargin } from '../../explain/diagnosis/margin.ts';
-import { type CommandArgs, type CommandContext, type CommandResult, defineCommand, type Effect } from '../command.ts';
+import {
+  type CommandArgs,
+  type CommandContext,
+  type CommandResult,
+  defineCommand,
+  type Effect,
+} from '../command.ts';
 import { nodeScope } from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { parseSingleNodeId } from '../node-set.ts';
@@ -39,14 +54,26 @@ export const MEMBER_COMMAND = defineCommand({
     {
       name: 'change',
       kind: 'choice',
-      summary: 'ls (default), add, remove, promote (make a learner a voter), update (move to another address)',
+      summary:
+        'ls (default), add, remove, promote (make a learner a voter), update (move to another address)',
       required: false,
       choices: CHANGES,
     },
-    { name: 'node', kind: 'text', summary: 'a node: n4; on another machine n4=host4:7000', required: false },
+    {
+      name: 'node',
+      kind: 'text',
+      summary: 'a node: n4; on another machine n4=host4:7000',
+      required: false,
+    },
   ],
   flags: FLAGS,
-  examples: ['member', 'member add', 'member add n4=host4:7000 --out prod', 'member remove n1', 'member update n2=host9:7000'],
+  examples: [
+    'member',
+    'member add',
+    'member add n4=host4:7000 --out prod',
+    'member remove n1',
+    'member update n2=host9:7000',
+  ],
   argvExamples: [
     'member',
     'member add',
@@ -60,11 +87,17 @@ export const MEMBER_COMMAND = defineCommand({
   run: ({ driver }) => listMembers(driver),
 });
 
-/** The member change that the arguments of `member` ask for; null for `ls`, which changes nothing. */
+/**
+ * The member change that the arguments of `member` ask for; null for `ls`, which changes nothing.
+ */
 function memberActionOf(context: CommandContext, args: Args): MembershipChangeAction | null {
   const change = changeOf(args);
   if (change === 'ls') return null;
-  const [name, address] = parseNode(args.values.get('node') ?? null, change, context.driver.dialect);
+  const [name, address] = parseNode(
+    args.values.get('node') ?? null,
+    change,
+    context.driver.dialect,
+  );
   const force = args.flags.force;
   const out = args.flags.out && expandHome(args.flags.out);
   if (change === 'add') {
@@ -76,7 +109,9 @@ function memberActionOf(context: CommandContext, args: Args): MembershipChangeAc
     return { type: 'remove-member', node: asNodeId(name), force };
   const node = parseMember(context, name, change);
   if (change === 'update') return { type: 'update-member', node, address, out, force };
-  return change === 'remove' ? { type: 'remove-member', node, out, force } : { type: 'promote-member', node, force };
+  return change === 'remove'
+    ? { type: 'remove-member', node, out, force }
+    : { type: 'promote-member', node, force };
 }
 
 /** etcd learns the name of a new member only when that member starts. */
@@ -86,8 +121,12 @@ function parseMember(context: CommandContext, name: string, change: Change): Nod
   } catch (error) {
     const unnamed = context.driver.status().nodes.filter(({ names }) => names?.[0] === '');
     if (!(error instanceof UsageError) || unnamed.length === 0) throw error;
-    const lines = unnamed.map(({ id }) => `member ${change} ${id}${change === 'update' ? '=HOST:PORT' : ''}`);
-    throw new UsageError(error.message, { next: `a member that has not started has only an id: ${lines.join(', or ')}` });
+    const lines = unnamed.map(
+      ({ id }) => `member ${change} ${id}${change === 'update' ? '=HOST:PORT' : ''}`,
+    );
+    throw new UsageError(error.message, {
+      next: `a member that has not started has only an id: ${lines.join(', or ')}`,
+    });
   }
 }
 
@@ -97,18 +136,30 @@ function changeOf(args: Args): Change {
   const change = typed === 'list' ? 'ls' : typed;
   if (isChange(change)) return change;
   const meant = ['delete', 'del', 'rm'].includes(change) ? 'remove' : change;
-  throw new UsageError(`unknown action "${change}" for member`, { next: didYouMean(meant, CHANGES) ?? CHANGES.join(', ') });
+  throw new UsageError(`unknown action "${change}" for member`, {
+    next: didYouMean(meant, CHANGES) ?? CHANGES.join(', '),
+  });
 }
 
 const isChange = (text: string): text is Change => CHANGES.some((change) => change === text);
 
-function parseNode(text: string | null, change: Change, dialect: Dialect = {}): readonly [string | null, NewMemberAddress] {
+function parseNode(
+  text: string | null,
+  change: Change,
+  dialect: Dialect = {},
+): readonly [string | null, NewMemberAddress] {
   if (text === null || !text.includes('=')) return [text, null];
   if (change !== 'add' && change !== 'update')
-    throw new UsageError(`member ${change} needs no address`, { next: `member ${change} ${text.split('=')[0]}` });
+    throw new UsageError(`member ${change} needs no address`, {
+      next: `member ${change} ${text.split('=')[0]}`,
+    });
   const freeName = dialect.hasFreeMemberNames ? /^\w[\w.-]*(?==)/.exec(text)?.[0] : undefined;
-  const [machine] = parseMachineAddresses([freeName === undefined ? text : `NAME${text.slice(freeName.length)}`]);
-  return machine === undefined ? [null, null] : [freeName ?? machine.id, { host: machine.host, port: machine.port }];
+  const [machine] = parseMachineAddresses([
+    freeName === undefined ? text : `NAME${text.slice(freeName.length)}`,
+  ]);
+  return machine === undefined
+    ? [null, null]
+    : [freeName ?? machine.id, { host: machine.host, port: machine.port }];
 }
 
 async function listMembers(driver: CommandContext['driver']): Promise<CommandResult> {
@@ -130,7 +181,9 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
   const spare = Math.max(0, countTolerated(margin));
   const unready = voters.filter((id) => !margin.running.has(id));
   const because =
-    unready.length === 0 ? '' : `, since ${joinWithConjunction(unready)} ${unready.length === 1 ? 'is' : 'are'} not available`;
+    unready.length === 0
+      ? ''
+      : `, since ${joinWithConjunction(unready)} ${unready.length === 1 ? 'is' : 'are'} not available`;
   const states = new Map(status.nodes.map((node) => [node.id, stateOf(node)]));
   const hasNames = nodes.some(({ name }) => name !== undefined);
   const rows = nodes.map(({ id, role, version, url, name = '', memberId = '' }) => [
@@ -143,7 +196,10 @@ async function listMembers(driver: CommandContext['driver']): Promise<CommandRes
   ]);
   return {
     lines: [
-      ...alignTextColumns([['MEMBER', 'ROLE', 'STATE', 'VERSION', 'URL', ...(hasNames ? ['ID', 'NAME'] : [])], ...rows]),
+      ...alignTextColumns([
+        ['MEMBER', 'ROLE', 'STATE', 'VERSION', 'URL', ...(hasNames ? ['ID', 'NAME'] : [])],
+        ...rows,
+      ]),
       `${formatCountWithNoun(voters.length, 'voter')}, quorum ${quorum}: ${formatTolerated(spare)}${because}`,
     ],
     json: { nodes, quorum, mayFail: spare },
@@ -157,7 +213,10 @@ function stateOf(node: ObservedNode): string {
   return (node.status && whyNotServing(node.status)) ?? node.state;
 }
 
-function roleOfNonVoter({ leader, nodes }: ClusterStatus, { id }: ObservedNode): 'learner' | 'leaving' {
+function roleOfNonVoter(
+  { leader, nodes }: ClusterStatus,
+  { id }: ObservedNode,
+): 'learner' | 'leaving' {
   const configuration = nodes.find((node) => node.id === leader)?.status?.configuration;
   return configuration === undefined || configuration.learners.includes(id) ? 'learner' : 'leaving';
 }

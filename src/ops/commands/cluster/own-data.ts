@@ -1,4 +1,7 @@
-/** Finds the data that only one node has and that would be lost if the node were refilled from the leader. */
+/**
+ * Finds the data that only one node has and that would be lost if the node were refilled from the
+ * leader.
+ */
 import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
@@ -8,7 +11,10 @@ import { compareKeys } from '../../../store/kv/key-order.ts';
 import { hasWithdrawn } from '../../../store/replica/status.ts';
 import type { ClusterDriver } from '../../cluster/driver.ts';
 
-/** A key whose value differs from the leader's. `leader` is null if the leader does not have the key. */
+/**
+ * A key whose value differs from the leader's. `leader` is null if the leader does not have the
+ * key.
+ */
 export interface DivergentKey {
   readonly key: string;
   readonly value: string;
@@ -23,13 +29,21 @@ export interface NodeDataDifference {
 }
 
 /**
- * Compares a node's keys with the leader's at the same revision, so that writes not yet replicated do not count as differences.
- * If the leader does not have that revision, or has compacted it, its newest revision is used.
+ * Compares a node's keys with the leader's at the same revision, so that writes not yet replicated
+ * do not count as differences. If the leader does not have that revision, or has compacted it, its
+ * newest revision is used.
  */
-export async function compareDataWithLeader(driver: ClusterDriver, node: NodeId): Promise<NodeDataDifference> {
+export async function compareDataWithLeader(
+  driver: ClusterDriver,
+  node: NodeId,
+): Promise<NodeDataDifference> {
   const { kv } = driver;
   const status = driver.status().nodes.find(({ id }) => id === node)?.status ?? null;
-  const there: ReadOptions = { node, consistency: 'stale', ...(hasWithdrawn(status) ? { diverged: true } : {}) };
+  const there: ReadOptions = {
+    node,
+    consistency: 'stale',
+    ...(hasWithdrawn(status) ? { diverged: true } : {}),
+  };
   const { revision } = await kv.range({ countOnly: true }, there);
   const onLeader = await leaderAt(kv, revision);
   const own = rows(kv, { ...there, revision });
@@ -58,7 +72,9 @@ export async function compareDataWithLeader(driver: ClusterDriver, node: NodeId)
   return { keys, missing, revision };
 }
 
-/** Returns `wanted`, or the leader's newest revision if `wanted` is compacted or does not exist yet. */
+/**
+ * Returns `wanted`, or the leader's newest revision if `wanted` is compacted or does not exist yet.
+ */
 async function leaderAt(kv: KvClient, wanted: number): Promise<number> {
   const { revision: newest } = await kv.range({ countOnly: true });
   if (wanted >= newest) return newest;

@@ -1,4 +1,7 @@
-/** `refill` copies a node's data from the leader again. It first shows what only this node has, and keeps the old data. */
+/**
+ * `refill` copies a node's data from the leader again. It first shows what only this node has, and
+ * keeps the old data.
+ */
 
 import type { NodeId } from '../../../base/brand.ts';
 import { ClusterError } from '../../../base/cluster-error.ts';
@@ -23,7 +26,8 @@ const MAX_UNITS = 60;
 export const REFILL_NODE_COMMAND = defineCommand({
   name: 'refill',
   group: 'clusters',
-  summary: "Replace a node's data with the leader's. Shows what only that node has, asks first, and keeps the old data.",
+  summary:
+    "Replace a node's data with the leader's. Shows what only that node has, asks first, and keeps the old data.",
   params: [{ name: 'node', kind: 'node', summary: 'a node: n2', required: true }],
   flags: { yes: flag.switch('do not ask') },
   examples: ['refill n2', 'refill n2 --yes'],
@@ -38,7 +42,8 @@ export const REFILL_NODE_COMMAND = defineCommand({
     await driver.refresh(REFRESH_MS);
     const node = parseSingleNodeId(getRequiredArgument(args, 'node'), nodeScope(context));
     const { leader, nodes } = driver.status();
-    if (leader === null) throw new UsageError('there is no leader to copy the data from', { next: 'see status' });
+    if (leader === null)
+      throw new UsageError('there is no leader to copy the data from', { next: 'see status' });
     if (leader === node)
       throw new UsageError(`${node} is the leader, so it is the source of the data`, {
         next: 'transfer makes another node leader',
@@ -50,9 +55,16 @@ export const REFILL_NODE_COMMAND = defineCommand({
       own === null
         ? [`${node} is not running: what only ${node} has cannot be shown.`]
         : ownLines(node, leader, own, uncomparedEntries ?? 0);
-    const json = { node, leader, onlyHere: own?.keys ?? null, missingHere: own?.missing ?? null, uncomparedEntries };
+    const json = {
+      node,
+      leader,
+      onlyHere: own?.keys ?? null,
+      missingHere: own?.missing ?? null,
+      uncomparedEntries,
+    };
     const needsFolder = nodes.some((each) => each.id === node && isOutdated(each));
-    if (!driver.actionGroups?.includes('process-faults')) return manualSteps(node, report, json, needsFolder);
+    if (!driver.actionGroups?.includes('process-faults'))
+      return manualSteps(node, report, json, needsFolder);
     return fill(context, node, report, json, args.flags.yes);
   },
 });
@@ -65,37 +77,64 @@ async function fill(
   isAgreed: boolean,
 ): Promise<CommandResult> {
   const { driver, readOnlyReason } = context;
-  const confirm = readOnlyReason === undefined && driver.gate?.isOpen !== false ? context.confirm : undefined;
+  const confirm =
+    readOnlyReason === undefined && driver.gate?.isOpen !== false ? context.confirm : undefined;
   if (!isAgreed) {
     const question = predictActionConsequence(driver.status(), { type: 'refill', node });
     const isConfirmed = (await confirm?.(report, question)) ?? false;
     if (!isConfirmed) {
       const next = `Nothing was changed. refill ${node} --yes copies the data: ${question.text}.`;
-      return { lines: [...(confirm === undefined ? report : []), next], json: { ...json, refilled: false }, exit: 1 };
+      return {
+        lines: [...(confirm === undefined ? report : []), next],
+        json: { ...json, refilled: false },
+        exit: 1,
+      };
     }
   }
   const done = new AbortController();
   const reporting = reportProgress(context, node, done.signal);
-  const { text } = await driver.act({ type: 'refill', node }, { signal: context.signal }).finally(() => {
-    done.abort();
-    return reporting;
-  });
-  return { lines: [...(isAgreed ? report : []), text], json: { ...json, refilled: true, done: text }, exit: 0 };
+  const { text } = await driver
+    .act({ type: 'refill', node }, { signal: context.signal })
+    .finally(() => {
+      done.abort();
+      return reporting;
+    });
+  return {
+    lines: [...(isAgreed ? report : []), text],
+    json: { ...json, refilled: true, done: text },
+    exit: 0,
+  };
 }
 
-async function reportProgress({ driver, emit }: CommandContext, node: NodeId, done: AbortSignal): Promise<void> {
+async function reportProgress(
+  { driver, emit }: CommandContext,
+  node: NodeId,
+  done: AbortSignal,
+): Promise<void> {
   let last: string | null = null;
-  for (await pause(REFRESH_MS, done); !done.aborted && emit !== undefined; await pause(REFRESH_MS, done)) {
+  for (
+    await pause(REFRESH_MS, done);
+    !done.aborted && emit !== undefined;
+    await pause(REFRESH_MS, done)
+  ) {
     await driver.refresh(REFRESH_MS);
-    const isFilling = driver.status().nodes.some((each) => each.id === node && isReporting(each) && each.status.repairing);
+    const isFilling = driver
+      .status()
+      .nodes.some((each) => each.id === node && isReporting(each) && each.status.repairing);
     const progress = isFilling ? describeFillProgress(driver.status(), node) : null;
     const notice = `${node} has received ${progress}`;
-    if (progress !== null && progress !== last) await emit({ lines: [notice], json: null, raw: '', notice });
+    if (progress !== null && progress !== last)
+      await emit({ lines: [notice], json: null, raw: '', notice });
     last = progress;
   }
 }
 
-function manualSteps(node: NodeId, report: readonly string[], json: object, needsFolder: boolean): CommandResult {
+function manualSteps(
+  node: NodeId,
+  report: readonly string[],
+  json: object,
+  needsFolder: boolean,
+): CommandResult {
   const steps = [
     `stop ${node} on its machine`,
     // With its old configuration and no data, an outdated node would lead alone again.
@@ -117,7 +156,10 @@ function manualSteps(node: NodeId, report: readonly string[], json: object, need
   return { lines, json: { ...json, refilled: false, steps }, exit: 1 };
 }
 
-/** A node that restarts without a leader cannot apply the end of its log, although it may be committed. */
+/**
+ * A node that restarts without a leader cannot apply the end of its log, although it may be
+ * committed.
+ */
 function countUncompared({ leader, nodes }: ClusterStatus, node: NodeId): number {
   const status = nodes.find(({ id }) => id === node)?.status;
   if (!status || (status.leader === leader && status.halted === undefined)) return 0;
@@ -140,9 +182,15 @@ function ownLines(
   const lacks =
     missing === 0
       ? []
-      : [`${formatCountWithNoun(missing, 'key')} of ${leader} ${missing === 1 ? 'is' : 'are'} missing on ${node}.`];
+      : [
+          `${formatCountWithNoun(missing, 'key')} of ${leader} ${missing === 1 ? 'is' : 'are'} missing on ${node}.`,
+        ];
   if (keys.length === 0)
-    return [`Every ${uncompared === 0 ? '' : 'applied '}key and value of ${node} is on ${leader} as well.`, ...lacks, ...warning];
+    return [
+      `Every ${uncompared === 0 ? '' : 'applied '}key and value of ${node} is on ${leader} as well.`,
+      ...lacks,
+      ...warning,
+    ];
   const rest = keys.length - MAX_LISTED;
   return [
     `${formatCountWithNoun(keys.length, 'key')} ${keys.length === 1 ? 'has a value' : 'have values'} that only ${node} has, up to its revision ${revision}:`,
@@ -154,7 +202,10 @@ function ownLines(
 }
 
 function keyLine({ key, value, revision, leader }: DivergentKey, name: string): string {
-  const there = leader === null ? `not on ${name}` : `on ${name} ${excerpt(leader.value)}, revision ${leader.revision}`;
+  const there =
+    leader === null
+      ? `not on ${name}`
+      : `on ${name} ${excerpt(leader.value)}, revision ${leader.revision}`;
   return `${excerpt(key)} = ${excerpt(value)}  revision ${revision}; ${there}`;
 }
 

@@ -10,7 +10,8 @@ const REFRESH_MS = 1_000;
 export const WHY_COMMAND = defineCommand({
   name: 'why',
   group: 'clusters',
-  summary: 'Explain why a node leads, what a node or an entry waits for, or why a request was refused.',
+  summary:
+    'Explain why a node leads, what a node or an entry waits for, or why a request was refused.',
   params: [
     {
       name: 'about',
@@ -22,7 +23,15 @@ export const WHY_COMMAND = defineCommand({
       extraChoices: new Map([['refused', 'the latest request that was refused in this session']]),
     },
   ],
-  examples: ['why', 'why leader', 'why n3', 'why 1286', 'why refused', 'why log matching', 'why old leader'],
+  examples: [
+    'why',
+    'why leader',
+    'why n3',
+    'why 1286',
+    'why refused',
+    'why log matching',
+    'why old leader',
+  ],
   effect: 'reads',
   watches: true,
   withoutCluster: ({ values }) => {

@@ -21,7 +21,10 @@ const MAX_LESSONS = 2;
 /** Maximum age in milliseconds of a failed command that `why` without a question explains. */
 const RECENT_MS = 60_000;
 
-/** `about` is `leader`, `refused`, a node or a log index; null explains the most serious current problem. */
+/**
+ * `about` is `leader`, `refused`, a node or a log index; null explains the most serious current
+ * problem.
+ */
 export function answerWhyQuestion(
   observed: ExplanationContext,
   about: string | null,
@@ -33,13 +36,18 @@ export function answerWhyQuestion(
   const problems = findings.filter((finding) => finding.severity !== 'info' && !isAdvice(finding));
   const linesFor = (isWanted: (finding: Finding) => boolean): readonly string[] =>
     findingLines(problems.filter(isWanted), target);
-  const alarms = linesFor(({ kind, severity }) => severity === 'error' || kind === 'slow-heartbeat' || problems.some(isOutage));
+  const alarms = linesFor(
+    ({ kind, severity }) =>
+      severity === 'error' || kind === 'slow-heartbeat' || problems.some(isOutage),
+  );
   if (about === null) return [...whyNow(context), ...linesFor(() => true)];
   if (about === 'leader' || about === 'election') return [...explainLeadership(context), ...alarms];
-  if (about === 'refused' || about === 'request') return [...explainRefusedRequest(context), ...alarms];
+  if (about === 'refused' || about === 'request')
+    return [...explainRefusedRequest(context), ...alarms];
   if (/^\d+$/.test(about)) {
     const index = Number(about);
-    if (index < 1 || !Number.isSafeInteger(index)) throw new UsageError('entries count from 1', { next: 'write why 1286' });
+    if (index < 1 || !Number.isSafeInteger(index))
+      throw new UsageError('entries count from 1', { next: 'write why 1286' });
     return explainLogEntry(context, index);
   }
   const term = context.status.nodes.some(({ id }) => id === about) ? null : explainTerm(about);
@@ -51,24 +59,39 @@ export function answerWhyQuestion(
   const id = parseSingleNodeId(about, { status: context.status, ...scope, random: () => 0 });
   const own = problems.filter(({ nodes }) => nodes.includes(id));
   // The explanation begins with the node's state.
-  const repeated = own.filter(({ kind }) => kind === 'node-down' || kind === 'unknown').map(describeFinding);
-  return [...explainNodeState(context, id), ...findingLines(own, target).filter((line) => !repeated.includes(line))];
+  const repeated = own
+    .filter(({ kind }) => kind === 'node-down' || kind === 'unknown')
+    .map(describeFinding);
+  return [
+    ...explainNodeState(context, id),
+    ...findingLines(own, target).filter((line) => !repeated.includes(line)),
+  ];
 }
 
 /** The findings, and the first remedy that is more than asking `why` again. */
-function findingLines(findings: readonly Finding[], target: AdviceTarget | null): readonly string[] {
-  const remedy = findings.find((each) => each.remedy.some((step) => step.type !== 'command' || step.name !== 'why'))?.remedy;
+function findingLines(
+  findings: readonly Finding[],
+  target: AdviceTarget | null,
+): readonly string[] {
+  const remedy = findings.find((each) =>
+    each.remedy.some((step) => step.type !== 'command' || step.name !== 'why'),
+  )?.remedy;
   return [
     ...findings.map(describeFinding),
     ...(remedy === undefined || target === null ? [] : [`Next: ${formatRemedy(remedy, target)}`]),
   ];
 }
 
-/** Whether the question of `why` selects nodes, by id or keyword. All other texts are matched with the questions of lessons. */
+/**
+ * Whether the question of `why` selects nodes, by id or keyword. All other texts are matched with
+ * the questions of lessons.
+ */
 function isNodeName(about: string, { status }: ExplanationContext): boolean {
   const name = about.toLowerCase();
   return (
-    NODE_SELECTOR_KEYWORDS.has(name) || name === 'marked' || status.nodes.some(({ id }) => id === about || id === `n${about}`)
+    NODE_SELECTOR_KEYWORDS.has(name) ||
+    name === 'marked' ||
+    status.nodes.some(({ id }) => id === about || id === `n${about}`)
   );
 }
 
@@ -81,7 +104,8 @@ function whyNow(context: ExplanationContext): readonly string[] {
   const { failure, wall, status: cluster } = context;
   if (failure !== null && wall - failure.time < RECENT_MS) return explainRefusedRequest(context);
   const troubled = cluster.nodes.filter(
-    ({ state, status }) => state !== 'up' || status?.role === 'candidate' || status?.role === 'pre-candidate',
+    ({ state, status }) =>
+      state !== 'up' || status?.role === 'candidate' || status?.role === 'pre-candidate',
   );
   return [
     ...explainLeadership(context),

@@ -10,7 +10,10 @@ import {
 import type { WriteMethod } from '../../../store/fault/client-write.ts';
 import { formatFaultCommand } from '../../../store/fault/cluster-faults.ts';
 import type { ImpairLinkFaultAction } from '../../../store/fault/link-faults.ts';
-import { MAX_CLIENT_NAME_LENGTH, MAX_FAULT_PREFIX_LENGTH } from '../../../store/fault/plan-limits.ts';
+import {
+  MAX_CLIENT_NAME_LENGTH,
+  MAX_FAULT_PREFIX_LENGTH,
+} from '../../../store/fault/plan-limits.ts';
 import { MAX_FAULT_COMMAND_LENGTH } from '../../cluster/faults/active-fault.ts';
 import type { CommandContext } from '../command.ts';
 import { faultScope } from '../common-args.ts';
@@ -35,26 +38,43 @@ export function parseClientLink(
 ): ClientLinkFaultAction | null {
   const { nodes } = context.driver.status();
   // A member may be called "clients".
-  const isClient = (end: string): boolean => parseClientEnd(end) !== null && !nodes.some(({ id }) => id === end);
+  const isClient = (end: string): boolean =>
+    parseClientEnd(end) !== null && !nodes.some(({ id }) => id === end);
   const isSender = isClient(from);
   const isReceiver = isClient(to);
   if (!isSender && !isReceiver) return null;
   if (isSender && isReceiver)
-    throw new UsageError('one end of a link must be a node', { next: 'write clients n1, or n1 clients' });
+    throw new UsageError('one end of a link must be a node', {
+      next: 'write clients n1, or n1 clients',
+    });
   const scope = isSender ? parseScope(context, from, to) : parseScope(context, to, from);
   const { bothWays, delayMs, drop, duplicate, forMs, instead, only } = effect;
   if ((drop > 0 && drop < 1) || duplicate > 0 || only !== undefined)
-    throw new UsageError("a client's connection delivers all its messages once and in order, or it breaks", {
-      next: 'use cut, link --delay, or lose-reply --share 30%',
+    throw new UsageError(
+      "a client's connection delivers all its messages once and in order, or it breaks",
+      {
+        next: 'use cut, link --delay, or lose-reply --share 30%',
+      },
+    );
+  if (instead === true)
+    throw new UsageError('--instead works only between nodes', {
+      next: 'heal the old fault first',
     });
-  if (instead === true) throw new UsageError('--instead works only between nodes', { next: 'heal the old fault first' });
   if (drop === 0 && (delayMs[1] === 0 || delayMs[1] > MAX_DELAY_MS))
     throw new UsageError('the delay must be between 1ms and 60s', { next: 'add --delay 200ms' });
   const direction = isSender ? 'requests' : 'replies';
-  return { type: 'client-link', ...scope, direction, bothWays, delayMs: drop === 1 ? null : delayMs, forMs };
+  return {
+    type: 'client-link',
+    ...scope,
+    direction,
+    bothWays,
+    delayMs: drop === 1 ? null : delayMs,
+    forMs,
+  };
 }
 
-interface LoseReplyFlags extends Readonly<Record<'count' | 'for' | 'share' | 'nth' | 'seed', number | null>> {
+interface LoseReplyFlags
+  extends Readonly<Record<'count' | 'for' | 'share' | 'nth' | 'seed', number | null>> {
   readonly prefix: string | null;
   readonly method: WriteMethod | null;
 }
@@ -65,25 +85,42 @@ export function parseLoseReply(
   [clients = 'clients', nodes = 'all']: readonly (string | undefined)[],
   flags: LoseReplyFlags,
 ): LoseReplyFaultAction {
-  if (flags.share === 0) throw new UsageError('--share cannot be 0', { next: 'write a probability: 0.3 or 30%' });
+  if (flags.share === 0)
+    throw new UsageError('--share cannot be 0', { next: 'write a probability: 0.3 or 30%' });
   const count = flags.count ?? (flags.share === null ? 1 : null);
   const { method, nth, prefix, seed, share } = flags;
-  if (nth !== null && share !== null) throw new UsageError('--nth and --share exclude each other', { next: 'leave one out' });
-  if (seed !== null && share === null) throw new UsageError('--seed needs --share', { next: 'add --share 30%' });
+  if (nth !== null && share !== null)
+    throw new UsageError('--nth and --share exclude each other', { next: 'leave one out' });
+  if (seed !== null && share === null)
+    throw new UsageError('--seed needs --share', { next: 'add --share 30%' });
   const action: LoseReplyFaultAction = {
     type: 'lose-reply',
     ...parseScope(context, clients, nodes),
     share: share ?? 1,
     count,
     forMs: flags.for,
-    ...defined({ prefix: prefix || undefined, method: method ?? undefined, nth: nth ?? undefined, seed: seed ?? undefined }),
+    ...defined({
+      prefix: prefix || undefined,
+      method: method ?? undefined,
+      nth: nth ?? undefined,
+      seed: seed ?? undefined,
+    }),
   };
-  if ((prefix?.length ?? 0) > MAX_FAULT_PREFIX_LENGTH || formatFaultCommand(action).length > MAX_FAULT_COMMAND_LENGTH)
-    throw new UsageError('the prefix is too long', { next: `use at most ${MAX_FAULT_PREFIX_LENGTH} plain characters of it` });
+  if (
+    (prefix?.length ?? 0) > MAX_FAULT_PREFIX_LENGTH ||
+    formatFaultCommand(action).length > MAX_FAULT_COMMAND_LENGTH
+  )
+    throw new UsageError('the prefix is too long', {
+      next: `use at most ${MAX_FAULT_PREFIX_LENGTH} plain characters of it`,
+    });
   return action;
 }
 
-function parseScope(context: CommandContext, clients: string, nodes: string): Pick<LoseReplyFaultAction, 'client' | 'nodes'> {
+function parseScope(
+  context: CommandContext,
+  clients: string,
+  nodes: string,
+): Pick<LoseReplyFaultAction, 'client' | 'nodes'> {
   if (!context.driver.actionGroups?.includes('client-faults'))
     throw new UsageError(NO_CLIENT_FAULTS, { next: 'try it on a cluster of raftkv-tui start' });
   const end = parseClientEnd(clients);

@@ -1,5 +1,6 @@
 /**
- * Commands that inject and heal faults. Each performs a cluster action, so its effect can be predicted before it is confirmed.
+ * Commands that inject and heal faults. Each performs a cluster action, so its effect can be
+ * predicted before it is confirmed.
  */
 
 import type { NodeId } from '../../../base/brand.ts';
@@ -9,7 +10,10 @@ import { parseDuration, parseDurationRange } from '../../../base/text/duration.t
 import { formatPreciseTime } from '../../../base/text/measured-time.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { WRITE_METHODS } from '../../../store/fault/client-write.ts';
-import { type NodeFaultAction, PROCESS_AND_LINK_FAULTS } from '../../../store/fault/cluster-faults.ts';
+import {
+  type NodeFaultAction,
+  PROCESS_AND_LINK_FAULTS,
+} from '../../../store/fault/cluster-faults.ts';
 import type { ImpairLinkFaultAction } from '../../../store/fault/link-faults.ts';
 import { parseNodeFaultFlags } from '../../../store/fault/node-fault-effect.ts';
 import {
@@ -18,11 +22,21 @@ import {
   type NodeFaultDescriptor,
   type NodeFaultOption,
 } from '../../../store/fault/node-faults.ts';
-import { MAX_FAULT_SEED, MAX_LOST_REPLIES, MAX_WRITE_NUMBER } from '../../../store/fault/plan-limits.ts';
+import {
+  MAX_FAULT_SEED,
+  MAX_LOST_REPLIES,
+  MAX_WRITE_NUMBER,
+} from '../../../store/fault/plan-limits.ts';
 import { MESSAGE_KINDS } from '../../../store/replica/trace.ts';
 import type { ActiveFault, ClusterAction, ClusterStatus } from '../../cluster/driver.ts';
 import { toStoredFault } from '../../cluster/faults/active-fault.ts';
-import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandSpec, defineCommand } from '../command.ts';
+import {
+  type CommandArgs,
+  type CommandContext,
+  type CommandParamSpec,
+  type CommandSpec,
+  defineCommand,
+} from '../command.ts';
 import { FAULT_FLAGS, faultScope, getRequiredArgument, nodeScope } from '../common-args.ts';
 import { type Flag, type Flags, flag, parseIntegerInRange, type ValueKind } from '../flag.ts';
 import { NODE_SELECTOR_KEYWORDS, parseNodeSet, parsePartitionGroups } from '../node-set.ts';
@@ -31,7 +45,8 @@ import { CLIENT_WORDS, parseClientLink, parseLoseReply } from './client-actions.
 const NODES_PARAM: CommandParamSpec = {
   name: 'nodes',
   kind: 'node-set',
-  summary: 'n2, n1,n3, leader, followers, random, minority, all, !leader (in the console: the selected ones)',
+  summary:
+    'n2, n1,n3, leader, followers, random, minority, all, !leader (in the console: the selected ones)',
   required: false,
 };
 
@@ -43,17 +58,22 @@ function defineFault<F extends Flags = Record<never, never>>(
   return defineCommand({ ...base, group: 'faults', cluster: 'local', effect: 'changes', action });
 }
 
-function describeFault(kind: keyof typeof PROCESS_AND_LINK_FAULTS): Pick<CommandSpec, 'name' | 'summary' | 'examples' | 'needs'> {
+function describeFault(
+  kind: keyof typeof PROCESS_AND_LINK_FAULTS,
+): Pick<CommandSpec, 'name' | 'summary' | 'examples' | 'needs'> {
   const { examples, needs, summary } = PROCESS_AND_LINK_FAULTS[kind];
   return { name: kind, summary, examples, needs };
 }
 
 function defineNodeSetFault(kind: 'kill' | 'pause' | 'isolate'): CommandSpec {
-  return defineFault({ ...describeFault(kind), params: [NODES_PARAM], flags: FAULT_FLAGS }, (context, args) => ({
-    type: kind,
-    nodes: parseTargetNodes(context, args),
-    forMs: args.flags.for,
-  }));
+  return defineFault(
+    { ...describeFault(kind), params: [NODES_PARAM], flags: FAULT_FLAGS },
+    (context, args) => ({
+      type: kind,
+      nodes: parseTargetNodes(context, args),
+      forMs: args.flags.for,
+    }),
+  );
 }
 
 function parseTargetNodes(
@@ -64,7 +84,9 @@ function parseTargetNodes(
   const text = args.values.get('nodes');
   if (text !== undefined) return parseNodeSet(text, scope);
   if (context.marked.length === 0 && context.cursor === null) {
-    throw new UsageError('which nodes?', { next: 'name them: n2, n1,n3, leader, followers, random, minority, all' });
+    throw new UsageError('which nodes?', {
+      next: 'name them: n2, n1,n3, leader, followers, random, minority, all',
+    });
   }
   return parseNodeSet('marked', scope);
 }
@@ -87,12 +109,16 @@ const kill = defineNodeSetFault('kill');
 const restart = defineFault(
   {
     name: 'restart',
-    summary: 'Start killed nodes again; running nodes are stopped first. Fails if a node cannot start.',
+    summary:
+      'Start killed nodes again; running nodes are stopped first. Fails if a node cannot start.',
     params: [NODES_PARAM],
     examples: ['restart n2', 'restart all'],
     needs: 'process-faults',
   },
-  (context, args) => ({ type: 'restart', nodes: parseTargetNodes(context, args, nodeScope(context)) }),
+  (context, args) => ({
+    type: 'restart',
+    nodes: parseTargetNodes(context, args, nodeScope(context)),
+  }),
 );
 
 const pause = defineNodeSetFault('pause');
@@ -105,7 +131,10 @@ const resume = defineFault(
     examples: ['resume n3', 'resume all'],
     needs: 'process-faults',
   },
-  (context, args) => ({ type: 'resume', nodes: parseTargetNodes(context, args, nodeScope(context)) }),
+  (context, args) => ({
+    type: 'resume',
+    nodes: parseTargetNodes(context, args, nodeScope(context)),
+  }),
 );
 
 export const ISOLATE_COMMAND = defineNodeSetFault('isolate');
@@ -117,7 +146,8 @@ const partition = defineFault(
       {
         name: 'groups',
         kind: 'groups',
-        summary: 'node sets with / between them; one alone is cut off from all other nodes; or ring, bridge NODE',
+        summary:
+          'node sets with / between them; one alone is cut off from all other nodes; or ring, bridge NODE',
         required: true,
         rest: true,
       },
@@ -147,17 +177,32 @@ const link = defineFault(
       duplicate: flag.probability('probability that a message arrives twice'),
       only: flag.choice('affect only this kind of message', MESSAGE_KINDS),
       instead: flag.switch('replace the fault on this link; undo restores it'),
-      seed: flag.integer('with clients at one end: repeat the same random delays', 0, MAX_FAULT_SEED),
+      seed: flag.integer(
+        'with clients at one end: repeat the same random delays',
+        0,
+        MAX_FAULT_SEED,
+      ),
       ...LINK_FLAGS,
     },
   },
   (context, args) => {
     const { drop, delay, duplicate, instead, only, seed } = args.flags;
     if (drop === null && delay === null && duplicate === null) {
-      throw new UsageError('what should happen on the link?', { next: 'add --drop 0.3, --delay 80ms..120ms or --duplicate 0.1' });
+      throw new UsageError('what should happen on the link?', {
+        next: 'add --drop 0.3, --delay 80ms..120ms or --duplicate 0.1',
+      });
     }
-    const effect = { drop: drop ?? 0, delayMs: delay ?? ([0, 0] as const), duplicate: duplicate ?? 0 };
-    return linkAction(context, args, { ...effect, ...(only && { only }), ...(instead && { instead }) }, seed);
+    const effect = {
+      drop: drop ?? 0,
+      delayMs: delay ?? ([0, 0] as const),
+      duplicate: duplicate ?? 0,
+    };
+    return linkAction(
+      context,
+      args,
+      { ...effect, ...(only && { only }), ...(instead && { instead }) },
+      seed,
+    );
   },
 );
 
@@ -167,7 +212,12 @@ const cut = defineFault(
     summary: 'Drop every message from one node or client to another.',
     params: [FROM, TO],
     flags: LINK_FLAGS,
-    examples: ['cut n1 n5', 'cut leader n3 --both --for 10s', 'cut clients n1', 'cut all client:billing'],
+    examples: [
+      'cut n1 n5',
+      'cut leader n3 --both --for 10s',
+      'cut clients n1',
+      'cut all client:billing',
+    ],
     needs: 'link-faults',
   },
   (context, args) => linkAction(context, args, { drop: 1, delayMs: [0, 0], duplicate: 0 }),
@@ -187,19 +237,30 @@ const loseReply = defineFault(
       { ...NODES_PARAM, summary: 'the nodes that lose replies (default: all)' },
     ],
     flags: {
-      count: flag.integer('replies to lose on all nodes together (default 1; no limit with --share)', 1, MAX_LOST_REPLIES),
+      count: flag.integer(
+        'replies to lose on all nodes together (default 1; no limit with --share)',
+        1,
+        MAX_LOST_REPLIES,
+      ),
       share: flag.probability('probability that a reply is lost: 0.3 or 30%'),
       prefix: flag.key('only writes to keys with this prefix'),
       method: flag.choice('only writes of this kind', WRITE_METHODS),
-      nth: flag.integer('begin with this one of the matching writes (default 1)', 1, MAX_WRITE_NUMBER),
+      nth: flag.integer(
+        'begin with this one of the matching writes (default 1)',
+        1,
+        MAX_WRITE_NUMBER,
+      ),
       seed: flag.integer('with --share: repeat the same random choices', 0, MAX_FAULT_SEED),
       ...FAULT_FLAGS,
     },
   },
-  (context, { flags, values }) => parseLoseReply(context, [values.get('client'), values.get('nodes')], flags),
+  (context, { flags, values }) =>
+    parseLoseReply(context, [values.get('client'), values.get('nodes')], flags),
 );
 
-/** Value kind of each option type of a node fault, for completion and `--help`; null for a switch. */
+/**
+ * Value kind of each option type of a node fault, for completion and `--help`; null for a switch.
+ */
 const VALUE_KINDS: Readonly<Record<NodeFaultOption['type'], ValueKind | null>> = {
   delay: 'duration',
   switch: null,
@@ -211,12 +272,17 @@ const VALUE_KINDS: Readonly<Record<NodeFaultOption['type'], ValueKind | null>> =
 /** The value stays text: the fault's descriptor parses it. */
 function toFlag(option: NodeFaultOption): Flag<string | null> {
   const { summary, type } = option;
-  return type === 'choice' ? flag.choice(summary, option.choices) : flag.custom({ kind: VALUE_KINDS[type], summary }, String);
+  return type === 'choice'
+    ? flag.choice(summary, option.choices)
+    : flag.custom({ kind: VALUE_KINDS[type], summary }, String);
 }
 
 const DESCRIBED_COMMANDS = NODE_FAULT_KINDS.map((kind) => {
   const { examples, options, summary }: NodeFaultDescriptor = NODE_FAULTS[kind];
-  const flags = { ...Object.fromEntries(Object.values(options).map((option) => [option.flag, toFlag(option)])), ...FAULT_FLAGS };
+  const flags = {
+    ...Object.fromEntries(Object.values(options).map((option) => [option.flag, toFlag(option)])),
+    ...FAULT_FLAGS,
+  };
   return defineFault(
     { name: kind, summary, params: [NODES_PARAM], flags, examples, needs: 'node-faults' },
     (context, args) =>
@@ -224,7 +290,11 @@ const DESCRIBED_COMMANDS = NODE_FAULT_KINDS.map((kind) => {
         type: kind,
         effect: parseNodeFaultFlags(
           kind,
-          new Map(Object.entries(args.flags).flatMap(([name, text]) => (text === null ? [] : [[name, String(text)]]))),
+          new Map(
+            Object.entries(args.flags).flatMap(([name, text]) =>
+              text === null ? [] : [[name, String(text)]],
+            ),
+          ),
         ),
         nodes: parseTargetNodes(context, args),
         forMs: args.flags.for,
@@ -237,7 +307,12 @@ const stall = defineFault(
     ...describeFault('stall'),
     params: [
       { ...NODES_PARAM, required: true },
-      { name: 'time', kind: 'duration', summary: `${LIMITS.minStallMs}ms to ${LIMITS.maxStallMs / 1_000}s`, required: true },
+      {
+        name: 'time',
+        kind: 'duration',
+        summary: `${LIMITS.minStallMs}ms to ${LIMITS.maxStallMs / 1_000}s`,
+        required: true,
+      },
     ],
   },
   (context, args) => ({
@@ -267,24 +342,41 @@ const rot = defineFault(
     params: [NODES_PARAM],
     flags: { force: flag.switch('allow a majority, which may lose acknowledged writes') },
   },
-  (context, args) => ({ type: 'rot', nodes: parseTargetNodes(context, args), seed: null, force: args.flags.force }),
+  (context, args) => ({
+    type: 'rot',
+    nodes: parseTargetNodes(context, args),
+    seed: null,
+    force: args.flags.force,
+  }),
 );
 
 function stallTime(text: string): number {
   const ms = parseDuration(text);
   const { minStallMs, maxStallMs } = LIMITS;
   if (ms >= minStallMs && ms <= maxStallMs) return ms;
-  throw new UsageError(`invalid stall time "${text}"`, { next: `from ${minStallMs}ms to ${maxStallMs / 1_000}s` });
+  throw new UsageError(`invalid stall time "${text}"`, {
+    next: `from ${minStallMs}ms to ${maxStallMs / 1_000}s`,
+  });
 }
 
 const heal = defineFault(
   {
     name: 'heal',
     summary: 'End one fault by its number, or all faults.',
-    params: [{ name: 'id', kind: 'number', summary: 'the number of the fault; faults lists them', required: false }],
+    params: [
+      {
+        name: 'id',
+        kind: 'number',
+        summary: 'the number of the fault; faults lists them',
+        required: false,
+      },
+    ],
     examples: ['heal', 'heal 3'],
   },
-  (context, args) => ({ type: 'heal', fault: faultId(context.driver.status(), args.values.get('id')) }),
+  (context, args) => ({
+    type: 'heal',
+    fault: faultId(context.driver.status(), args.values.get('id')),
+  }),
 );
 
 const undo = defineFault(
@@ -308,7 +400,8 @@ const faults = defineCommand({
     const active = driver.status().faults;
     const now = wall ?? Date.now();
     const lines = active.map((each) => {
-      const ends = each.until === null ? '' : `  ends in ${formatPreciseTime(Math.max(0, each.until - now))}`;
+      const ends =
+        each.until === null ? '' : `  ends in ${formatPreciseTime(Math.max(0, each.until - now))}`;
       return `${each.id}  ${describeActiveFault(each)}  for ${formatPreciseTime(Math.max(0, now - each.since))}${ends}  by ${each.owner}`;
     });
     const rows = active.map((each) => [
@@ -320,7 +413,10 @@ const faults = defineCommand({
     ]);
     const table = { columns: ['ID', 'FAULT', 'FOR', 'ENDS IN', 'BY'], rows };
     const json = {
-      faults: active.map((each) => ({ ...toStoredFault(each), ...defined({ lostReplies: each.lostReplies, hits: each.hits }) })),
+      faults: active.map((each) => ({
+        ...toStoredFault(each),
+        ...defined({ lostReplies: each.lostReplies, hits: each.hits }),
+      })),
     };
     return { lines: lines.length === 0 ? ['no faults are active'] : lines, json, exit: 0, table };
   },
@@ -355,11 +451,14 @@ function linkAction(
   const receiver = getRequiredArgument(args, 'to');
   const effect = { bothWays: args.flags.both, ...impairment, forMs: args.flags.for };
   const ofClients = parseClientLink(context, sender, receiver, effect);
-  if (ofClients !== null) return seed === null || ofClients.delayMs === null ? ofClients : { ...ofClients, seed };
-  if (seed !== null) throw new UsageError('--seed works only with clients at one end', { next: 'leave it out' });
+  if (ofClients !== null)
+    return seed === null || ofClients.delayMs === null ? ofClients : { ...ofClients, seed };
+  if (seed !== null)
+    throw new UsageError('--seed works only with clients at one end', { next: 'leave it out' });
   const from = parseLinkEnd(context, sender);
   const to = parseLinkEnd(context, receiver);
-  if (from === to) throw new UsageError('a link needs two different nodes', { next: 'name two different nodes' });
+  if (from === to)
+    throw new UsageError('a link needs two different nodes', { next: 'name two different nodes' });
   return { type: 'link', from, to, ...effect };
 }
 
@@ -369,13 +468,19 @@ function parseLinkEnd(context: CommandContext, text: string): NodeId {
     nodes = parseNodeSet(text, faultScope(context));
   } catch (error) {
     const mayBeClient =
-      context.driver.actionGroups?.includes('client-faults') && !NODE_SELECTOR_KEYWORDS.has(text) && /^[\w.@-]+$/.test(text);
+      context.driver.actionGroups?.includes('client-faults') &&
+      !NODE_SELECTOR_KEYWORDS.has(text) &&
+      /^[\w.@-]+$/.test(text);
     if (!(error instanceof UsageError) || !mayBeClient) throw error;
-    throw new UsageError(error.message, { next: `${error.next} (for an application, write client:${text})` });
+    throw new UsageError(error.message, {
+      next: `${error.next} (for an application, write client:${text})`,
+    });
   }
   const [node, ...others] = nodes;
   if (node !== undefined && others.length === 0) return node;
-  throw new UsageError(`"${text}" names several nodes`, { next: 'name one node, or cut several off with isolate or partition' });
+  throw new UsageError(`"${text}" names several nodes`, {
+    next: 'name one node, or cut several off with isolate or partition',
+  });
 }
 
 function describeActiveFault({ action, label, lostReplies, hits = [] }: ActiveFault): string {
@@ -386,8 +491,15 @@ function describeActiveFault({ action, label, lostReplies, hits = [] }: ActiveFa
 
 function faultId(status: ClusterStatus, text: string | undefined): number | null {
   if (text === undefined || text === 'all') return null;
-  const id = parseIntegerInRange(text.replace(/^#/, ''), 'the fault number', 0, Number.MAX_SAFE_INTEGER);
+  const id = parseIntegerInRange(
+    text.replace(/^#/, ''),
+    'the fault number',
+    0,
+    Number.MAX_SAFE_INTEGER,
+  );
   if (status.faults.some((active) => active.id === id)) return id;
   const known = status.faults.map((active) => active.id).join(', ');
-  throw new UsageError(`there is no fault ${id}`, { next: known === '' ? 'no faults are active' : `active faults: ${known}` });
+  throw new UsageError(`there is no fault ${id}`, {
+    next: known === '' ? 'no faults are active' : `active faults: ${known}`,
+  });
 }

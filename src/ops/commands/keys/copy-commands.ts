@@ -3,7 +3,13 @@
 import { quoteConsoleShellWord, quoteWordIfNeeded } from '../../../base/text/quote.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { formatCommand } from '../advised-command.ts';
-import { type CommandArgs, type CommandContext, type CommandResult, type CommandSpec, defineCommand } from '../command.ts';
+import {
+  type CommandArgs,
+  type CommandContext,
+  type CommandResult,
+  type CommandSpec,
+  defineCommand,
+} from '../command.ts';
 import { CALL_FLAGS, callOptions, getRequiredArgument } from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { adviseRevert, EXIT_CODES, warnOfLoss } from './change/advice.ts';
@@ -22,13 +28,19 @@ const FLAGS = {
   overwrite: flag.switch('replace keys that already have a new name'),
   inBatches: flag.switch('allow several transactions, if the keys do not fit into one'),
   noLease: flag.switch('give the new keys no lease, so that they do not expire with the old ones'),
-  resume: flag.integer('finish the same command, which began at this revision and stopped halfway', 1),
+  resume: flag.integer(
+    'finish the same command, which began at this revision and stopped halfway',
+    1,
+  ),
   dryRun: flag.switch('only list the old and new names'),
   ...CALL_FLAGS,
 };
 type Args = CommandArgs<typeof FLAGS>;
 
-const WORDS = { copy: { present: 'copies', alias: 'cp' }, rename: { present: 'renames', alias: 'mv' } } as const;
+const WORDS = {
+  copy: { present: 'copies', alias: 'cp' },
+  rename: { present: 'renames', alias: 'mv' },
+} as const;
 type Verb = keyof typeof WORDS;
 
 const defineCopyCommand = (verb: Verb, summary: string): CommandSpec =>
@@ -54,8 +66,14 @@ const defineCopyCommand = (verb: Verb, summary: string): CommandSpec =>
       const neighbours = warnOfNeighbours(plan, args);
       return {
         text: names.length === 0 || findRefusal(startRun(plan), args) !== null ? null : text,
-        details: [...neighbours, ...describeLeases(plan, plan.changes), ...adviseOnLeases(plan), ...loss],
-        isRisky: loss.length > 0 || neighbours.length > 0 || (warning !== null && !args.flags.prefix),
+        details: [
+          ...neighbours,
+          ...describeLeases(plan, plan.changes),
+          ...adviseOnLeases(plan),
+          ...loss,
+        ],
+        isRisky:
+          loss.length > 0 || neighbours.length > 0 || (warning !== null && !args.flags.prefix),
         run: () => runCopy(verb, context, args, plan),
       };
     },
@@ -63,11 +81,20 @@ const defineCopyCommand = (verb: Verb, summary: string): CommandSpec =>
   });
 
 export const COPY_COMMANDS: readonly CommandSpec[] = [
-  defineCopyCommand('copy', 'Copy a key, or all keys with a prefix; exit code 3 when OLD is missing or NEW exists.'),
-  defineCopyCommand('rename', 'Rename a key, or all keys with a prefix; exit code 3 when OLD is missing or NEW exists.'),
+  defineCopyCommand(
+    'copy',
+    'Copy a key, or all keys with a prefix; exit code 3 when OLD is missing or NEW exists.',
+  ),
+  defineCopyCommand(
+    'rename',
+    'Rename a key, or all keys with a prefix; exit code 3 when OLD is missing or NEW exists.',
+  ),
 ];
 
-const namesOf = (args: Args): readonly [string, string] => [getRequiredArgument(args, 'old'), getRequiredArgument(args, 'new')];
+const namesOf = (args: Args): readonly [string, string] => [
+  getRequiredArgument(args, 'old'),
+  getRequiredArgument(args, 'new'),
+];
 
 /** The keys that the command may write. */
 const scopeOf = (verb: Verb, args: Args): readonly KeySelection[] =>
@@ -75,7 +102,12 @@ const scopeOf = (verb: Verb, args: Args): readonly KeySelection[] =>
     .slice(verb === 'copy' ? 1 : 0)
     .map((name) => ({ name, isPrefix: args.flags.prefix }));
 
-function readPlan(verb: Verb, context: CommandContext, args: Args, options = callOptions(context, args)): Promise<Plan> {
+function readPlan(
+  verb: Verb,
+  context: CommandContext,
+  args: Args,
+  options = callOptions(context, args),
+): Promise<Plan> {
   const [name, newName] = namesOf(args);
   // A script with an empty variable would move every key.
   if (name === '') throw new UsageError('OLD is empty', { next: 'name a key or a prefix' });
@@ -98,7 +130,10 @@ const adviseOnLeases = ({ verb, dropsLeases, changes }: Plan): readonly string[]
     ? ['A copy that is made with --no-lease does not expire.']
     : [];
 
-/** NEW replaces OLD as plain text, so it is never a folder to move into, and a forgotten slash joins two parts of a name. */
+/**
+ * NEW replaces OLD as plain text, so it is never a folder to move into, and a forgotten slash joins
+ * two parts of a name.
+ */
 function findNameWarning({ changes }: Plan, args: Args): string | null {
   const [name, newName] = namesOf(args);
   if (!args.flags.prefix) {
@@ -107,7 +142,9 @@ function findNameWarning({ changes }: Plan, args: Args): string | null {
     return `NEW is the whole name of the key; to put it into that folder, name it ${quoteConsoleShellWord(newName + ownName)}`;
   }
   if (newName === '' || name.endsWith('/') === newName.endsWith('/')) return null;
-  const example = name.endsWith('/') ? changes[0] : changes.find(({ key }) => key.startsWith(`${name}/`));
+  const example = name.endsWith('/')
+    ? changes[0]
+    : changes.find(({ key }) => key.startsWith(`${name}/`));
   if (example === undefined) return null;
   return `only ${name.endsWith('/') ? 'OLD' : 'NEW'} ends with a slash, which gives names such as ${quoteConsoleShellWord(example.target ?? '')}`;
 }
@@ -116,7 +153,9 @@ function findNameWarning({ changes }: Plan, args: Args): string | null {
 function warnOfNeighbours({ changes }: Plan, args: Args): readonly string[] {
   const [name] = namesOf(args);
   if (/[/:]$/.test(name)) return [];
-  const folder = [`${name}/`, `${name}:`].find((prefix) => changes.some(({ key }) => key.startsWith(prefix)));
+  const folder = [`${name}/`, `${name}:`].find((prefix) =>
+    changes.some(({ key }) => key.startsWith(prefix)),
+  );
   if (folder === undefined) return [];
   const other = changes.find(({ key }) => key !== name && !key.startsWith(folder));
   if (other === undefined) return [];
@@ -125,21 +164,41 @@ function warnOfNeighbours({ changes }: Plan, args: Args): readonly string[] {
 }
 
 /** The same command for the keys of a folder. NEW ends with a separator if the folder does. */
-function adviseOnFolder(verb: Verb, context: CommandContext, args: Args, prefix: string): readonly string[] {
+function adviseOnFolder(
+  verb: Verb,
+  context: CommandContext,
+  args: Args,
+  prefix: string,
+): readonly string[] {
   const [, newName] = namesOf(args);
   const target = prefixFromGlobPattern(newName) ?? newName;
   const separator = /[/:]$/.test(target) ? '' : (/[/:]$/.exec(prefix)?.[0] ?? '');
   const { overwrite, inBatches, noLease, dryRun } = args.flags;
-  const flags = { prefix: true, overwrite, 'in-batches': inBatches, 'no-lease': noLease, 'dry-run': dryRun };
-  return [`To ${verb} these keys, write: ${formatCommand(context, verb, [prefix, target + separator], flags)}`];
+  const flags = {
+    prefix: true,
+    overwrite,
+    'in-batches': inBatches,
+    'no-lease': noLease,
+    'dry-run': dryRun,
+  };
+  return [
+    `To ${verb} these keys, write: ${formatCommand(context, verb, [prefix, target + separator], flags)}`,
+  ];
 }
 
 /** Null if the flags allow the plan. */
-function findRefusal({ plan, pending }: Run, { flags }: Args): { readonly exit: 2 | 3; readonly problem: string } | null {
+function findRefusal(
+  { plan, pending }: Run,
+  { flags }: Args,
+): { readonly exit: 2 | 3; readonly problem: string } | null {
   const existing = flags.overwrite ? null : describeExisting(plan);
-  if (existing !== null) return { exit: 3, problem: `it would replace ${existing}; --overwrite allows that` };
+  if (existing !== null)
+    return { exit: 3, problem: `it would replace ${existing}; --overwrite allows that` };
   if (pending.length > 1 && !flags.inBatches)
-    return { exit: 2, problem: `it takes ${pending.length} transactions; --in-batches allows that` };
+    return {
+      exit: 2,
+      problem: `it takes ${pending.length} transactions; --in-batches allows that`,
+    };
   return null;
 }
 
@@ -155,8 +214,12 @@ function resultOf(
   const { plan, applied, pending, stop } = run;
   const warning = findNameWarning(plan, args);
   const warnings = warning === null ? [] : [`Warning: ${warning}.`];
-  const [main, aside] = args.flags.prefix ? [[...lines, ...warnings], remarks] : [lines, [...warnings, ...remarks]];
-  const leases = plan.dropsLeases ? [] : [...new Set(plan.changes.flatMap((change) => change.leases))];
+  const [main, aside] = args.flags.prefix
+    ? [[...lines, ...warnings], remarks]
+    : [lines, [...warnings, ...remarks]];
+  const leases = plan.dropsLeases
+    ? []
+    : [...new Set(plan.changes.flatMap((change) => change.leases))];
   return {
     lines: context.isInteractive ? [...main, ...aside] : main,
     ...(aside.length > 0 && { notice: aside.join(' ') }),
@@ -167,7 +230,10 @@ function resultOf(
       revision: applied.at(-1)?.revision ?? null,
       ...(warning !== null && { warning }),
       ...(leases.length > 0 && { leases }),
-      ...(stop !== null && { problem: stop.problem, unknown: stop.type === 'unknown' ? countKeys(pending[0] ?? []) : 0 }),
+      ...(stop !== null && {
+        problem: stop.problem,
+        unknown: stop.type === 'unknown' ? countKeys(pending[0] ?? []) : 0,
+      }),
       ...more,
     },
     exit: stop === null ? 0 : EXIT_CODES[stop.type],
@@ -175,25 +241,52 @@ function resultOf(
   };
 }
 
-async function listChanges(verb: Verb, context: CommandContext, args: Args, run: Run): Promise<CommandResult> {
+async function listChanges(
+  verb: Verb,
+  context: CommandContext,
+  args: Args,
+  run: Run,
+): Promise<CommandResult> {
   const { plan } = run;
   const refusal = findRefusal(run, args);
-  const changes = plan.changes.map(({ key, target = '', overwrites }) => ({ key, target, overwrites }));
+  const changes = plan.changes.map(({ key, target = '', overwrites }) => ({
+    key,
+    target,
+    overwrites,
+  }));
   const lines = changes.map(
-    ({ key, target, overwrites }) => `${quoteWordIfNeeded(key)} -> ${quoteWordIfNeeded(target)}${overwrites ? '  (exists)' : ''}`,
+    ({ key, target, overwrites }) =>
+      `${quoteWordIfNeeded(key)} -> ${quoteWordIfNeeded(target)}${overwrites ? '  (exists)' : ''}`,
   );
   const loss = await warnOfLoss(context, plan.changes, scopeOf(verb, args));
-  const remarks = [...warnOfNeighbours(plan, args), ...describeLeases(plan, plan.changes), ...adviseOnLeases(plan), ...loss];
+  const remarks = [
+    ...warnOfNeighbours(plan, args),
+    ...describeLeases(plan, plan.changes),
+    ...adviseOnLeases(plan),
+    ...loss,
+  ];
   const more = { changes, revertible: loss.length === 0 };
   if (refusal === null) return resultOf(context, args, run, lines, remarks, more);
   const { exit, problem } = refusal;
   return {
-    ...resultOf(context, args, run, [...lines, `The ${verb} would be refused: ${problem}.`], remarks, { ...more, problem }),
+    ...resultOf(
+      context,
+      args,
+      run,
+      [...lines, `The ${verb} would be refused: ${problem}.`],
+      remarks,
+      { ...more, problem },
+    ),
     exit,
   };
 }
 
-async function runCopy(verb: Verb, context: CommandContext, args: Args, plan: Plan): Promise<CommandResult> {
+async function runCopy(
+  verb: Verb,
+  context: CommandContext,
+  args: Args,
+  plan: Plan,
+): Promise<CommandResult> {
   const run = startRun(plan);
   const options = callOptions(context, args);
   const refuse = (problem: string, advice: readonly string[] = []): CommandResult => {
@@ -201,14 +294,19 @@ async function runCopy(verb: Verb, context: CommandContext, args: Args, plan: Pl
     return resultOf(context, args, refused, [describeProgress(refused)], advice);
   };
   if (plan.changes.length === 0) {
-    if (args.flags.resume !== null) return resultOf(context, args, run, [`Nothing is left to ${verb}.`]);
+    if (args.flags.resume !== null)
+      return resultOf(context, args, run, [`Nothing is left to ${verb}.`]);
     const [name] = namesOf(args);
     const pattern = prefixFromGlobPattern(name);
     if (pattern)
-      return refuse(`there is no such key, and ${verb} takes no pattern`, adviseOnFolder(verb, context, args, pattern));
+      return refuse(
+        `there is no such key, and ${verb} takes no pattern`,
+        adviseOnFolder(verb, context, args, pattern),
+      );
     if (args.flags.prefix) return refuse('no key has this prefix');
     const folder = await findFolder(context.driver.kv, name, options);
-    if (folder !== null) return refuse(describeFolder(name), adviseOnFolder(verb, context, args, folder));
+    if (folder !== null)
+      return refuse(describeFolder(name), adviseOnFolder(verb, context, args, folder));
     return refuse('there is no such key; for a folder, add --prefix');
   }
   if (args.flags.dryRun) return listChanges(verb, context, args, run);
@@ -221,25 +319,49 @@ async function runCopy(verb: Verb, context: CommandContext, args: Args, plan: Pl
   const outcome = await execute(context, plan, options);
   const { applied, stop, newKeys } = outcome;
   const isHalfDone = stop !== null && (applied.length > 0 || stop.type === 'unknown');
-  const lines = [describeProgress(outcome), ...(isHalfDone ? [await adviseFinish(verb, context, args, plan)] : [])];
+  const lines = [
+    describeProgress(outcome),
+    ...(isHalfDone ? [await adviseFinish(verb, context, args, plan)] : []),
+  ];
   const remarks = [
     ...warnOfNeighbours(plan, args),
     ...describeRemarks(outcome),
     ...(stop === null ? adviseOnLeases(plan) : []),
     ...(await adviseRevert(context, outcome, scopeOf(verb, args), options)),
   ];
-  const result = resultOf(context, args, outcome, lines, remarks, newKeys.length > 0 ? { newKeys } : {});
+  const result = resultOf(
+    context,
+    args,
+    outcome,
+    lines,
+    remarks,
+    newKeys.length > 0 ? { newKeys } : {},
+  );
   return stop === null ? { ...result, trailer: `rev ${applied.at(-1)?.revision}` } : result;
 }
 
 /** Plans the rest, to learn whether it would replace a key that another client has written. */
-async function adviseFinish(verb: Verb, context: CommandContext, args: Args, plan: Plan): Promise<string> {
+async function adviseFinish(
+  verb: Verb,
+  context: CommandContext,
+  args: Args,
+  plan: Plan,
+): Promise<string> {
   const { prefix, overwrite, noLease } = args.flags;
   const resume = args.flags.resume ?? plan.revision;
   const options = inquiryOptions(callOptions(context, args));
   const existing = overwrite
     ? null
-    : await readPlan(verb, context, { ...args, flags: { ...args.flags, resume } }, options).then(describeExisting, () => null);
-  const flags = { prefix, 'in-batches': prefix, overwrite: overwrite || existing !== null, 'no-lease': noLease, resume };
+    : await readPlan(verb, context, { ...args, flags: { ...args.flags, resume } }, options).then(
+        describeExisting,
+        () => null,
+      );
+  const flags = {
+    prefix,
+    'in-batches': prefix,
+    overwrite: overwrite || existing !== null,
+    'no-lease': noLease,
+    resume,
+  };
   return `To finish${existing === null ? '' : `, and replace ${existing}`}: ${formatCommand(context, verb, namesOf(args), flags)}`;
 }

@@ -9,13 +9,26 @@ import { UsageError } from '../../../base/usage-error.ts';
 import type { KeyRange } from '../../../client/transaction.ts';
 import { singleKeyRange } from '../../../store/kv/key-order.ts';
 import { formatCommand } from '../advised-command.ts';
-import { type CommandArgs, type CommandContext, type CommandResult, defineCommand, writtenKey } from '../command.ts';
+import {
+  type CommandArgs,
+  type CommandContext,
+  type CommandResult,
+  defineCommand,
+  writtenKey,
+} from '../command.ts';
 import { CALL_FLAGS, callOptions } from '../common-args.ts';
 import { commandResultFromError, failureOf } from '../failure.ts';
 import { flag } from '../flag.ts';
 import { diagnoseFailure } from '../remedy.ts';
 import { adviseRevert } from './change/advice.ts';
-import { countDone, execute, journalUpdateOf, lastRevisionOf, type Outcome, type Stop } from './change/executor.ts';
+import {
+  countDone,
+  execute,
+  journalUpdateOf,
+  lastRevisionOf,
+  type Outcome,
+  type Stop,
+} from './change/executor.ts';
 import { countKeys, type Plan, planRangeDelete } from './change/plan.ts';
 import { describeProgress, describeRemarks } from './change/wording.ts';
 import { explainFolder, withAdvice } from './folder.ts';
@@ -29,7 +42,9 @@ const FLAGS = {
   from: flag.key('all keys starting at this one'),
   to: flag.key('all keys before this one'),
   all: flag.switch('all keys of the store'),
-  inBatches: flag.switch(`several revisions, for more than ${formatWithCommas(LIMITS.changesPerRevision)} keys`),
+  inBatches: flag.switch(
+    `several revisions, for more than ${formatWithCommas(LIMITS.changesPerRevision)} keys`,
+  ),
   dryRun: flag.switch('only count the keys, and say whether revert could bring them back'),
   ...CALL_FLAGS,
 };
@@ -39,10 +54,24 @@ export const DELETE_COMMAND = defineCommand({
   name: 'del',
   aliases: ['delete'],
   group: 'keys and values',
-  summary: 'Delete a key, or all keys of a range in one revision; exit code 3 when nothing matched.',
-  params: [{ name: 'key', kind: 'key', summary: 'the key', required: true, replacedBy: ['prefix', 'from', 'to', 'all'] }],
+  summary:
+    'Delete a key, or all keys of a range in one revision; exit code 3 when nothing matched.',
+  params: [
+    {
+      name: 'key',
+      kind: 'key',
+      summary: 'the key',
+      required: true,
+      replacedBy: ['prefix', 'from', 'to', 'all'],
+    },
+  ],
   flags: FLAGS,
-  examples: ['del user:42', 'del user:42 --if-revision 1287', 'del --prefix session:', 'del --from log:2024 --to log:2025'],
+  examples: [
+    'del user:42',
+    'del user:42 --if-revision 1287',
+    'del --prefix session:',
+    'del --from log:2024 --to log:2025',
+  ],
   effect: ({ flags }) => (flags.dryRun ? 'reads' : 'changes'),
   preview: previewKeyChange,
   review: async (context, args) => {
@@ -61,44 +90,71 @@ export const DELETE_COMMAND = defineCommand({
         ? counted
         : withAdvice(context, counted, await explainMissingKey(context, args, name));
     }
-    if (range !== null) return deleteRange(context, args, range, await planUnseen(context, args, range));
+    if (range !== null)
+      return deleteRange(context, args, range, await planUnseen(context, args, range));
     assert(key !== undefined, 'the parser wants a key where no flag replaces it');
     if (args.flags.inBatches)
       throw new UsageError('--in-batches is for a range', {
         next: `write ${formatCommand(context, 'del', [key], { 'dry-run': args.flags.dryRun, 'if-revision': args.flags.ifRevision })}`,
       });
     const revision = args.flags.ifRevision;
-    return revision === null ? deleteKey(context, args, key) : deleteUnchangedKey(context, args, key, revision);
+    return revision === null
+      ? deleteKey(context, args, key)
+      : deleteUnchangedKey(context, args, key, revision);
   },
 });
 
 /** Null if no flag names a range. Throws a UsageError for a range that is probably a mistake. */
 function rangeFromFlags(args: Args): KeyRange | null {
   const { prefix, from: start, to: end } = args.flags;
-  const bounds = { ...(prefix == null ? {} : { prefix }), ...(start == null ? {} : { start }), ...(end == null ? {} : { end }) };
+  const bounds = {
+    ...(prefix == null ? {} : { prefix }),
+    ...(start == null ? {} : { start }),
+    ...(end == null ? {} : { end }),
+  };
   const isAll = args.flags.all;
   if (!isAll && Object.keys(bounds).length === 0) return null;
   if (args.values.has('key'))
-    throw new UsageError('del takes either a key or a range', { next: 'write del KEY, del --prefix P, or del --from A --to B' });
+    throw new UsageError('del takes either a key or a range', {
+      next: 'write del KEY, del --prefix P, or del --from A --to B',
+    });
   if (args.flags.ifRevision !== null)
     throw new UsageError('--if-revision is for one key', { next: 'write del KEY --if-revision N' });
   if (isAll && Object.keys(bounds).length > 0)
-    throw new UsageError('--all cannot be combined with a range', { next: 'leave --all out to delete these keys only' });
-  // `del` refuses a range whose bounds are all empty texts: a script with an empty variable would delete everything.
+    throw new UsageError('--all cannot be combined with a range', {
+      next: 'leave --all out to delete these keys only',
+    });
+  // `del` refuses a range whose bounds are all empty texts: a script with an empty variable would
+  // delete everything.
   if (!isAll && Object.values(bounds).every((bound) => bound === ''))
-    throw new UsageError('an empty bound would match all keys', { next: 'write del --all to delete them' });
+    throw new UsageError('an empty bound would match all keys', {
+      next: 'write del --all to delete them',
+    });
   return isAll ? { prefix: '' } : bounds;
 }
 
 /** For a key that does not exist. Null unless its name is a pattern or a folder. */
-async function explainMissingKey(context: CommandContext, args: Args, key: string): Promise<string | null> {
+async function explainMissingKey(
+  context: CommandContext,
+  args: Args,
+  key: string,
+): Promise<string | null> {
   const advise = (prefix: string): string =>
-    formatCommand(context, 'del', [], { ...(prefix === '' ? { all: true } : { prefix }), 'dry-run': args.flags.dryRun });
+    formatCommand(context, 'del', [], {
+      ...(prefix === '' ? { all: true } : { prefix }),
+      'dry-run': args.flags.dryRun,
+    });
   const prefix = prefixFromGlobPattern(key);
-  if (prefix !== null) return `del takes no pattern; to delete these keys, write: ${advise(prefix)}`;
+  if (prefix !== null)
+    return `del takes no pattern; to delete these keys, write: ${advise(prefix)}`;
   if (key.includes('*'))
     return `del takes no pattern; to list the keys that match it: ${formatCommand(context, 'search', [key], {})}`;
-  return explainFolder(context, key, callOptions(context, args), (folder) => `to delete its keys: ${advise(folder)}`);
+  return explainFolder(
+    context,
+    key,
+    callOptions(context, args),
+    (folder) => `to delete its keys: ${advise(folder)}`,
+  );
 }
 
 async function deleteKey(context: CommandContext, args: Args, key: string): Promise<CommandResult> {
@@ -112,13 +168,27 @@ async function deleteKey(context: CommandContext, args: Args, key: string): Prom
     exit: deleted ? 0 : 3,
     trailer: `${deleted ? '' : 'no such key  '}rev ${revision}  ${elapsedSince(started)}`,
   };
-  return deleted ? result : withAdvice(context, result, await explainMissingKey(context, args, key));
+  return deleted
+    ? result
+    : withAdvice(context, result, await explainMissingKey(context, args, key));
 }
 
-async function deleteUnchangedKey(context: CommandContext, args: Args, key: string, modRevision: number): Promise<CommandResult> {
+async function deleteUnchangedKey(
+  context: CommandContext,
+  args: Args,
+  key: string,
+  modRevision: number,
+): Promise<CommandResult> {
   const started = performance.now();
-  const request = { compare: [{ key, exists: true, modRevision }], success: [{ delete: key }], failure: [{ get: key }] };
-  const answer = await requireTransactionalStore(context).transaction(request, callOptions(context, args));
+  const request = {
+    compare: [{ key, exists: true, modRevision }],
+    success: [{ delete: key }],
+    failure: [{ get: key }],
+  };
+  const answer = await requireTransactionalStore(context).transaction(
+    request,
+    callOptions(context, args),
+  );
   const changedAt = answer.succeeded ? null : (answer.results[0]?.kv?.modRevision ?? 0);
   const json = {
     deleted: answer.succeeded,
@@ -127,12 +197,23 @@ async function deleteUnchangedKey(context: CommandContext, args: Args, key: stri
   };
   const trailer = `rev ${answer.revision}  ${elapsedSince(started)}`;
   if (changedAt === null)
-    return { lines: ['(integer) 1'], raw: '1\n', json, exit: 0, trailer, written: writtenKey(key, answer.revision, false) };
+    return {
+      lines: ['(integer) 1'],
+      raw: '1\n',
+      json,
+      exit: 0,
+      trailer,
+      written: writtenKey(key, answer.revision, false),
+    };
   const why = changedAt === 0 ? 'there is no such key' : `the key was changed at rev ${changedAt}`;
   return { lines: [`(unchanged) ${why}`], raw: '0\n', json, exit: 3, trailer, notice: why };
 }
 
-async function previewRange(context: CommandContext, args: Args, range: KeyRange): ReturnType<typeof previewRangeDelete> {
+async function previewRange(
+  context: CommandContext,
+  args: Args,
+  range: KeyRange,
+): ReturnType<typeof previewRangeDelete> {
   const { inBatches } = args.flags;
   const preview = await previewRangeDelete(context, [range], inBatches, callOptions(context, args));
   const hasLimit = !inBatches && !context.driver.dialect?.hasByteKeys;
@@ -140,7 +221,11 @@ async function previewRange(context: CommandContext, args: Args, range: KeyRange
   return preview;
 }
 
-async function countRange(context: CommandContext, args: Args, range: KeyRange): Promise<CommandResult> {
+async function countRange(
+  context: CommandContext,
+  args: Args,
+  range: KeyRange,
+): Promise<CommandResult> {
   if (args.flags.ifRevision !== null)
     throw new UsageError('--dry-run and --if-revision exclude each other', {
       next: `to see its revision: ${formatCommand(context, 'get KEY')}`,
@@ -151,21 +236,34 @@ async function countRange(context: CommandContext, args: Args, range: KeyRange):
   return { lines: [`Without --dry-run, this ${text}.`, ...details], json, exit: keys > 0 ? 0 : 3 };
 }
 
-/** A script reads no more than the deletion needs. A user of etcd may even be allowed to delete keys, but not to read them. */
+/**
+ * A script reads no more than the deletion needs. A user of etcd may even be allowed to delete
+ * keys, but not to read them.
+ */
 async function planUnseen(context: CommandContext, args: Args, range: KeyRange): Promise<Plan> {
   const kv = requireTransactionalStore(context);
   const options = callOptions(context, args);
   const { inBatches } = args.flags;
   const least = inBatches ? 'keys' : 'count';
   try {
-    return await planRangeDelete(kv, range, { inBatches, reads: context.isInteractive ? 'values' : least }, options);
+    return await planRangeDelete(
+      kv,
+      range,
+      { inBatches, reads: context.isInteractive ? 'values' : least },
+      options,
+    );
   } catch (error) {
     if (inBatches || !(error instanceof RpcError) || error.kind !== 'FORBIDDEN') throw error;
     return planRangeDelete(kv, range, { inBatches, reads: 'nothing' }, options);
   }
 }
 
-async function deleteRange(context: CommandContext, args: Args, range: KeyRange, plan: Plan): Promise<CommandResult> {
+async function deleteRange(
+  context: CommandContext,
+  args: Args,
+  range: KeyRange,
+  plan: Plan,
+): Promise<CommandResult> {
   const started = performance.now();
   const options = callOptions(context, args);
   const outcome = await execute(context, plan, options);
@@ -193,7 +291,12 @@ async function deleteRange(context: CommandContext, args: Args, range: KeyRange,
     : result;
 }
 
-async function reportStop(context: CommandContext, args: Args, outcome: Outcome, stop: Stop): Promise<CommandResult> {
+async function reportStop(
+  context: CommandContext,
+  args: Args,
+  outcome: Outcome,
+  stop: Stop,
+): Promise<CommandResult> {
   const { prefix, from, to, all, inBatches } = args.flags;
   const { error = new RpcError('NO_QUORUM', { detail: stop.problem }) } = stop;
   if (!inBatches && error instanceof RpcError && error.kind === 'TOO_LARGE') throw tooManyKeys();
@@ -201,8 +304,15 @@ async function reportStop(context: CommandContext, args: Args, outcome: Outcome,
   const deleted = countDone(outcome);
   if (deleted === 0 && stop.type !== 'unknown' && stop.error !== undefined) return failed;
   const next = `To finish: ${formatCommand(context, 'del', [], { prefix, from, to, all, 'in-batches': inBatches })}`;
-  const progress = deleted === 0 && stop.type === 'unknown' ? failed.lines.slice(0, 1) : [describeProgress(outcome)];
-  return { lines: [...progress, next], json: { error: { ...failureOf(failed), next }, deleted }, exit: failed.exit };
+  const progress =
+    deleted === 0 && stop.type === 'unknown'
+      ? failed.lines.slice(0, 1)
+      : [describeProgress(outcome)];
+  return {
+    lines: [...progress, next],
+    json: { error: { ...failureOf(failed), next }, deleted },
+    exit: failed.exit,
+  };
 }
 
 const tooManyKeys = (): UsageError =>

@@ -8,7 +8,13 @@ import { getRequiredArgument } from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { describeVersion } from './key-preview.ts';
 import { describeConflict, saveValue } from './save-value.ts';
-import { beginDraft, type Draft, findEditProblem, findJsonWarning, valueOfDraft } from './value-edit.ts';
+import {
+  beginDraft,
+  type Draft,
+  findEditProblem,
+  findJsonWarning,
+  valueOfDraft,
+} from './value-edit.ts';
 
 export const EDIT_COMMAND = defineCommand({
   name: 'edit',
@@ -27,33 +33,54 @@ export const EDIT_COMMAND = defineCommand({
     const { kv } = await driver.kv.get(key, { signal });
     const problem = findEditProblem(kv?.value ?? '', clusterFlagsOf(context));
     if (problem !== null) throw new UsageError(problem);
-    if (editor === undefined) return { lines: [], json: null, exit: 0, toEdit: { key, kv, discardsDraft: args.flags.discard } };
+    if (editor === undefined)
+      return {
+        lines: [],
+        json: null,
+        exit: 0,
+        toEdit: { key, kv, discardsDraft: args.flags.discard },
+      };
     if (args.flags.discard) editor.drafts.delete(key);
     const opened = editor.drafts.get(key) ?? beginDraft(kv);
     const edited = await editor.open(opened.text);
     if ('problem' in edited) throw new UsageError(`${edited.problem} Nothing was saved.`);
     const draft = { ...opened, text: edited.text };
     const result =
-      valueOfDraft(draft) === (kv?.value ?? '') ? resultOf(0, 'The value is unchanged.') : await save(context, key, draft);
+      valueOfDraft(draft) === (kv?.value ?? '')
+        ? resultOf(0, 'The value is unchanged.')
+        : await save(context, key, draft);
     editor.drafts.delete(key);
     if (result.exit === 0) return result;
     editor.drafts.set(key, draft);
     return {
       ...result,
-      lines: [...result.lines, `This shell keeps your draft. edit ${quoteWordIfNeeded(key)} opens it, unless you add --discard.`],
+      lines: [
+        ...result.lines,
+        `This shell keeps your draft. edit ${quoteWordIfNeeded(key)} opens it, unless you add --discard.`,
+      ],
     };
   },
 });
 
-const resultOf = (exit: CommandResult['exit'], line: string): CommandResult => ({ lines: [line], json: { saved: false }, exit });
+const resultOf = (exit: CommandResult['exit'], line: string): CommandResult => ({
+  lines: [line],
+  json: { saved: false },
+  exit,
+});
 
-const ask = async ({ confirm }: CommandContext, text: string, ...lines: readonly string[]): Promise<boolean> =>
-  (await confirm?.(lines, { level: 1, text })) === true;
+const ask = async (
+  { confirm }: CommandContext,
+  text: string,
+  ...lines: readonly string[]
+): Promise<boolean> => (await confirm?.(lines, { level: 1, text })) === true;
 
 async function save(context: CommandContext, key: string, draft: Draft): Promise<CommandResult> {
   const { driver } = context;
-  const question = findJsonWarning(draft) ?? (driver.confirmsChanges ? `This writes the value to ${driver.status().name}` : null);
-  if (question !== null && !(await ask(context, question))) return resultOf(1, 'Nothing was saved.');
+  const question =
+    findJsonWarning(draft) ??
+    (driver.confirmsChanges ? `This writes the value to ${driver.status().name}` : null);
+  if (question !== null && !(await ask(context, question)))
+    return resultOf(1, 'Nothing was saved.');
   for (let { base } = draft; ; ) {
     const outcome = await saveValue(driver.kv, key, base, valueOfDraft(draft));
     if (outcome.type === 'failed') return resultOf(1, outcome.problem);
@@ -68,7 +95,9 @@ async function save(context: CommandContext, key: string, draft: Draft): Promise
       };
     }
     base = outcome.current;
-    const effect = base === null ? 'Saving creates it again' : `Saving replaces ${describeVersion(base)}`;
-    if (!(await ask(context, effect, describeConflict(base)))) return resultOf(3, 'Nothing was saved.');
+    const effect =
+      base === null ? 'Saving creates it again' : `Saving replaces ${describeVersion(base)}`;
+    if (!(await ask(context, effect, describeConflict(base))))
+      return resultOf(3, 'Nothing was saved.');
   }
 }

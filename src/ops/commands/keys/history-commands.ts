@@ -1,4 +1,7 @@
-/** The commands `history`, `watch` and `compact`: show past changes of keys, follow new ones, and delete old revisions. */
+/**
+ * The commands `history`, `watch` and `compact`: show past changes of keys, follow new ones, and
+ * delete old revisions.
+ */
 
 import { defined } from '../../../base/defined.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -24,11 +27,24 @@ import {
   type CommandSpec,
   defineCommand,
 } from '../command.ts';
-import { CALL_FLAGS, CONSISTENCY_FLAG, callOptions, getRequiredArgument, readOptions, revisionFlag } from '../common-args.ts';
+import {
+  CALL_FLAGS,
+  CONSISTENCY_FLAG,
+  callOptions,
+  getRequiredArgument,
+  readOptions,
+  revisionFlag,
+} from '../common-args.ts';
 import { flag, parseIntegerInRange } from '../flag.ts';
 import { describeFolder, explainFolder, listPossibleFolders, withAdvice } from './folder.ts';
 import { noteReadablePart } from './readable-part.ts';
-import { formatChangedValue, formatTime, INCOMPLETE_LIST, readOrigins, readRecentChanges } from './recent-changes.ts';
+import {
+  formatChangedValue,
+  formatTime,
+  INCOMPLETE_LIST,
+  readOrigins,
+  readRecentChanges,
+} from './recent-changes.ts';
 import { reportOutages } from './report-outages.ts';
 import { requireTransactionalStore } from './transactional-store.ts';
 import { keyVersionToJson, watchEventToJson } from './value-json.ts';
@@ -48,17 +64,29 @@ const history = defineCommand({
   name: 'history',
   aliases: ['versions'],
   group: 'keys and values',
-  summary: 'List the changes and deletions of a key or a prefix, newest first, as far back as the nodes keep them.',
-  params: [{ name: 'key', kind: 'key', summary: 'the key', required: true, replacedBy: ['prefix'] }],
+  summary:
+    'List the changes and deletions of a key or a prefix, newest first, as far back as the nodes keep them.',
+  params: [
+    { name: 'key', kind: 'key', summary: 'the key', required: true, replacedBy: ['prefix'] },
+  ],
   flags: HISTORY_FLAGS,
-  examples: ['history user:42', 'history user:42 --limit 5 --before 1200', 'history --prefix user:'],
+  examples: [
+    'history user:42',
+    'history user:42 --limit 5 --before 1200',
+    'history --prefix user:',
+  ],
   effect: 'reads',
   run: async (context, args) => {
     if (args.flags.prefix !== null) return listPrefixHistory(context, args, args.flags.prefix);
     const started = performance.now();
     const key = getRequiredArgument(args, 'key');
     const max = args.flags.limit ?? DEFAULT_VERSIONS;
-    const { versions, ...last } = await versionsOf(context, args, key, max === 0 ? Number.POSITIVE_INFINITY : max);
+    const { versions, ...last } = await versionsOf(
+      context,
+      args,
+      key,
+      max === 0 ? Number.POSITIVE_INFINITY : max,
+    );
     const names = await nameWriters(
       context,
       key,
@@ -72,12 +100,21 @@ const history = defineCommand({
     const trailer = `rev ${last.revision}  ${describeExtent(last)}  ${formatPreciseTime(performance.now() - started)}`;
     const compacted = !last.more && last.compactedBelow > 0 ? { notice: describeExtent(last) } : {};
     if (versions.length === 0) {
-      const nothing: CommandResult = { lines: ['(nothing)'], raw: '', json, exit: 3, trailer, ...compacted };
+      const nothing: CommandResult = {
+        lines: ['(nothing)'],
+        raw: '',
+        json,
+        exit: 3,
+        trailer,
+        ...compacted,
+      };
       return withAdvice(context, nothing, await adviseOnFolder(context, args, key));
     }
     const raw = versions.map((version) => `${formatTsvRow(fieldsOf(version))}\n`).join('');
     const isCut = last.more && args.flags.limit === null;
-    const notice = isCut ? { notice: `the newest ${versions.length} versions: --limit 0 lists all` } : compacted;
+    const notice = isCut
+      ? { notice: `the newest ${versions.length} versions: --limit 0 lists all` }
+      : compacted;
     const lines = versions.map((version) => versionLine(version, names));
     return { lines, raw, json, exit: 0, trailer, table: tableOf(versions, names), ...notice };
   },
@@ -92,13 +129,17 @@ async function nameWriters(
   return wall === undefined ? readWriterNames(driver, name, origins) : new Map();
 }
 
-/** The keys of a folder may all be deleted, so a name that ends like one gets the advice in any case. */
+/**
+ * The keys of a folder may all be deleted, so a name that ends like one gets the advice in any
+ * case.
+ */
 async function adviseOnFolder(
   context: CommandContext,
   args: CommandArgs<typeof HISTORY_FLAGS>,
   key: string,
 ): Promise<string | null> {
-  const advise = (prefix: string): string => `to list its changes: ${formatCommand(context, 'history', [], { prefix })}`;
+  const advise = (prefix: string): string =>
+    `to list its changes: ${formatCommand(context, 'history', [], { prefix })}`;
   const [only, second] = listPossibleFolders(key);
   if (only !== undefined && second === undefined) return `${describeFolder(key)}; ${advise(only)}`;
   return explainFolder(context, key, readOptions(context, args), advise);
@@ -110,7 +151,9 @@ async function listPrefixHistory(
   prefix: string,
 ): Promise<CommandResult> {
   if (args.values.has('key'))
-    throw new UsageError('history takes either a key or --prefix', { next: 'write history KEY, or history --prefix P' });
+    throw new UsageError('history takes either a key or --prefix', {
+      next: 'write history KEY, or history --prefix P',
+    });
   const started = performance.now();
   const options = readOptions(context, args);
   const { before } = args.flags;
@@ -122,8 +165,12 @@ async function listPrefixHistory(
   );
   const origins = await readOrigins(context.driver, changes, options);
   const names = await nameWriters(context, prefix, [...origins.values()]);
-  const writerOf = (change: PutOrDeleteEvent): string | undefined => writerNameOf(names, origins.get(change.revision));
-  const named = changes.map((change) => ({ ...watchEventToJson(change), ...defined({ writer: writerOf(change) }) }));
+  const writerOf = (change: PutOrDeleteEvent): string | undefined =>
+    writerNameOf(names, origins.get(change.revision));
+  const named = changes.map((change) => ({
+    ...watchEventToJson(change),
+    ...defined({ writer: writerOf(change) }),
+  }));
   const compacted = since > 1 ? `changes before rev ${since} are compacted` : 'all changes';
   const older = more ? `for older changes, add --before ${since}` : compacted;
   const extent = isComplete ? older : INCOMPLETE_LIST;
@@ -135,9 +182,17 @@ async function listPrefixHistory(
     writerOf(change) ?? '',
   ]);
   return noteReadablePart(context.driver, prefix, {
-    lines: rows.length === 0 ? ['(nothing)'] : rows.map((cells) => `rev ${cells.join('  ')}`.trimEnd()),
+    lines:
+      rows.length === 0 ? ['(nothing)'] : rows.map((cells) => `rev ${cells.join('  ')}`.trimEnd()),
     raw: changes.map((change) => `${formatTsvRow(eventFields(change))}\n`).join(''),
-    json: { prefix, changes: named, more, since, revision, ...(!isComplete && { incomplete: true }) },
+    json: {
+      prefix,
+      changes: named,
+      more,
+      since,
+      revision,
+      ...(!isComplete && { incomplete: true }),
+    },
     table: { columns: ['REV', 'KEY', 'VALUE', 'TIME', 'WRITER'], rows },
     exit: rows.length === 0 ? 3 : 0,
     trailer: `rev ${revision}  ${extent}  ${formatPreciseTime(performance.now() - started)}`,
@@ -168,32 +223,55 @@ async function versionsOf(
   }
 }
 
-function describeExtent({ more, compactedBelow }: Pick<KeyHistoryWithOptionalOrigins, 'more' | 'compactedBelow'>): string {
+function describeExtent({
+  more,
+  compactedBelow,
+}: Pick<KeyHistoryWithOptionalOrigins, 'more' | 'compactedBelow'>): string {
   if (more) return 'older versions exist: raise --limit';
-  return compactedBelow === 0 ? 'all versions' : `versions replaced before rev ${compactedBelow} are compacted`;
+  return compactedBelow === 0
+    ? 'all versions'
+    : `versions replaced before rev ${compactedBelow} are compacted`;
 }
 
 function versionLine(version: KeyVersionWithOptionalOrigin, names: WriterNames): string {
   const { revision, origin } = version;
-  const what = version.type === 'put' ? `v${version.kv.version} ${formatStoredValue(version.kv.value)}` : '(deleted)';
+  const what =
+    version.type === 'put'
+      ? `v${version.kv.version} ${formatStoredValue(version.kv.value)}`
+      : '(deleted)';
   const when = origin === null ? '' : `  ${formatTime(origin)}  index ${origin.index}`;
-  const writer = origin?.session == null ? '' : `  ${formatWriter(origin.session, names.get(origin.session))}`;
+  const writer =
+    origin?.session == null ? '' : `  ${formatWriter(origin.session, names.get(origin.session))}`;
   return `rev ${revision}  ${what}${when}${writer}`;
 }
 
-function tableOf(versions: readonly KeyVersionWithOptionalOrigin[], names: WriterNames): CommandResultTable {
+function tableOf(
+  versions: readonly KeyVersionWithOptionalOrigin[],
+  names: WriterNames,
+): CommandResultTable {
   const rows = versions.map((version) => {
     const { revision, origin } = version;
     const [number, value] =
-      version.type === 'put' ? [String(version.kv.version), formatStoredValue(version.kv.value)] : ['', '(deleted)'];
+      version.type === 'put'
+        ? [String(version.kv.version), formatStoredValue(version.kv.value)]
+        : ['', '(deleted)'];
     const writer = [String(origin?.session ?? ''), writerNameOf(names, origin) ?? ''];
-    return [String(revision), number, value, formatTime(origin), String(origin?.index ?? ''), ...writer];
+    return [
+      String(revision),
+      number,
+      value,
+      formatTime(origin),
+      String(origin?.index ?? ''),
+      ...writer,
+    ];
   });
   return { columns: ['REV', 'VERSION', 'VALUE', 'TIME', 'INDEX', 'SESSION', 'WRITER'], rows };
 }
 
 function fieldsOf(version: KeyVersionWithOptionalOrigin): readonly string[] {
-  return version.type === 'put' ? [String(version.revision), 'put', version.kv.value] : [String(version.revision), 'delete', ''];
+  return version.type === 'put'
+    ? [String(version.revision), 'put', version.kv.value]
+    : [String(version.revision), 'delete', ''];
 }
 
 const WATCH_FLAGS = {
@@ -211,7 +289,11 @@ const watch = defineCommand({
   summary: 'Show changes of a key, or of all keys with a prefix, as they happen, until Ctrl-C.',
   params: [{ name: 'key', kind: 'key', summary: 'the key', required: false }],
   flags: WATCH_FLAGS,
-  examples: ['watch user:42', 'watch --prefix user: --previous', 'watch --prefix "" --from-revision 1200'],
+  examples: [
+    'watch user:42',
+    'watch --prefix user: --previous',
+    'watch --prefix "" --from-revision 1200',
+  ],
   effect: 'reads',
   run: async (context, args) => {
     const { driver, emit } = context;
@@ -227,19 +309,36 @@ const watch = defineCommand({
     for await (const event of changes) {
       events += 1;
       last = event.revision;
-      await emit?.({ lines: [eventLine(event)], raw: `${formatTsvRow(eventFields(event))}\n`, json: watchEventToJson(event) });
+      await emit?.({
+        lines: [eventLine(event)],
+        raw: `${formatTsvRow(eventFields(event))}\n`,
+        json: watchEventToJson(event),
+      });
       if (events >= max) break;
     }
-    return { lines: [], raw: '', json: null, exit: 0, trailer: summarizeEvents(events, last) } satisfies CommandResult;
+    return {
+      lines: [],
+      raw: '',
+      json: null,
+      exit: 0,
+      trailer: summarizeEvents(events, last),
+    } satisfies CommandResult;
   },
 });
 
 /** The watch runs in any case, since a key of that name may still be created. */
-async function warnOfFolder(context: CommandContext, key: string, options: CallOptions): Promise<void> {
-  const advise = (prefix: string): string => `to watch its keys: ${formatCommand(context, 'watch', [], { prefix })}`;
+async function warnOfFolder(
+  context: CommandContext,
+  key: string,
+  options: CallOptions,
+): Promise<void> {
+  const advise = (prefix: string): string =>
+    `to watch its keys: ${formatCommand(context, 'watch', [], { prefix })}`;
   const notice = await explainFolder(context, key, options, advise);
-  const found = notice === null ? null : await context.driver.kv.get(key, options).catch(() => null);
-  if (notice !== null && found?.kv === null) await context.emit?.({ lines: [notice], json: null, raw: '', notice });
+  const found =
+    notice === null ? null : await context.driver.kv.get(key, options).catch(() => null);
+  if (notice !== null && found?.kv === null)
+    await context.emit?.({ lines: [notice], json: null, raw: '', notice });
 }
 
 function watchQuery(args: CommandArgs<typeof WATCH_FLAGS>): WatchQuery {
@@ -259,7 +358,10 @@ function watchQuery(args: CommandArgs<typeof WATCH_FLAGS>): WatchQuery {
 }
 
 function eventLine({ type, key, revision, kv, previous }: PutOrDeleteEvent): string {
-  const before = previous === undefined ? '' : `  was ${previous === null ? '(nil)' : formatStoredValue(previous.value)}`;
+  const before =
+    previous === undefined
+      ? ''
+      : `  was ${previous === null ? '(nil)' : formatStoredValue(previous.value)}`;
   return type === 'put'
     ? `rev ${revision}  put ${quoteConsoleShellWord(key)} ${formatStoredValue(kv?.value ?? '')}${before}`
     : `rev ${revision}  del ${quoteConsoleShellWord(key)}${before}`;
@@ -270,7 +372,9 @@ function eventFields({ type, key, revision, kv }: PutOrDeleteEvent): readonly st
 }
 
 function summarizeEvents(events: number, last: number): string {
-  return events === 0 ? 'nothing changed' : `${events} ${events === 1 ? 'change' : 'changes'}, the last at rev ${last}`;
+  return events === 0
+    ? 'nothing changed'
+    : `${events} ${events === 1 ? 'change' : 'changes'}, the last at rev ${last}`;
 }
 
 const compact = defineCommand({
@@ -290,16 +394,22 @@ const compact = defineCommand({
   examples: ['compact 1200', 'compact'],
   effect: 'irreversible',
   preview: async ({ driver }, args) =>
-    predictEtcdDatabaseAction(driver.status(), { type: 'compact', revision: compactionRevision(args) }).text,
-  // An engine with a database file compacts through a cluster action, which also reports how much space defragmenting
-  // would free.
+    predictEtcdDatabaseAction(driver.status(), {
+      type: 'compact',
+      revision: compactionRevision(args),
+    }).text,
+  // An engine with a database file compacts through a cluster action, which also reports how much
+  // space defragmenting would free.
   action: ({ driver }, args) =>
-    driver.actionGroups?.includes('compaction') ? { type: 'compact', revision: compactionRevision(args) } : null,
+    driver.actionGroups?.includes('compaction')
+      ? { type: 'compact', revision: compactionRevision(args) }
+      : null,
   run: async (context, args) => {
     const started = performance.now();
     const store = requireTransactionalStore(context);
     const options = callOptions(context, args);
-    const revision = compactionRevision(args) ?? (await store.range({ countOnly: true }, options)).revision;
+    const revision =
+      compactionRevision(args) ?? (await store.range({ countOnly: true }, options)).revision;
     const { compactedBelow } = await store.compact(revision, options);
     return {
       lines: ['OK'],
@@ -312,7 +422,9 @@ const compact = defineCommand({
 
 function compactionRevision(args: CommandArgs): number | null {
   const text = args.values.get('revision');
-  return text === undefined ? null : parseIntegerInRange(text, 'REVISION', 1, Number.MAX_SAFE_INTEGER);
+  return text === undefined
+    ? null
+    : parseIntegerInRange(text, 'REVISION', 1, Number.MAX_SAFE_INTEGER);
 }
 
 export const KEY_HISTORY_COMMANDS: readonly CommandSpec[] = [history, watch, compact];

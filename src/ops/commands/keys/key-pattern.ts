@@ -1,4 +1,7 @@
-/** Converts key patterns of redis-cli to key ranges. Only patterns that select a prefix can be converted. */
+/**
+ * Converts key patterns of redis-cli to key ranges. Only patterns that select a prefix can be
+ * converted.
+ */
 
 const GLOB = /[*?]|\[.*\]/;
 

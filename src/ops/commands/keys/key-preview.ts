@@ -20,20 +20,31 @@ const MAX_VALUE_UNITS = 64;
 
 export function shorten(value: string): string {
   const text = formatStoredValue(value);
-  return text.length <= MAX_VALUE_UNITS ? text : `${text.slice(0, MAX_VALUE_UNITS).toWellFormed()}...`;
+  return text.length <= MAX_VALUE_UNITS
+    ? text
+    : `${text.slice(0, MAX_VALUE_UNITS).toWellFormed()}...`;
 }
 
-/** Returns the preview of a put, or of a delete if the arguments have no value. Null if no single existing or new key changes. */
-export async function previewKeyChange(context: CommandContext, args: CommandArgs<typeof CALL_FLAGS>): Promise<string | null> {
+/**
+ * Returns the preview of a put, or of a delete if the arguments have no value. Null if no single
+ * existing or new key changes.
+ */
+export async function previewKeyChange(
+  context: CommandContext,
+  args: CommandArgs<typeof CALL_FLAGS>,
+): Promise<string | null> {
   const key = args.values.get('key');
   const value = args.values.get('value');
   if (key === undefined) return null;
   const name = quoteConsoleShellWord(key);
   const describe = (current: string): string =>
-    value === undefined ? `deletes ${name}, ${current}` : `sets ${name}, ${current}, to ${shorten(value)}`;
+    value === undefined
+      ? `deletes ${name}, ${current}`
+      : `sets ${name}, ${current}, to ${shorten(value)}`;
   try {
     const { kv } = await context.driver.kv.get(key, callOptions(context, args));
-    if (kv !== null) return describe(`which holds ${shorten(kv.value)} since rev ${kv.modRevision}`);
+    if (kv !== null)
+      return describe(`which holds ${shorten(kv.value)} since rev ${kv.modRevision}`);
     return value === undefined ? null : `creates ${name} with ${shorten(value)}`;
   } catch (error) {
     // A user may have the right to write a key without the right to read it.
@@ -55,13 +66,25 @@ export async function previewRangeDelete(
   ranges: readonly KeyRange[],
   inBatches: boolean,
   options: CallOptions,
-): Promise<{ readonly plan: Plan; readonly text: string; readonly details: readonly string[]; readonly isRevertible: boolean }> {
+): Promise<{
+  readonly plan: Plan;
+  readonly text: string;
+  readonly details: readonly string[];
+  readonly isRevertible: boolean;
+}> {
   const kv = requireTransactionalStore(context);
   const texts: string[] = [];
   let plan: Plan = { verb: 'delete', changes: [], revision: 0 };
   for (const range of ranges) {
-    const { changes, revision } = await planRangeDelete(kv, range, { inBatches, reads: 'values' }, options);
-    const names = (await kv.range({ ...range, keysOnly: true, limit: 3 }, options)).kvs.map(({ key }) => key);
+    const { changes, revision } = await planRangeDelete(
+      kv,
+      range,
+      { inBatches, reads: 'values' },
+      options,
+    );
+    const names = (await kv.range({ ...range, keysOnly: true, limit: 3 }, options)).kvs.map(
+      ({ key }) => key,
+    );
     texts.push(`deletes ${describeKeys(countKeys(changes), names)}`);
     plan = { ...plan, changes: [...plan.changes, ...changes], revision };
   }

@@ -1,6 +1,7 @@
 /**
- * The search of the console and of the command `search`. A key matches if it meets every word of the text: a word with `*` is a
- * pattern for the whole name, any other word may be anywhere in the name or the value, and `!word` excludes.
+ * The search of the console and of the command `search`. A key matches if it meets every word of
+ * the text: a word with `*` is a pattern for the whole name, any other word may be anywhere in the
+ * name or the value, and `!word` excludes.
  */
 
 import { isNonUtf8ByteText } from '../../../base/byte-text.ts';
@@ -40,14 +41,18 @@ export function parseKeySearch(text: string): KeySearch {
       for (const { isExcluded, find } of tests) {
         const found = find(kv);
         if ((found === null) !== isExcluded) return null;
-        if (found !== null) match = { name: match.name ?? found.name, value: match.value ?? found.value };
+        if (found !== null)
+          match = { name: match.name ?? found.name, value: match.value ?? found.value };
       }
       return match;
     },
   };
 }
 
-/** The search with its patterns turned into words, which are also looked for in values. Null if it has no such pattern. */
+/**
+ * The search with its patterns turned into words, which are also looked for in values. Null if it
+ * has no such pattern.
+ */
 export function toValueSearch(text: string): string | null {
   const words = text.trim().split(/\s+/);
   const plain = words
@@ -69,12 +74,18 @@ function wordFinder(word: string): KeySearch['match'] {
     const name = findIn(kv.key);
     const found = findIn(kv.value);
     // A match must not reveal a part of a value that is never shown, such as a Kubernetes Secret.
-    const value = found === null || isNonUtf8ByteText(kv.value) || parseKubernetesObjectName(kv.value) !== null ? null : found;
+    const value =
+      found === null || isNonUtf8ByteText(kv.value) || parseKubernetesObjectName(kv.value) !== null
+        ? null
+        : found;
     return name === null && value === null ? null : { name, value };
   };
 }
 
-/** Finds the pieces between the stars one after another. One expression with many stars could backtrack for minutes. */
+/**
+ * Finds the pieces between the stars one after another. One expression with many stars could
+ * backtrack for minutes.
+ */
 function patternFinder(pattern: string): KeySearch['match'] {
   const pieces = pattern.split('*').map((piece, i, all) => {
     const source = piece.split('?').map(escapeRegExp).join('.');
@@ -100,7 +111,12 @@ export function excerptAround(
   [start, end]: TextRange,
   unitsBefore: number,
   unitsAfter: number,
-): { readonly isCut: boolean; readonly before: string; readonly found: string; readonly after: string } {
+): {
+  readonly isCut: boolean;
+  readonly before: string;
+  readonly found: string;
+  readonly after: string;
+} {
   const from = Math.max(0, start - unitsBefore);
   return {
     isCut: from > 0,

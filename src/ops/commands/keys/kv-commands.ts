@@ -20,7 +20,13 @@ import {
   defineCommand,
   writtenKey,
 } from '../command.ts';
-import { CALL_FLAGS, callOptions, getRequiredArgument, READ_FLAGS, readOptions } from '../common-args.ts';
+import {
+  CALL_FLAGS,
+  callOptions,
+  getRequiredArgument,
+  READ_FLAGS,
+  readOptions,
+} from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { COPY_COMMANDS } from './copy-commands.ts';
 import { DELETE_COMMAND } from './delete-command.ts';
@@ -32,12 +38,27 @@ import { buildKeyValueTable, KEYS_COMMAND, RANGE_COMMAND } from './range-command
 import { REVERT_COMMAND } from './revert-command.ts';
 import { SEARCH_COMMAND } from './search-command.ts';
 import { TRANSACTION_COMMAND } from './transaction-command.ts';
-import { leaseFlag, parseLeaseId, requireTransactionalStore, ttlFlag } from './transactional-store.ts';
+import {
+  leaseFlag,
+  parseLeaseId,
+  requireTransactionalStore,
+  ttlFlag,
+} from './transactional-store.ts';
 import { PREFIX_USAGE_COMMAND } from './usage-command.ts';
 import { keyValueToJson } from './value-json.ts';
 
-const KEY: CommandParamSpec = { name: 'key', kind: 'key', summary: 'the key, 1 to 1,024 bytes', required: true };
-const VALUE: CommandParamSpec = { name: 'value', kind: 'value', summary: 'the new value, up to 1 MiB', required: true };
+const KEY: CommandParamSpec = {
+  name: 'key',
+  kind: 'key',
+  summary: 'the key, 1 to 1,024 bytes',
+  required: true,
+};
+const VALUE: CommandParamSpec = {
+  name: 'value',
+  kind: 'value',
+  summary: 'the new value, up to 1 MiB',
+  required: true,
+};
 
 const PUT_FLAGS = {
   ttl: ttlFlag('delete the key after this time: 30s, 5m, 2d; a number alone is in seconds'),
@@ -67,7 +88,10 @@ const put = defineCommand({
     const key = getRequiredArgument(args, 'key');
     const value = getRequiredArgument(args, 'value');
     const { lease, written } = await putWithLease(context, args, key, value);
-    const ending = lease === null ? '' : `  lease ${lease.id}${lease.ttlMs === null ? '' : `, ${formatDuration(lease.ttlMs)}`}`;
+    const ending =
+      lease === null
+        ? ''
+        : `  lease ${lease.id}${lease.ttlMs === null ? '' : `, ${formatDuration(lease.ttlMs)}`}`;
     return {
       lines: ['OK'],
       written: writtenKey(key, written.revision, true),
@@ -85,7 +109,10 @@ const put = defineCommand({
 
 interface PutResult {
   readonly written: Written;
-  /** The lease attached to the written key; null for none. `ttlMs` is null for a lease that existed before this command. */
+  /**
+   * The lease attached to the written key; null for none. `ttlMs` is null for a lease that existed
+   * before this command.
+   */
   readonly lease: { readonly id: number; readonly ttlMs: number | null } | null;
 }
 
@@ -99,21 +126,30 @@ async function putWithLease(
   const { ttl: ttlMs } = args.flags;
   // As in etcdctl, 0 means no lease.
   const id =
-    args.flags.lease === null || args.flags.lease === '0' ? null : parseLeaseId(args.flags.lease, context.driver.dialect);
+    args.flags.lease === null || args.flags.lease === '0'
+      ? null
+      : parseLeaseId(args.flags.lease, context.driver.dialect);
   if (ttlMs === null) {
-    if (id === null) return { written: await context.driver.kv.put(key, value, options), lease: null };
-    return { written: await requireTransactionalStore(context).put(key, value, { ...options, lease: id }), lease: { id, ttlMs } };
+    if (id === null)
+      return { written: await context.driver.kv.put(key, value, options), lease: null };
+    return {
+      written: await requireTransactionalStore(context).put(key, value, { ...options, lease: id }),
+      lease: { id, ttlMs },
+    };
   }
   if (id !== null)
-    throw new UsageError('--ttl and --lease exclude each other', { next: '--ttl grants a lease for this key alone' });
+    throw new UsageError('--ttl and --lease exclude each other', {
+      next: '--ttl grants a lease for this key alone',
+    });
   const store = requireTransactionalStore(context);
   const lease = await store.grantLease(ttlMs, options);
   try {
     return { written: await store.put(key, value, { ...options, lease }), lease };
   } catch (error) {
-    // If the key was definitely not written, its new lease is revoked. After an unknown outcome the key may exist, so the lease
-    // is left to expire.
-    if (error instanceof RpcError && error.outcome === 'definite') await store.revokeLease(lease.id).catch(() => undefined);
+    // If the key was definitely not written, its new lease is revoked. After an unknown outcome the
+    // key may exist, so the lease is left to expire.
+    if (error instanceof RpcError && error.outcome === 'definite')
+      await store.revokeLease(lease.id).catch(() => undefined);
     throw error;
   }
 }
@@ -156,28 +192,45 @@ const cas = defineCommand({
   summary: 'Set a key only if its value is OLD (or, with --absent, only if it does not exist).',
   params: [
     KEY,
-    { name: 'old', kind: 'value', summary: 'the value it must have (with --absent: the new value)', required: true },
+    {
+      name: 'old',
+      kind: 'value',
+      summary: 'the value it must have (with --absent: the new value)',
+      required: true,
+    },
     { name: 'new', kind: 'value', summary: 'the new value', required: false },
   ],
   flags: { absent: flag.switch('the key must not exist: cas KEY NEW --absent'), ...CALL_FLAGS },
   examples: ['cas lock free taken', 'cas lock taken --absent'],
   effect: 'changes',
-  preview: async (_, args) => `sets ${quoteConsoleShellWord(getRequiredArgument(args, 'key'))} if the comparison holds`,
+  preview: async (_, args) =>
+    `sets ${quoteConsoleShellWord(getRequiredArgument(args, 'key'))} if the comparison holds`,
   run: async (context, args) => {
     const started = performance.now();
     const absent = args.flags.absent;
     const second = args.values.get('new');
     if (absent && second !== undefined)
-      throw new UsageError('OLD cannot be given with --absent', { next: 'write cas KEY NEW --absent' });
+      throw new UsageError('OLD cannot be given with --absent', {
+        next: 'write cas KEY NEW --absent',
+      });
     if (!absent && second === undefined)
-      throw new UsageError('cas needs NEW', { next: 'write cas KEY OLD NEW, or cas KEY NEW --absent' });
+      throw new UsageError('cas needs NEW', {
+        next: 'write cas KEY OLD NEW, or cas KEY NEW --absent',
+      });
     const value = second ?? getRequiredArgument(args, 'old');
     const expect = absent ? null : getRequiredArgument(args, 'old');
-    const answer = await context.driver.kv.cas(getRequiredArgument(args, 'key'), expect, value, callOptions(context, args));
+    const answer = await context.driver.kv.cas(
+      getRequiredArgument(args, 'key'),
+      expect,
+      value,
+      callOptions(context, args),
+    );
     const current = answer.current === null ? '(nil)' : formatStoredValue(answer.current);
     const hasBytes = answer.current !== null && isNonUtf8ByteText(answer.current);
     return {
-      ...(answer.swapped && { written: writtenKey(getRequiredArgument(args, 'key'), answer.revision, true) }),
+      ...(answer.swapped && {
+        written: writtenKey(getRequiredArgument(args, 'key'), answer.revision, true),
+      }),
       lines: answer.swapped ? ['OK'] : [`(unchanged) the value is ${current}`],
       json: {
         swapped: answer.swapped,
@@ -212,7 +265,12 @@ const retry = defineCommand({
     const done = await context.driver.kv.retryUnknown(options);
     if (done === null) {
       const why = 'nothing to retry: no put, delete or cas here had an unknown result';
-      return { lines: [`(error) ${why}`, '  read the key instead'], json: { retried: null }, exit: 1, prose: true };
+      return {
+        lines: [`(error) ${why}`, '  read the key instead'],
+        json: { retried: null },
+        exit: 1,
+        prose: true,
+      };
     }
     const name = RETRIED_WRITES[done.method];
     const json = { retried: name, key: done.key, revision: done.revision, changed: done.changed };

@@ -11,7 +11,12 @@ import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { UsageError } from '../../../base/usage-error.ts';
 import { pause } from '../../../base/wait.ts';
 import type { KvClient, LeaseTimeToLive } from '../../../client/kv-client.ts';
-import { type CommandArgs, type CommandContext, type CommandResult, defineCommand } from '../command.ts';
+import {
+  type CommandArgs,
+  type CommandContext,
+  type CommandResult,
+  defineCommand,
+} from '../command.ts';
 import { CALL_FLAGS, callOptions, getRequiredArgument } from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { describeKeys } from './key-preview.ts';
@@ -30,7 +35,13 @@ const RETRY_MS = 500;
 const DEFAULT_ROWS = 50;
 const SHOWN_KEYS = 3;
 
-const EFFECTS = { ls: 'reads', ttl: 'reads', grant: 'changes', 'keep-alive': 'changes', revoke: 'irreversible' } as const;
+const EFFECTS = {
+  ls: 'reads',
+  ttl: 'reads',
+  grant: 'changes',
+  'keep-alive': 'changes',
+  revoke: 'irreversible',
+} as const;
 
 const FLAGS = {
   keys: flag.switch('with ttl: also list the keys of the lease'),
@@ -49,14 +60,16 @@ export const LEASE_COMMAND = defineCommand({
     {
       name: 'action',
       kind: 'choice',
-      summary: 'ls (default), grant TTL, revoke ID, keep-alive ID (until Ctrl-C), ttl ID (the time left)',
+      summary:
+        'ls (default), grant TTL, revoke ID, keep-alive ID (until Ctrl-C), ttl ID (the time left)',
       required: false,
       choices: LEASE_ACTIONS,
     },
     {
       name: 'lease',
       kind: 'text',
-      summary: 'the id of the lease; for grant its time to live: 30s, 5m, 2d; a number alone is in seconds',
+      summary:
+        'the id of the lease; for grant its time to live: 30s, 5m, 2d; a number alone is in seconds',
       required: false,
     },
   ],
@@ -76,7 +89,8 @@ export const LEASE_COMMAND = defineCommand({
     const action = leaseActionOf(args);
     const operand = args.values.get('lease');
     if (action === 'ls') {
-      if (operand !== undefined) throw new UsageError('lease ls takes no id', { next: `write lease ttl ${operand}` });
+      if (operand !== undefined)
+        throw new UsageError('lease ls takes no id', { next: `write lease ttl ${operand}` });
       return listLeases(context, args);
     }
     const store = requireTransactionalStore(context);
@@ -89,7 +103,9 @@ export const LEASE_COMMAND = defineCommand({
     if (action === 'grant') return grantLease(store, parseTimeToLive(operand), context, args);
     const id = parseLeaseId(operand, context.driver.dialect);
     if (action === 'revoke') return revokeLease(store, id, context, args);
-    return action === 'ttl' ? showLease(store, id, context, args) : keepLeaseAlive(store, id, context, args);
+    return action === 'ttl'
+      ? showLease(store, id, context, args)
+      : keepLeaseAlive(store, id, context, args);
   },
 });
 
@@ -104,7 +120,12 @@ function leaseActionOf(args: Args): LeaseAction {
   return action;
 }
 
-async function grantLease(store: KvClient, ttlMs: number, context: CommandContext, args: Args): Promise<CommandResult> {
+async function grantLease(
+  store: KvClient,
+  ttlMs: number,
+  context: CommandContext,
+  args: Args,
+): Promise<CommandResult> {
   const lease = await store.grantLease(ttlMs, callOptions(context, args));
   return {
     lines: [`lease ${lease.id}`],
@@ -115,7 +136,12 @@ async function grantLease(store: KvClient, ttlMs: number, context: CommandContex
   };
 }
 
-async function revokeLease(store: KvClient, id: number, context: CommandContext, args: Args): Promise<CommandResult> {
+async function revokeLease(
+  store: KvClient,
+  id: number,
+  context: CommandContext,
+  args: Args,
+): Promise<CommandResult> {
   const { deleted, revoked } = await store.revokeLease(id, callOptions(context, args));
   const json = { revoked, deleted };
   if (!revoked)
@@ -126,12 +152,25 @@ async function revokeLease(store: KvClient, id: number, context: CommandContext,
       exit: 3,
       trailer: 'no such lease: it has expired, was revoked, or was never granted',
     };
-  return { lines: ['OK'], json, exit: 0, trailer: `${formatCountWithNoun(deleted, 'key')} deleted` };
+  return {
+    lines: ['OK'],
+    json,
+    exit: 0,
+    trailer: `${formatCountWithNoun(deleted, 'key')} deleted`,
+  };
 }
 
-async function showLease(store: KvClient, id: number, context: CommandContext, args: Args): Promise<CommandResult> {
+async function showLease(
+  store: KvClient,
+  id: number,
+  context: CommandContext,
+  args: Args,
+): Promise<CommandResult> {
   const withKeys = args.flags.keys;
-  const lease = await store.leaseTimeToLive(id, { ...callOptions(context, args), ...(withKeys ? { keys: true } : {}) });
+  const lease = await store.leaseTimeToLive(id, {
+    ...callOptions(context, args),
+    ...(withKeys ? { keys: true } : {}),
+  });
   const keys = lease.keys ?? [];
   const hidden = withKeys ? lease.keyCount - keys.length : 0;
   return {
@@ -140,33 +179,52 @@ async function showLease(store: KvClient, id: number, context: CommandContext, a
       ...keys.map((key) => quoteConsoleShellWord(key)),
       ...(hidden > 0 ? [`and ${hidden} more`] : []),
     ],
-    raw: withKeys ? keys.map((key) => `${formatTsvRow([key])}\n`).join('') : `${Math.floor(lease.remainingMs)}\n`,
+    raw: withKeys
+      ? keys.map((key) => `${formatTsvRow([key])}\n`).join('')
+      : `${Math.floor(lease.remainingMs)}\n`,
     json: leaseToJson(lease),
     exit: 0,
-    ...(hidden > 0 && { notice: `the first ${keys.length} of ${lease.keyCount} keys; the rest do not fit into one response` }),
+    ...(hidden > 0 && {
+      notice: `the first ${keys.length} of ${lease.keyCount} keys; the rest do not fit into one response`,
+    }),
   };
 }
 
 async function listLeases(context: CommandContext, args: Args): Promise<CommandResult> {
   const wanted = args.flags.limit ?? DEFAULT_ROWS;
   const max = wanted === 0 ? Number.POSITIVE_INFINITY : wanted;
-  const { count, leases } = await fetchClusterLeases(requireTransactionalStore(context), max, callOptions(context, args));
+  const { count, leases } = await fetchClusterLeases(
+    requireTransactionalStore(context),
+    max,
+    callOptions(context, args),
+  );
   const rows = leases.map(({ id, keyCount, keys = [], remainingMs, ttlMs }) => [
     String(id),
     formatAge(remainingMs),
     formatDuration(ttlMs),
     String(keyCount),
-    keys.slice(0, SHOWN_KEYS).map(quoteConsoleShellWord).join(' ') + (keyCount > Math.min(keys.length, SHOWN_KEYS) ? ' …' : ''),
+    keys.slice(0, SHOWN_KEYS).map(quoteConsoleShellWord).join(' ') +
+      (keyCount > Math.min(keys.length, SHOWN_KEYS) ? ' …' : ''),
   ]);
   const columns = ['LEASE', 'LEFT', 'TTL', 'KEYS', ''];
   const hidden = count - leases.length;
   return {
     lines: leases.length === 0 ? ['(empty)'] : alignTextColumns([columns, ...rows], [0, 1, 2, 3]),
-    raw: leases.map(({ id, keyCount, remainingMs, ttlMs }) => `${[id, remainingMs, ttlMs, keyCount].join('\t')}\n`).join(''),
+    raw: leases
+      .map(
+        ({ id, keyCount, remainingMs, ttlMs }) =>
+          `${[id, remainingMs, ttlMs, keyCount].join('\t')}\n`,
+      )
+      .join(''),
     json: { leases: leases.map(({ id, ...rest }) => ({ lease: id, ...rest })), count },
     exit: 0,
     table: { columns, rows },
-    ...(hidden > 0 ? { trailer: `${hidden} more: raise --limit`, notice: `${hidden} more leases; --limit 0 lists all` } : {}),
+    ...(hidden > 0
+      ? {
+          trailer: `${hidden} more: raise --limit`,
+          notice: `${hidden} more leases; --limit 0 lists all`,
+        }
+      : {}),
   };
 }
 
@@ -176,10 +234,19 @@ const leaseToJson = ({ id, remainingMs, ...rest }: LeaseTimeToLive): object => (
   ...rest,
 });
 
-/** Rounds down, so that the shown time is never longer than the real one. Times below a second stay exact. */
-const floorToSecond = (ms: number): number => (ms < 1_000 ? Math.floor(ms) : Math.floor(ms / 1_000) * 1_000);
+/**
+ * Rounds down, so that the shown time is never longer than the real one. Times below a second stay
+ * exact.
+ */
+const floorToSecond = (ms: number): number =>
+  ms < 1_000 ? Math.floor(ms) : Math.floor(ms / 1_000) * 1_000;
 
-async function keepLeaseAlive(store: KvClient, id: number, context: CommandContext, args: Args): Promise<CommandResult> {
+async function keepLeaseAlive(
+  store: KvClient,
+  id: number,
+  context: CommandContext,
+  args: Args,
+): Promise<CommandResult> {
   const { emit, signal } = context;
   const options = callOptions(context, args);
   const json = (ttlMs: number): object => ({ lease: id, ttlMs });
@@ -190,7 +257,9 @@ async function keepLeaseAlive(store: KvClient, id: number, context: CommandConte
     try {
       const [ttlMs = null] = await store.keepLeasesAlive([id], options);
       if (ttlMs === null)
-        throw new RpcError('LEASE_NOT_FOUND', { detail: `Lease ${id} has expired, was revoked, or was never granted` });
+        throw new RpcError('LEASE_NOT_FOUND', {
+          detail: `Lease ${id} has expired, was revoked, or was never granted`,
+        });
       const line = `lease ${id} has ${formatDuration(ttlMs)} again`;
       if (args.flags.once) return { lines: [line], raw: `${ttlMs}\n`, json: json(ttlMs), exit: 0 };
       await emit?.({ lines: [line], raw: `${id}\t${ttlMs}\n`, json: json(ttlMs) });
@@ -198,9 +267,15 @@ async function keepLeaseAlive(store: KvClient, id: number, context: CommandConte
       waitMs = ttlMs * RENEWAL_SHARE;
     } catch (error) {
       if (signal.aborted) break;
-      const mayRecover = error instanceof RpcError && error.kind !== 'LEASE_NOT_FOUND' && performance.now() < endsAt;
+      const mayRecover =
+        error instanceof RpcError && error.kind !== 'LEASE_NOT_FOUND' && performance.now() < endsAt;
       if (!mayRecover || endsAt === Number.POSITIVE_INFINITY) throw error;
-      await emit?.({ lines: [`(${error.message} Trying again)`], raw: '', json: null, notice: error.message });
+      await emit?.({
+        lines: [`(${error.message} Trying again)`],
+        raw: '',
+        json: null,
+        notice: error.message,
+      });
     }
     await pause(waitMs, signal);
     if (signal.aborted) break;

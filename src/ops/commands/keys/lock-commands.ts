@@ -1,4 +1,7 @@
-/** The commands `lock` and `claim`: own a name among all programs that use the cluster, until Ctrl-C or while a program runs. */
+/**
+ * The commands `lock` and `claim`: own a name among all programs that use the cluster, until Ctrl-C
+ * or while a program runs.
+ */
 
 import { hostname } from 'node:os';
 import { RpcError } from '../../../base/errors.ts';
@@ -11,13 +14,24 @@ import { pause } from '../../../base/wait.ts';
 import { LeaseLostError } from '../../../client/kept-leases.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
 import { listClaims } from '../../../client/lock/claim.ts';
-import { ClaimTimeoutError, Locks, type OwnedName, UnansweredClaimError } from '../../../client/lock/locks.ts';
+import {
+  ClaimTimeoutError,
+  Locks,
+  type OwnedName,
+  UnansweredClaimError,
+} from '../../../client/lock/locks.ts';
 import { type ElectionWinner, NameElection } from '../../../client/lock/name-election.ts';
 import { encodeWireValue } from '../../../client/values.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { clusterFlagsOf, formatCommand } from '../advised-command.ts';
 import { alignNames } from '../align-names.ts';
-import { type CommandArgs, type CommandContext, type CommandParamSpec, type CommandResult, defineCommand } from '../command.ts';
+import {
+  type CommandArgs,
+  type CommandContext,
+  type CommandParamSpec,
+  type CommandResult,
+  defineCommand,
+} from '../command.ts';
 import { getRequiredArgument } from '../common-args.ts';
 import { commandResultFromError, failedResult, NO_QUORUM_ADVICE } from '../failure.ts';
 import { flag } from '../flag.ts';
@@ -39,16 +53,26 @@ const PROGRAM: CommandParamSpec = {
 };
 const FLAGS = {
   ttl: ttlFlag('the TTL: how long it stays held after its holder dies').default('10s'),
-  deadline: flag.duration('wait this long for the holder or for a quorum (default: only for the holder, without a limit)'),
-  try: flag.switch('do not wait; exit with 4 if it is already held, which lasts only until the program of its holder ends'),
-  leaveBackground: flag.switch('release it when the program ends, and leave its background processes running'),
+  deadline: flag.duration(
+    'wait this long for the holder or for a quorum (default: only for the holder, without a limit)',
+  ),
+  try: flag.switch(
+    'do not wait; exit with 4 if it is already held, which lasts only until the program of its holder ends',
+  ),
+  leaveBackground: flag.switch(
+    'release it when the program ends, and leave its background processes running',
+  ),
 };
 
 export const LOCK_COMMAND = defineCommand({
   name: 'lock',
   group: 'keys and values',
-  summary: 'Hold a lock until Ctrl-C, or while a program runs. The program is stopped if the lock is lost.',
-  params: [{ name: 'name', kind: 'text', summary: 'the name of the lock', required: true }, PROGRAM],
+  summary:
+    'Hold a lock until Ctrl-C, or while a program runs. The program is stopped if the lock is lost.',
+  params: [
+    { name: 'name', kind: 'text', summary: 'the name of the lock', required: true },
+    PROGRAM,
+  ],
   flags: FLAGS,
   overrides: { try: ['deadline'] },
   examples: [
@@ -60,16 +84,23 @@ export const LOCK_COMMAND = defineCommand({
   ],
   waitsForNodes: true,
   effect: 'changes',
-  run: (context, args) => ownName(context, args, getRequiredArgument(args, 'name'), `${hostname()} pid ${process.pid}`),
+  run: (context, args) =>
+    ownName(context, args, getRequiredArgument(args, 'name'), `${hostname()} pid ${process.pid}`),
 });
 
 export const ELECTION_CLAIM_COMMAND = defineCommand({
   name: 'claim',
   group: 'keys and values',
-  summary: 'Lead a named election among programs until Ctrl-C, or while a program runs; the others can read VALUE.',
+  summary:
+    'Lead a named election among programs until Ctrl-C, or while a program runs; the others can read VALUE.',
   params: [
     { name: 'name', kind: 'text', summary: 'the name of the election', required: true },
-    { name: 'value', kind: 'value', summary: 'the value that other programs read, such as an address', required: false },
+    {
+      name: 'value',
+      kind: 'value',
+      summary: 'the value that other programs read, such as an address',
+      required: false,
+    },
     PROGRAM,
   ],
   flags: {
@@ -106,8 +137,15 @@ export const ELECTION_CLAIM_COMMAND = defineCommand({
 function programAtPromptError(context: CommandContext, { values }: CommandArgs): UsageError {
   const names = [...values.values()];
   const words = names.some((name) => name.startsWith('-')) ? ['--', ...names] : [...names, '--'];
-  const line = formatLine('argv', [values.has('value') ? 'claim' : 'lock', ...words], ['COMMAND'], clusterFlagsOf(context));
-  return new UsageError('only the command line can run a program', { next: `quit the shell, then run: ${line}` });
+  const line = formatLine(
+    'argv',
+    [values.has('value') ? 'claim' : 'lock', ...words],
+    ['COMMAND'],
+    clusterFlagsOf(context),
+  );
+  return new UsageError('only the command line can run a program', {
+    next: `quit the shell, then run: ${line}`,
+  });
 }
 
 async function ownName(
@@ -117,8 +155,12 @@ async function ownName(
   value: string,
 ): Promise<CommandResult> {
   const store = requireTransactionalStore(context);
-  if (args.rest.length > 0 && context.runExternalProgram === undefined) throw programAtPromptError(context, args);
-  if (args.rest[0] === '') throw new UsageError('the name of the program is empty', { next: 'check for an empty variable' });
+  if (args.rest.length > 0 && context.runExternalProgram === undefined)
+    throw programAtPromptError(context, args);
+  if (args.rest[0] === '')
+    throw new UsageError('the name of the program is empty', {
+      next: 'check for an empty variable',
+    });
   // Without a list of processes, the program could outlive the lock.
   if (args.rest.length > 0) assertUnix('A lock or claim with a program');
   if (args.rest.length === 0 && args.flags.leaveBackground)
@@ -129,18 +171,35 @@ async function ownName(
     if (!args.flags.try) void reportOwner(context, store, name, waiting.signal);
     const deadlineMs = args.flags.try ? 0 : (args.flags.deadline ?? Number.POSITIVE_INFINITY);
     // Commands that cron starts during an outage must not pile up.
-    const options = { ttlMs: args.flags.ttl, deadlineMs, signal: context.signal, needsQuorumAtStart: true };
+    const options = {
+      ttlMs: args.flags.ttl,
+      deadlineMs,
+      signal: context.signal,
+      needsQuorumAtStart: true,
+    };
     const owned = await locks.acquire(name, value, options).catch((error: unknown) => {
       if (!(error instanceof RpcError) || args.rest.length === 0) throw error;
-      throw new RpcError(error.kind, { ...error.data, detail: `${error.message.replace(/\.$/, '')}. The program did not run.` });
+      throw new RpcError(error.kind, {
+        ...error.data,
+        detail: `${error.message.replace(/\.$/, '')}. The program did not run.`,
+      });
     });
     waiting.abort();
-    return await (args.rest.length > 0 ? runWhileOwned(context, name, owned, args) : holdUntilStopped(context, name, owned));
+    return await (args.rest.length > 0
+      ? runWhileOwned(context, name, owned, args)
+      : holdUntilStopped(context, name, owned));
   } catch (error) {
-    if (context.signal.aborted) return { lines: [`(stopped) ${name} was not acquired`], json: { owned: false }, exit: 1 };
-    if (error instanceof UnansweredClaimError) return failedResult('FAILED', 'definite', error.message, NO_QUORUM_ADVICE, 4);
-    const owner = args.flags.try && error instanceof ClaimTimeoutError ? await findOwner(store, name) : null;
-    if (owner !== null) return { ...commandResultFromError(new Error(`'${name}' is held by ${owner}`), false), exit: 4 };
+    if (context.signal.aborted)
+      return { lines: [`(stopped) ${name} was not acquired`], json: { owned: false }, exit: 1 };
+    if (error instanceof UnansweredClaimError)
+      return failedResult('FAILED', 'definite', error.message, NO_QUORUM_ADVICE, 4);
+    const owner =
+      args.flags.try && error instanceof ClaimTimeoutError ? await findOwner(store, name) : null;
+    if (owner !== null)
+      return {
+        ...commandResultFromError(new Error(`'${name}' is held by ${owner}`), false),
+        exit: 4,
+      };
     if (error instanceof ClaimTimeoutError || error instanceof LeaseLostError)
       return { ...commandResultFromError(error, false), exit: 4 };
     throw error;
@@ -157,8 +216,16 @@ async function findOwner(store: KvClient, name: string): Promise<string | null> 
   return owner === undefined ? null : formatOwner(owner.value, 'another program');
 }
 
-/** Prints which client owns the name of `lock` or `claim`, if the caller has to wait for it longer than a moment. */
-async function reportOwner({ emit }: CommandContext, store: KvClient, name: string, waiting: AbortSignal): Promise<void> {
+/**
+ * Prints which client owns the name of `lock` or `claim`, if the caller has to wait for it longer
+ * than a moment.
+ */
+async function reportOwner(
+  { emit }: CommandContext,
+  store: KvClient,
+  name: string,
+  waiting: AbortSignal,
+): Promise<void> {
   await pause(SILENT_WAIT_MS, waiting);
   if (waiting.aborted) return;
   try {
@@ -172,7 +239,11 @@ async function reportOwner({ emit }: CommandContext, store: KvClient, name: stri
   }
 }
 
-async function holdUntilStopped({ emit, signal }: CommandContext, name: string, owned: OwnedName): Promise<CommandResult> {
+async function holdUntilStopped(
+  { emit, signal }: CommandContext,
+  name: string,
+  owned: OwnedName,
+): Promise<CommandResult> {
   const { key, token } = owned;
   await emit?.({
     lines: [`${name} is yours, token ${token}. Ctrl-C releases it.`],
@@ -180,7 +251,8 @@ async function holdUntilStopped({ emit, signal }: CommandContext, name: string, 
     json: { name, key, token },
   });
   const stopped = AbortSignal.any([signal, owned.signal]);
-  if (!stopped.aborted) await new Promise((resolve) => stopped.addEventListener('abort', resolve, { once: true }));
+  if (!stopped.aborted)
+    await new Promise((resolve) => stopped.addEventListener('abort', resolve, { once: true }));
   if (!signal.aborted) throw owned.signal.reason;
   const isReleased = await owned.release().then(
     () => true,
@@ -198,12 +270,17 @@ async function runWhileOwned(
   owned: OwnedName,
   { rest: command, flags }: CommandArgs<typeof FLAGS>,
 ): Promise<CommandResult> {
-  const env = { RAFTKV_LOCK_NAME: name, RAFTKV_LOCK_KEY: owned.key, RAFTKV_LOCK_TOKEN: String(owned.token) };
+  const env = {
+    RAFTKV_LOCK_NAME: name,
+    RAFTKV_LOCK_KEY: owned.key,
+    RAFTKV_LOCK_TOKEN: String(owned.token),
+  };
   try {
     const options = { env, signal: owned.signal, leavesBackground: flags.leaveBackground };
     const programExit = (await runExternalProgram?.(command, options)) ?? 0;
     const { reason } = owned.signal;
-    if (reason instanceof LeaseLostError) throw new LeaseLostError(`'${name}' was lost while the program ran: ${reason.message}`);
+    if (reason instanceof LeaseLostError)
+      throw new LeaseLostError(`'${name}' was lost while the program ran: ${reason.message}`);
     owned.signal.throwIfAborted();
     return { lines: [], raw: '', json: null, exit: 0, programExit };
   } finally {
@@ -214,11 +291,14 @@ async function runWhileOwned(
 
 const ownerToJson = (name: string, owner: ElectionWinner | null): object => ({
   name,
-  ...(owner === null ? { value: null, token: null } : { value: '', ...encodeWireValue(owner.value), token: owner.token }),
+  ...(owner === null
+    ? { value: null, token: null }
+    : { value: '', ...encodeWireValue(owner.value), token: owner.token }),
 });
 
 /** A claim may have no value, such as that of `etcdctl lock`. */
-const formatOwner = (value: string, unnamed = '-'): string => (value === '' ? unnamed : formatStoredValue(value));
+const formatOwner = (value: string, unnamed = '-'): string =>
+  value === '' ? unnamed : formatStoredValue(value);
 
 const rawOwner = (owner: ElectionWinner | null): string =>
   owner === null ? '\n' : `${formatTsvRow([String(owner.token), owner.value])}\n`;
@@ -228,10 +308,19 @@ function electionOf(store: KvClient, name: string): NameElection {
 }
 
 async function showOwner(context: CommandContext, name: string): Promise<CommandResult> {
-  const owner = await electionOf(requireTransactionalStore(context), name).leader({ signal: context.signal });
+  const owner = await electionOf(requireTransactionalStore(context), name).leader({
+    signal: context.signal,
+  });
   const json = ownerToJson(name, owner);
-  if (owner === null) return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: `no program claims ${name}` };
-  return { lines: [formatStoredValue(owner.value)], raw: owner.value, json, exit: 0, trailer: `token ${owner.token}` };
+  if (owner === null)
+    return { lines: ['(nil)'], raw: '', json, exit: 3, trailer: `no program claims ${name}` };
+  return {
+    lines: [formatStoredValue(owner.value)],
+    raw: owner.value,
+    json,
+    exit: 0,
+    trailer: `token ${owner.token}`,
+  };
 }
 
 async function observeOwners(context: CommandContext, name: string): Promise<CommandResult> {
@@ -241,7 +330,8 @@ async function observeOwners(context: CommandContext, name: string): Promise<Com
       signal,
       ...reportOutages(context),
     })) {
-      const line = owner === null ? '(nil)' : `${formatStoredValue(owner.value)}  token ${owner.token}`;
+      const line =
+        owner === null ? '(nil)' : `${formatStoredValue(owner.value)}  token ${owner.token}`;
       await emit?.({ lines: [line], raw: rawOwner(owner), json: ownerToJson(name, owner) });
     }
   } catch (error) {
@@ -254,27 +344,48 @@ export const LOCKS_COMMAND = defineCommand({
   name: 'locks',
   group: 'keys and values',
   summary: 'List the locks and elections: which program owns each name, and how many wait for it.',
-  params: [{ name: 'name', kind: 'text', summary: 'list all claims on this name, in order of arrival', required: false }],
+  params: [
+    {
+      name: 'name',
+      kind: 'text',
+      summary: 'list all claims on this name, in order of arrival',
+      required: false,
+    },
+  ],
   examples: ['locks', 'locks reports'],
   effect: 'reads',
   run: async (context, args) => {
     const store = requireTransactionalStore(context);
     const { signal } = context;
     const name = args.values.get('name');
-    if (name !== undefined) return listClaimsOn(name, (await listClaims(store, name, { signal })).claims);
+    if (name !== undefined)
+      return listClaimsOn(name, (await listClaims(store, name, { signal })).claims);
     const leases = await fetchClusterLeases(store, Number.POSITIVE_INFINITY, { signal });
     const names = await readHeldLocksAndElections(store, leases, { signal });
     const rows = names.map(({ claims, name: owned }) => {
       const [owner, ...waiting] = claims;
-      return [owned, formatOwner(owner?.value ?? ''), String(owner?.createRevision ?? ''), String(waiting.length)];
+      return [
+        owned,
+        formatOwner(owner?.value ?? ''),
+        String(owner?.createRevision ?? ''),
+        String(waiting.length),
+      ];
     });
     const columns = ['NAME', 'OWNER', 'TOKEN', 'WAITING'];
     return noteReadablePart(context.driver, '', {
       lines: rows.length === 0 ? ['(empty)'] : await alignNames([columns, ...rows], [2, 3]),
       raw: names
-        .map(({ claims, name: owned }) => `${formatTsvRow([owned, claims[0]?.value ?? '', String(claims.length - 1)])}\n`)
+        .map(
+          ({ claims, name: owned }) =>
+            `${formatTsvRow([owned, claims[0]?.value ?? '', String(claims.length - 1)])}\n`,
+        )
         .join(''),
-      json: { locks: names.map(({ claims, name: owned }) => ({ name: owned, claims: claims.map(keyValueToJson) })) },
+      json: {
+        locks: names.map(({ claims, name: owned }) => ({
+          name: owned,
+          claims: claims.map(keyValueToJson),
+        })),
+      },
       exit: 0,
       table: { columns, rows },
     });

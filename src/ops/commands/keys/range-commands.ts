@@ -9,7 +9,12 @@ import { UsageError } from '../../../base/usage-error.ts';
 import type { KvClient, ReadOptions } from '../../../client/kv-client.ts';
 import { readRangePages, retryReadWhenCompacted } from '../../../client/range-pages.ts';
 import type { KeyValue, RangeQuery, RangeResult } from '../../../store/kv/commands.ts';
-import { type CommandContext, type CommandResult, type CommandResultTable, defineCommand } from '../command.ts';
+import {
+  type CommandContext,
+  type CommandResult,
+  type CommandResultTable,
+  defineCommand,
+} from '../command.ts';
 import { CALL_FLAGS, CONSISTENCY_FLAG, READ_FLAGS, readOptions } from '../common-args.ts';
 import { flag } from '../flag.ts';
 import { isKeyGlobPattern, prefixFromGlobPattern } from './key-pattern.ts';
@@ -24,8 +29,18 @@ export const RANGE_COMMAND = defineCommand({
   group: 'keys and values',
   summary: 'List keys from START up to, not including, END, in the order of their UTF-8 bytes.',
   params: [
-    { name: 'start', kind: 'key', summary: 'the first key (default: the beginning)', required: false },
-    { name: 'end', kind: 'key', summary: 'the end of the range, exclusive (default: none)', required: false },
+    {
+      name: 'start',
+      kind: 'key',
+      summary: 'the first key (default: the beginning)',
+      required: false,
+    },
+    {
+      name: 'end',
+      kind: 'key',
+      summary: 'the end of the range, exclusive (default: none)',
+      required: false,
+    },
   ],
   flags: {
     prefix: flag.prefix('only keys that begin with this'),
@@ -36,7 +51,12 @@ export const RANGE_COMMAND = defineCommand({
     count: flag.switch('only the number of keys'),
     ...READ_FLAGS,
   },
-  examples: ['range', "range user: 'user;'", 'range --prefix user: --limit 10 --reverse', 'range --prefix city: --count'],
+  examples: [
+    'range',
+    "range user: 'user;'",
+    'range --prefix user: --limit 10 --reverse',
+    'range --prefix city: --count',
+  ],
   effect: 'reads',
   run: (context, args) => {
     const query = {
@@ -58,7 +78,9 @@ export const KEYS_COMMAND = defineCommand({
   name: 'keys',
   group: 'keys and values',
   summary: 'List the keys that begin with PREFIX, without their values.',
-  params: [{ name: 'prefix', kind: 'key', summary: 'the beginning (default: all keys)', required: false }],
+  params: [
+    { name: 'prefix', kind: 'key', summary: 'the beginning (default: all keys)', required: false },
+  ],
   flags: {
     limit: flag.integer(`at most this many (default ${DEFAULT_ROWS}; 0 means all)`, 0, 1e9),
     consistency: CONSISTENCY_FLAG,
@@ -72,11 +94,15 @@ export const KEYS_COMMAND = defineCommand({
       listRange(context, { prefix, limit, keysOnly: true }, readOptions(context, args), 'keys');
     const text = args.values.get('prefix') ?? null;
     const found = await list(text);
-    // `keys` uses its text first as a literal prefix, since keys may contain `*`. Only if no key matches does it read the text as
-    // a pattern.
-    if (text === null || !isKeyGlobPattern(text) || found.exit !== 0 || found.raw !== '') return found;
+    // `keys` uses its text first as a literal prefix, since keys may contain `*`. Only if no key
+    // matches does it read the text as a pattern.
+    if (text === null || !isKeyGlobPattern(text) || found.exit !== 0 || found.raw !== '')
+      return found;
     const prefix = prefixFromGlobPattern(text);
-    if (prefix === null) throw new UsageError(`unsupported pattern "${text}"`, { next: 'write PREFIX*, or the beginning alone' });
+    if (prefix === null)
+      throw new UsageError(`unsupported pattern "${text}"`, {
+        next: 'write PREFIX*, or the beginning alone',
+      });
     return list(prefix);
   },
 });
@@ -96,8 +122,15 @@ async function listRange(
 ): Promise<CommandResult> {
   const started = performance.now();
   const query = { ...rest, limit: limit ?? DEFAULT_ROWS };
-  const { kvs, count, more, revision } = await retryReadWhenCompacted(() => rowsOf(driver.kv, query, options));
-  const json = { kvs: kvs.map(keyValueToJson), count, more: query.countOnly === true ? false : more, revision };
+  const { kvs, count, more, revision } = await retryReadWhenCompacted(() =>
+    rowsOf(driver.kv, query, options),
+  );
+  const json = {
+    kvs: kvs.map(keyValueToJson),
+    count,
+    more: query.countOnly === true ? false : more,
+    revision,
+  };
   const trailer = `rev ${revision}  ${elapsedSince(started)}`;
   if (query.countOnly === true)
     return noteReadablePart(driver, query.prefix ?? '', {
@@ -121,7 +154,11 @@ async function listRange(
   });
 }
 
-async function rowsOf(kv: KvClient, query: Partial<RangeQuery>, options: ReadOptions): Promise<RangeResult> {
+async function rowsOf(
+  kv: KvClient,
+  query: Partial<RangeQuery>,
+  options: ReadOptions,
+): Promise<RangeResult> {
   const kvs: KeyValue[] = [];
   let last: RangeResult | null = null;
   let count: number | null = null;
@@ -131,14 +168,22 @@ async function rowsOf(kv: KvClient, query: Partial<RangeQuery>, options: ReadOpt
     last = page;
     if (query.countOnly === true) break;
   }
-  return { kvs, count: count ?? 0, more: last?.more === true, revision: last?.revision ?? asRevision(0) };
+  return {
+    kvs,
+    count: count ?? 0,
+    more: last?.more === true,
+    revision: last?.revision ?? asRevision(0),
+  };
 }
 
 function fieldsOf({ key, value }: KeyValue, columns: RangeColumns): readonly string[] {
   return columns === 'both' ? [key, value] : [columns === 'keys' ? key : value];
 }
 
-export function buildKeyValueTable(kvs: readonly KeyValue[], columns: RangeColumns): CommandResultTable {
+export function buildKeyValueTable(
+  kvs: readonly KeyValue[],
+  columns: RangeColumns,
+): CommandResultTable {
   const names = { both: ['KEY', 'VALUE'], keys: ['KEY'], values: ['VALUE'] }[columns];
   const rows = kvs.map((kv) => [
     ...fieldsOf(kv, columns).map(formatStoredValue),
@@ -149,10 +194,16 @@ export function buildKeyValueTable(kvs: readonly KeyValue[], columns: RangeColum
   return { columns: [...names, 'REV', 'VERSION', 'CREATED'], rows };
 }
 
-export function formatRangeLines(kvs: readonly KeyValue[], columns: RangeColumns): readonly string[] {
+export function formatRangeLines(
+  kvs: readonly KeyValue[],
+  columns: RangeColumns,
+): readonly string[] {
   if (kvs.length === 0) return ['(empty)'];
   const digits = String(kvs.length).length;
-  return kvs.map((kv, i) => `${String(i + 1).padStart(digits)}) ${fieldsOf(kv, columns).map(formatStoredValue).join(' ')}`);
+  return kvs.map(
+    (kv, i) =>
+      `${String(i + 1).padStart(digits)}) ${fieldsOf(kv, columns).map(formatStoredValue).join(' ')}`,
+  );
 }
 
 function elapsedSince(started: number): string {

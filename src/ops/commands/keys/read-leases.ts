@@ -1,13 +1,16 @@
 /**
- * Reads the leases of a cluster with their keys, and the locks and elections based on them. Works with every engine
- * that has leases.
+ * Reads the leases of a cluster with their keys, and the locks and elections based on them. Works
+ * with every engine that has leases.
  */
 import { LIMITS } from '../../../base/limits.ts';
 import type { CallOptions, KvClient, LeaseTimeToLive } from '../../../client/kv-client.ts';
 import { claimedName, listClaims } from '../../../client/lock/claim.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 
-/** Maximum number of leases in a cluster for which their keys are also read, since each lease needs a call. */
+/**
+ * Maximum number of leases in a cluster for which their keys are also read, since each lease needs
+ * a call.
+ */
 const LEASES_WITH_KEYS = 50;
 
 export interface ListedLease {
@@ -16,7 +19,10 @@ export interface ListedLease {
   readonly ttlMs: number;
   readonly remainingMs: number;
   readonly keyCount: number;
-  /** The keys attached to the lease; absent if not read. With very many leases, only the keys of the first ones are read. */
+  /**
+   * The keys attached to the lease; absent if not read. With very many leases, only the keys of the
+   * first ones are read.
+   */
   readonly keys?: readonly string[] | undefined;
 }
 
@@ -27,7 +33,11 @@ export interface LeaseList {
 }
 
 /** Reads at most `limit` leases. */
-export async function fetchClusterLeases(store: KvClient, limit: number, options: CallOptions): Promise<LeaseList> {
+export async function fetchClusterLeases(
+  store: KvClient,
+  limit: number,
+  options: CallOptions,
+): Promise<LeaseList> {
   const leases: LeaseTimeToLive[] = [];
   let count = 0;
   for (let more = true; more && leases.length < limit; ) {
@@ -40,15 +50,25 @@ export async function fetchClusterLeases(store: KvClient, limit: number, options
     ({ count } = page);
     more = page.more && page.leases.length > 0;
   }
-  const keys = await Promise.all(leases.slice(0, LEASES_WITH_KEYS).map((lease) => keysOfLease(store, lease, options)));
+  const keys = await Promise.all(
+    leases.slice(0, LEASES_WITH_KEYS).map((lease) => keysOfLease(store, lease, options)),
+  );
   const listed = leases.map((lease, at): ListedLease => {
     const own = keys[at];
-    return { ...lease, remainingMs: Math.floor(lease.remainingMs), ...(own === undefined ? {} : { keys: own }) };
+    return {
+      ...lease,
+      remainingMs: Math.floor(lease.remainingMs),
+      ...(own === undefined ? {} : { keys: own }),
+    };
   });
   return { leases: listed, count };
 }
 
-async function keysOfLease(store: KvClient, { id, keyCount }: LeaseTimeToLive, options: CallOptions): Promise<readonly string[]> {
+async function keysOfLease(
+  store: KvClient,
+  { id, keyCount }: LeaseTimeToLive,
+  options: CallOptions,
+): Promise<readonly string[]> {
   if (keyCount === 0) return [];
   // A lease may have ended since it was listed; it then has no keys.
   const lease = await store.leaseTimeToLive(id, { ...options, keys: true }).catch(() => null);
@@ -57,24 +77,37 @@ async function keysOfLease(store: KvClient, { id, keyCount }: LeaseTimeToLive, o
 
 export interface LockOrElectionClaims {
   readonly name: string;
-  /** Claims on the name of a lock or election in queue order: first the owner's, then those of waiting clients. */
+  /**
+   * Claims on the name of a lock or election in queue order: first the owner's, then those of
+   * waiting clients.
+   */
   readonly claims: readonly KeyValue[];
 }
 
-/** The locks and elections that have an owner. A claim is a key `NAME/<id of its lease in hexadecimal>`. */
+/**
+ * The locks and elections that have an owner. A claim is a key
+ * `NAME/<id of its lease in hexadecimal>`.
+ */
 export async function readHeldLocksAndElections(
   store: KvClient,
   { leases }: LeaseList,
   options: CallOptions = {},
 ): Promise<readonly LockOrElectionClaims[]> {
-  const keys = leases.flatMap(({ id, keys = [] }) => keys.map((key) => ({ key, hasOwnId: key.endsWith(`/${id.toString(16)}`) })));
+  const keys = leases.flatMap(({ id, keys = [] }) =>
+    keys.map((key) => ({ key, hasOwnId: key.endsWith(`/${id.toString(16)}`) })),
+  );
   const namesOf = (hasOwnId: boolean): string[] => [
-    ...new Set(keys.flatMap((each) => (each.hasOwnId === hasOwnId ? (claimedName(each.key) ?? []) : []))),
+    ...new Set(
+      keys.flatMap((each) => (each.hasOwnId === hasOwnId ? (claimedName(each.key) ?? []) : [])),
+    ),
   ];
-  // Another id may be one that a client of etcd has chosen. Most such keys are plain data, and each name costs a call.
+  // Another id may be one that a client of etcd has chosen. Most such keys are plain data, and each
+  // name costs a call.
   const names = new Set([...namesOf(true), ...namesOf(false).slice(0, LEASES_WITH_KEYS)]);
   const found = await Promise.all(
-    [...names].sort().map(async (name) => ({ name, claims: (await listClaims(store, name, options)).claims })),
+    [...names]
+      .sort()
+      .map(async (name) => ({ name, claims: (await listClaims(store, name, options)).claims })),
   );
   return found.filter(({ claims }) => claims.length > 0);
 }

@@ -1,8 +1,16 @@
-/** Lists the recent changes of the keys with a prefix. No store has such a request, so a watch reads them from the history. */
+/**
+ * Lists the recent changes of the keys with a prefix. No store has such a request, so a watch reads
+ * them from the history.
+ */
 
 import { RpcError } from '../../../base/errors.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
-import type { KeyVersionWithOptionalOrigin, KvClient, PutOrDeleteEvent, ReadOptions } from '../../../client/kv-client.ts';
+import type {
+  KeyVersionWithOptionalOrigin,
+  KvClient,
+  PutOrDeleteEvent,
+  ReadOptions,
+} from '../../../client/kv-client.ts';
 import type { Watch } from '../../../client/watch/watch.ts';
 import type { ClusterDriver, Replay } from '../../cluster/driver.ts';
 
@@ -14,7 +22,8 @@ const MAX_ATTEMPTS = 8;
 /** The time of each revision costs a request. */
 const MAX_TIMED_REVISIONS = 50;
 
-export const INCOMPLETE_LIST = 'the list is incomplete, because the newest changes have not arrived in time; raise --deadline';
+export const INCOMPLETE_LIST =
+  'the list is incomplete, because the newest changes have not arrived in time; raise --deadline';
 
 export interface ChangeQuery {
   readonly prefix: string;
@@ -35,23 +44,31 @@ export interface RecentChanges {
   readonly isComplete: boolean;
 }
 
-export async function readRecentChanges(driver: ClusterDriver, query: ChangeQuery, options: ReadOptions): Promise<RecentChanges> {
+export async function readRecentChanges(
+  driver: ClusterDriver,
+  query: ChangeQuery,
+  options: ReadOptions,
+): Promise<RecentChanges> {
   const { revision } = await driver.kv.range({ prefix: query.prefix, countOnly: true }, options);
   const last = Math.min(revision, (query.before ?? Number.POSITIVE_INFINITY) - 1);
-  const first = driver.dialect?.keepsWholeHistory ? Math.max(1, last - MAX_SEARCHED_REVISIONS + 1) : 1;
+  const first = driver.dialect?.keepsWholeHistory
+    ? Math.max(1, last - MAX_SEARCHED_REVISIONS + 1)
+    : 1;
   const replay = driver.replay ?? replayByWatch(driver.kv);
   let from = first;
   for (let attempt = 0; ; attempt += 1) {
     try {
       const newest = new NewestRevisions(query.limit);
       const keys = { prefix: query.prefix };
-      const isComplete = from > last || (await replay({ keys, from, last }, options, (event) => newest.add(event)));
+      const isComplete =
+        from > last || (await replay({ keys, from, last }, options, (event) => newest.add(event)));
       options.signal?.throwIfAborted();
       const { changes, isCut } = newest;
       const since = isCut ? (changes.at(-1)?.revision ?? from) : from;
       return { changes, more: isCut || (from === first && first > 1), since, revision, isComplete };
     } catch (error) {
-      if (!(error instanceof RpcError) || error.kind !== 'COMPACTED' || attempt === MAX_ATTEMPTS) throw error;
+      if (!(error instanceof RpcError) || error.kind !== 'COMPACTED' || attempt === MAX_ATTEMPTS)
+        throw error;
       from = Math.max(from, error.data.compactedBelow ?? from) + 4 ** attempt;
     }
   }
@@ -83,7 +100,8 @@ class NewestRevisions {
   }
 }
 
-const reportsProgress = (events: AsyncIterable<PutOrDeleteEvent>): events is Watch => 'nextBatch' in events;
+const reportsProgress = (events: AsyncIterable<PutOrDeleteEvent>): events is Watch =>
+  'nextBatch' in events;
 
 function replayByWatch(kv: KvClient): Replay {
   return async ({ keys, from, last }, { signal, deadlineMs = DEFAULT_DEADLINE_MS }, onChange) => {
@@ -107,7 +125,11 @@ function replayByWatch(kv: KvClient): Replay {
 }
 
 async function* untilRevision(watch: Watch, last: number): AsyncGenerator<PutOrDeleteEvent> {
-  for (let batch = await watch.nextBatch(last - 1); batch !== null; batch = await watch.nextBatch(last - 1)) {
+  for (
+    let batch = await watch.nextBatch(last - 1);
+    batch !== null;
+    batch = await watch.nextBatch(last - 1)
+  ) {
     yield* batch.events;
     if (batch.completeRevision >= last) return;
   }
@@ -115,19 +137,29 @@ async function* untilRevision(watch: Watch, last: number): AsyncGenerator<PutOrD
 
 type Origin = KeyVersionWithOptionalOrigin['origin'];
 
-/** The times and sessions of the newest revisions among `changes`. Events have none, and etcd records none. */
+/**
+ * The times and sessions of the newest revisions among `changes`. Events have none, and etcd
+ * records none.
+ */
 export async function readOrigins(
   { kv, dialect }: ClusterDriver,
   changes: readonly PutOrDeleteEvent[],
   options: ReadOptions,
 ): Promise<ReadonlyMap<number, Origin>> {
   if (dialect?.keepsWholeHistory) return new Map();
-  const keys = [...new Map(changes.map(({ revision, key }) => [revision, key]))].slice(0, MAX_TIMED_REVISIONS);
-  const pages = await Promise.all(keys.map(([revision, key]) => kv.history(key, { before: revision + 1, limit: 1 }, options)));
+  const keys = [...new Map(changes.map(({ revision, key }) => [revision, key]))].slice(
+    0,
+    MAX_TIMED_REVISIONS,
+  );
+  const pages = await Promise.all(
+    keys.map(([revision, key]) => kv.history(key, { before: revision + 1, limit: 1 }, options)),
+  );
   const versions = pages.flatMap((page) => page.versions);
   return new Map(versions.map(({ revision, origin }) => [revision, origin]));
 }
 
-export const formatTime = (origin: Origin | undefined): string => (origin == null ? '' : new Date(origin.time).toISOString());
+export const formatTime = (origin: Origin | undefined): string =>
+  origin == null ? '' : new Date(origin.time).toISOString();
 
-export const formatChangedValue = ({ kv }: PutOrDeleteEvent): string => (kv === null ? '(deleted)' : formatStoredValue(kv.value));
+export const formatChangedValue = ({ kv }: PutOrDeleteEvent): string =>
+  kv === null ? '(deleted)' : formatStoredValue(kv.value);

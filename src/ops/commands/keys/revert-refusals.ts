@@ -1,4 +1,7 @@
-/** Refuses a revert that lacks its revision or names no key, and shows the way to the line that works. */
+/**
+ * Refuses a revert that lacks its revision or names no key, and shows the way to the line that
+ * works.
+ */
 
 import { ClusterError, errorMessageOf } from '../../../base/cluster-error.ts';
 import { isTransient, RpcError } from '../../../base/errors.ts';
@@ -27,10 +30,15 @@ export interface TypedRevert {
   readonly flags: TypedFlags;
 }
 
-const isIn = (key: string, { name, isPrefix }: KeySelection): boolean => (isPrefix ? key.startsWith(name) : key === name);
+const isIn = (key: string, { name, isPrefix }: KeySelection): boolean =>
+  isPrefix ? key.startsWith(name) : key === name;
 
 /** The changes of the newest revisions, grouped by revision. */
-async function readRevisions({ context, options, scope }: TypedRevert): Promise<readonly (readonly PutOrDeleteEvent[])[]> {
+async function readRevisions({
+  context,
+  options,
+  scope,
+}: TypedRevert): Promise<readonly (readonly PutOrDeleteEvent[])[]> {
   const revisions = new Map<number, Map<string, PutOrDeleteEvent>>();
   const read = ({ name }: KeySelection): ReturnType<typeof readRecentChanges> =>
     readRecentChanges(context.driver, { prefix: name, limit: READ_CHANGES, before: null }, options);
@@ -39,7 +47,10 @@ async function readRevisions({ context, options, scope }: TypedRevert): Promise<
   if (lists.some(({ isComplete }) => !isComplete)) throw new ClusterError(INCOMPLETE_LIST);
   const changes = lists.flatMap((found) => found.changes);
   for (const change of changes.filter(({ key }) => scope.some((each) => isIn(key, each))))
-    revisions.set(change.revision, (revisions.get(change.revision) ?? new Map()).set(change.key, change));
+    revisions.set(
+      change.revision,
+      (revisions.get(change.revision) ?? new Map()).set(change.key, change),
+    );
   return [...revisions].sort(([a], [b]) => b - a).map(([, byKey]) => [...byKey.values()]);
 }
 
@@ -50,11 +61,17 @@ function describeRevision(changes: readonly PutOrDeleteEvent[]): string {
       ? `del ${quoteWordIfNeeded(only.key)}`
       : `put ${quoteWordIfNeeded(only.key)} ${shorten(only.kv.value)}`;
   return [...Map.groupBy(changes, ({ type }) => (type === 'put' ? 'put' : 'del'))]
-    .map(([verb, group]) => `${verb} ${formatCountWithNoun(group.length, 'key')}: ${listSome(group.map(({ key }) => key))}`)
+    .map(
+      ([verb, group]) =>
+        `${verb} ${formatCountWithNoun(group.length, 'key')}: ${listSome(group.map(({ key }) => key))}`,
+    )
     .join('; ');
 }
 
-/** For a revert of several keys without `--to`. Lists their recent changes, and advises the line that takes back the newest. */
+/**
+ * For a revert of several keys without `--to`. Lists their recent changes, and advises the line
+ * that takes back the newest.
+ */
 export async function missingRevisionError(typed: TypedRevert): Promise<UsageError> {
   const message = 'several keys need --to REVISION';
   try {
@@ -75,10 +92,16 @@ async function refusalOf(
   const { context, options, scope, flags } = typed;
   const listed = revisions.slice(0, LISTED_REVISIONS);
   const newest = listed[0]?.[0]?.revision;
-  const history = formatCommand(context, 'history', [], { prefix: commonPrefixOf(scope.map(({ name }) => name)), limit: 0 });
+  const history = formatCommand(context, 'history', [], {
+    prefix: commonPrefixOf(scope.map(({ name }) => name)),
+    limit: 0,
+  });
   if (newest === undefined) {
     const next = `to see the changes of all keys: ${formatCommand(context, 'history', [], { prefix: '' })}`;
-    return new UsageError(message, { details: ['The recent history has no change to these keys.'], next });
+    return new UsageError(message, {
+      details: ['The recent history has no change to these keys.'],
+      next,
+    });
   }
   const origins = await readOrigins(context.driver, listed.flat(), options);
   const rows = listed.map((changes) => {
@@ -96,12 +119,18 @@ async function refusalOf(
       next: `to list these changes: ${history}`,
     });
   return new UsageError(message, {
-    details: [...details, 'To go back further, subtract 1 from the revision of the oldest change to take back.'],
+    details: [
+      ...details,
+      'To go back further, subtract 1 from the revision of the oldest change to take back.',
+    ],
     next: `to take back rev ${newest}: ${formatRevert(context, scope, { to: newest - 1, ...flags })}`,
   });
 }
 
-/** For `revert NAME` without `--to`, if the history has no such key. The keys of a folder may all be deleted. */
+/**
+ * For `revert NAME` without `--to`, if the history has no such key. The keys of a folder may all be
+ * deleted.
+ */
 export async function unknownKeyError(typed: TypedRevert, name: string): Promise<UsageError> {
   const { context, options } = typed;
   const existing = await findFolder(context.driver.kv, name, options);
@@ -114,7 +143,9 @@ export async function unknownKeyError(typed: TypedRevert, name: string): Promise
     if (error instanceof RpcError && !isTransient(error)) return [];
     throw error;
   };
-  const found = await Promise.all(candidates.map((each) => readRevisions(each).catch(ignoreRefusal)));
+  const found = await Promise.all(
+    candidates.map((each) => readRevisions(each).catch(ignoreRefusal)),
+  );
   const at = existing === null ? found.findIndex(({ length }) => length > 0) : 0;
   const folder = candidates[at];
   if (folder !== undefined) return refusalOf(folder, describeFolder(name), found[at] ?? []);
@@ -131,8 +162,12 @@ async function countKeysAt(
 ): Promise<number | null> {
   if (revision === 0) return 0;
   try {
-    return (await context.driver.kv.range({ ...(selection && rangeOf(selection)), countOnly: true }, { ...options, revision }))
-      .count;
+    return (
+      await context.driver.kv.range(
+        { ...(selection && rangeOf(selection)), countOnly: true },
+        { ...options, revision },
+      )
+    ).count;
   } catch (error) {
     if (isCompacted(error)) return null;
     throw error;
@@ -140,15 +175,20 @@ async function countKeysAt(
 }
 
 /**
- * Resolves with warnings about the names that have no value at either revision. Throws a UsageError if no other name is left
- * and one of them is a folder.
+ * Resolves with warnings about the names that have no value at either revision. Throws a UsageError
+ * if no other name is left and one of them is a folder.
  */
-export async function checkNames(typed: TypedRevert, to: number, until: number): Promise<readonly string[]> {
+export async function checkNames(
+  typed: TypedRevert,
+  to: number,
+  until: number,
+): Promise<readonly string[]> {
   const { context, options, scope, flags } = typed;
   const folders = new Map<KeySelection, string>();
   const unknown: KeySelection[] = [];
   for (const each of scope) {
-    if ((await countKeysAt(typed, each, to)) !== 0 || (await countKeysAt(typed, each, until)) !== 0) continue;
+    if ((await countKeysAt(typed, each, to)) !== 0 || (await countKeysAt(typed, each, until)) !== 0)
+      continue;
     unknown.push(each);
     // A prefix that ends in a star was meant as a pattern too.
     const mayBeFolder = !each.isPrefix || each.name.endsWith('*');
@@ -165,13 +205,20 @@ export async function checkNames(typed: TypedRevert, to: number, until: number):
     );
   const [first] = folders.keys();
   if (first !== undefined && unknown.length === scope.length)
-    throw new UsageError(describeFolder(first.name), { next: `to revert its keys: ${lineFor([...folders.values()])}` });
+    throw new UsageError(describeFolder(first.name), {
+      next: `to revert its keys: ${lineFor([...folders.values()])}`,
+    });
   const warnings = [...folders].map(
     ([{ name }, folder]) => `${describeFolder(name)}; to revert its keys too: ${lineFor([folder])}`,
   );
-  const missing = unknown.filter((each) => !folders.has(each) && each.name !== '').map(({ name }) => name);
+  const missing = unknown
+    .filter((each) => !folders.has(each) && each.name !== '')
+    .map(({ name }) => name);
   if (missing.length === 0) return warnings;
   const when = `at revision ${to}${until === to ? '' : ` or at revision ${until}`}`;
   const history = formatCommand(context, 'history', [], { prefix: '' });
-  return [...warnings, `No key matches ${listSome(missing)} ${when}. To see recent changes: ${history}`];
+  return [
+    ...warnings,
+    `No key matches ${listSome(missing)} ${when}. To see recent changes: ${history}`,
+  ];
 }

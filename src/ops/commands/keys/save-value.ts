@@ -10,8 +10,15 @@ export type SaveOutcome =
   | { readonly type: 'conflict'; readonly current: KeyValue | null }
   | { readonly type: 'failed'; readonly problem: string };
 
-/** Writes `value` if the key is still at the revision of `base`, and keeps its lease. Never rejects. */
-export async function saveValue(kv: KvClient, key: string, base: KeyValue | null, value: string): Promise<SaveOutcome> {
+/**
+ * Writes `value` if the key is still at the revision of `base`, and keeps its lease. Never rejects.
+ */
+export async function saveValue(
+  kv: KvClient,
+  key: string,
+  base: KeyValue | null,
+  value: string,
+): Promise<SaveOutcome> {
   try {
     if (!kv.hasTransactions) return await swapValue(kv, key, base, value);
     const { succeeded, revision, results } = await kv.transaction({
@@ -19,21 +26,34 @@ export async function saveValue(kv: KvClient, key: string, base: KeyValue | null
       success: [{ put: key, value, ...(base?.lease !== undefined && { lease: base.lease }) }],
       failure: [{ get: key }],
     });
-    return succeeded ? { type: 'saved', revision } : { type: 'conflict', current: results[0]?.kv ?? null };
+    return succeeded
+      ? { type: 'saved', revision }
+      : { type: 'conflict', current: results[0]?.kv ?? null };
   } catch (error) {
-    if (error instanceof RpcError && error.kind === 'UPGRADE_NEEDED') return swapValue(kv, key, base, value).catch(toFailure);
+    if (error instanceof RpcError && error.kind === 'UPGRADE_NEEDED')
+      return swapValue(kv, key, base, value).catch(toFailure);
     return toFailure(error);
   }
 }
 
 /** A store without transactions has no leases, and compares values. */
-async function swapValue(kv: KvClient, key: string, base: KeyValue | null, value: string): Promise<SaveOutcome> {
+async function swapValue(
+  kv: KvClient,
+  key: string,
+  base: KeyValue | null,
+  value: string,
+): Promise<SaveOutcome> {
   const { swapped, revision } = await kv.cas(key, base?.value ?? null, value);
-  return swapped ? { type: 'saved', revision } : { type: 'conflict', current: (await kv.get(key)).kv };
+  return swapped
+    ? { type: 'saved', revision }
+    : { type: 'conflict', current: (await kv.get(key)).kv };
 }
 
 function toFailure(error: unknown): SaveOutcome {
-  return { type: 'failed', problem: commandResultFromError(error, true).lines[0] ?? 'The value was not saved.' };
+  return {
+    type: 'failed',
+    problem: commandResultFromError(error, true).lines[0] ?? 'The value was not saved.',
+  };
 }
 
 export function describeConflict(current: KeyValue | null): string {

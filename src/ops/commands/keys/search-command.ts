@@ -24,17 +24,22 @@ interface Found {
 export const SEARCH_COMMAND = defineCommand({
   name: 'search',
   group: 'keys and values',
-  summary: 'Find keys by words in their names or values, or by a pattern; exit code 3 when nothing matched.',
+  summary:
+    'Find keys by words in their names or values, or by a pattern; exit code 3 when nothing matched.',
   params: [
     {
       name: 'text',
       kind: 'text',
-      summary: 'words that must all occur; a word with * is a pattern for the name, and !word excludes',
+      summary:
+        'words that must all occur; a word with * is a pattern for the name, and !word excludes',
       required: true,
       isPhrase: true,
     },
   ],
-  flags: { limit: flag.integer('stop after this many matches; 0 for all').default(1_000), ...READ_FLAGS },
+  flags: {
+    limit: flag.integer('stop after this many matches; 0 for all').default(1_000),
+    ...READ_FLAGS,
+  },
   examples: ['search ann@example.org', "search 'users/*/mail'", "search 'config/* smtp !test'"],
   effect: 'reads',
   run: async (context, args) => {
@@ -45,7 +50,13 @@ export const SEARCH_COMMAND = defineCommand({
     let revision = 0;
     let more = false;
     const query = { prefix, keysOnly: !needsValues };
-    for await (const page of readRangePages(context.driver.kv, query, readOptions(context, args), undefined, true)) {
+    for await (const page of readRangePages(
+      context.driver.kv,
+      query,
+      readOptions(context, args),
+      undefined,
+      true,
+    )) {
       revision = page.revision;
       for (const kv of page.kvs) {
         const why = match(kv);
@@ -56,18 +67,32 @@ export const SEARCH_COMMAND = defineCommand({
       }
       if (more) break;
     }
-    const lines = matches.map(({ key, excerpt }) => `${quoteWordIfNeeded(key)}${excerpt === null ? '' : `  ${excerpt}`}`);
+    const lines = matches.map(
+      ({ key, excerpt }) => `${quoteWordIfNeeded(key)}${excerpt === null ? '' : `  ${excerpt}`}`,
+    );
     const notice = `there are more than ${formatWithCommas(limit)} matches; --limit 0 lists all`;
-    const words = matches.length === 0 && context.isInteractive ? toValueSearch(getRequiredArgument(args, 'text')) : null;
+    const words =
+      matches.length === 0 && context.isInteractive
+        ? toValueSearch(getRequiredArgument(args, 'text'))
+        : null;
     const offer =
-      words === null ? [] : [`A pattern matches only names. For values too: ${formatCommand(context, 'search', [words], {})}`];
+      words === null
+        ? []
+        : [
+            `A pattern matches only names. For values too: ${formatCommand(context, 'search', [words], {})}`,
+          ];
     return noteReadablePart(context.driver, prefix, {
       lines: lines.length === 0 ? ['(no match)', ...offer] : lines,
       raw: lines.map((line) => `${escapeForTerminal(line)}\n`).join(''),
       json: { matches, searched, more, revision },
-      table: { columns: ['KEY', 'IN', 'EXCERPT'], rows: matches.map((each) => [each.key, each.in, each.excerpt ?? '']) },
+      table: {
+        columns: ['KEY', 'IN', 'EXCERPT'],
+        rows: matches.map((each) => [each.key, each.in, each.excerpt ?? '']),
+      },
       exit: matches.length === 0 ? 3 : 0,
-      trailer: more ? notice : `${formatWithCommas(matches.length)} of ${formatCountWithNoun(searched, 'key')}  rev ${revision}`,
+      trailer: more
+        ? notice
+        : `${formatWithCommas(matches.length)} of ${formatCountWithNoun(searched, 'key')}  rev ${revision}`,
       ...(more && { notice }),
     });
   },
@@ -75,7 +100,12 @@ export const SEARCH_COMMAND = defineCommand({
 
 function describeMatch({ key, value, modRevision }: KeyValue, why: KeyMatch): Found {
   if (why.value === null) return { key, modRevision, in: 'name', excerpt: null };
-  const { isCut, before, found, after } = excerptAround(value, why.value, CONTEXT_UNITS, CONTEXT_UNITS);
+  const { isCut, before, found, after } = excerptAround(
+    value,
+    why.value,
+    CONTEXT_UNITS,
+    CONTEXT_UNITS,
+  );
   const excerpt = `${isCut ? '...' : ''}${before}${found}${after}${why.value[1] + after.length < value.length ? '...' : ''}`;
   // A slice would keep the whole value in memory.
   return { key, modRevision, in: 'value', excerpt: Buffer.from(excerpt).toString() };

@@ -1,4 +1,7 @@
-/** `at NODE COMMAND` sends a command on keys to one node. The command itself passes the gate, with that node as its store. */
+/**
+ * `at NODE COMMAND` sends a command on keys to one node. The command itself passes the gate, with
+ * that node as its store.
+ */
 
 import type { NodeId } from '../../../base/brand.ts';
 import { type CommandLineWord, splitCommandLine } from '../../../base/text/command-line-words.ts';
@@ -15,7 +18,9 @@ import { parseSingleNodeId } from '../node-set.ts';
 import { parseCommandArguments } from '../parse-arguments.ts';
 import { AT_COMMAND } from './at-command.ts';
 
-/** These need a watch, the client's session or the console's review, which are not tied to one node. */
+/**
+ * These need a watch, the client's session or the console's review, which are not tied to one node.
+ */
 const CLUSTER_WIDE_COMMANDS: readonly string[] = ['watch', 'lock', 'claim', 'retry', 'revert'];
 const REFRESH_MS = 500;
 const LOG_CONFLICT_ADVICE = 'to cause a log conflict: heal, then at leader --isolate put x lost';
@@ -25,7 +30,10 @@ interface Target {
   readonly isolates: boolean;
 }
 
-/** Takes `at NODE` and `--isolate` off a line. `node` is null if the line has no command after these words. */
+/**
+ * Takes `at NODE` and `--isolate` off a line. `node` is null if the line has no command after these
+ * words.
+ */
 export function splitTargetNode(words: readonly CommandLineWord[]): {
   readonly node: Target | null;
   readonly typed: readonly CommandLineWord[];
@@ -33,7 +41,8 @@ export function splitTargetNode(words: readonly CommandLineWord[]): {
   const flag = words.find(({ text, quoted }) => !quoted && (text === '--isolate' || text === '--'));
   const isolates = flag?.text === '--isolate';
   const [first, node, ...typed] = isolates ? words.filter((word) => word !== flag) : words;
-  const isSent = first?.text.toLowerCase() === AT_COMMAND.name && node !== undefined && typed.length > 0;
+  const isSent =
+    first?.text.toLowerCase() === AT_COMMAND.name && node !== undefined && typed.length > 0;
   return isSent ? { node: { name: node.text, isolates }, typed } : { node: null, typed: words };
 }
 
@@ -46,7 +55,12 @@ const cannotSend = (name: string, line = `${name} without at`): UsageError =>
   new UsageError(`${name} cannot be sent to one node`, { next: `write ${line}` });
 
 /** Throws a UsageError. */
-export function prepareCommandAt(target: Target, spec: CommandSpec, args: CommandArgs, context: CommandContext): PreparedCommand {
+export function prepareCommandAt(
+  target: Target,
+  spec: CommandSpec,
+  args: CommandArgs,
+  context: CommandContext,
+): PreparedCommand {
   const { driver } = context;
   assertSendableToNode(spec);
   if (target.isolates) assertCanIsolate(target, context);
@@ -54,13 +68,17 @@ export function prepareCommandAt(target: Target, spec: CommandSpec, args: Comman
   if (driver.debugger !== undefined) return prepareCommand(spec, args, context);
   if (CLUSTER_WIDE_COMMANDS.includes(spec.name)) throw cannotSend(spec.name);
   const node = parseSingleNodeId(target.name, nodeScope(context));
-  const kv = driver.kvAt?.(node) ?? driver.kv.wrap(() => () => Promise.reject(explainMissingAccess(context)));
+  const kv =
+    driver.kvAt?.(node) ??
+    driver.kv.wrap(() => () => Promise.reject(explainMissingAccess(context)));
   const prepared = prepareCommand(spec, args, { ...context, driver: { ...driver, kv } });
   const isStale = args.flags['consistency'] === 'stale';
   const run = async (): Promise<CommandResult> => {
     const result = await prepared.run();
     const failure = failureOf(result);
-    const isUnanswered = ['NOT_LEADER', 'NO_QUORUM', 'UNKNOWN_OUTCOME'].includes(failure?.kind ?? '');
+    const isUnanswered = ['NOT_LEADER', 'NO_QUORUM', 'UNKNOWN_OUTCOME'].includes(
+      failure?.kind ?? '',
+    );
     if (context.signal.aborted || !(isUnanswered || (isStale && failure === null))) return result;
     await driver.refresh(REFRESH_MS);
     if (isUnanswered) return explainFailure(result, context, node, prepared.effect !== 'reads');
@@ -71,21 +89,34 @@ export function prepareCommandAt(target: Target, spec: CommandSpec, args: Comman
       notice: [remark, ...(result.notice === undefined ? [] : [result.notice])].join('; '),
     };
   };
-  return target.isolates ? afterIsolating(node, { ...prepared, run }, context) : { ...prepared, run };
+  return target.isolates
+    ? afterIsolating(node, { ...prepared, run }, context)
+    : { ...prepared, run };
 }
 
 function assertCanIsolate({ name }: Target, context: CommandContext): void {
   const { driver } = context;
   if (driver.debugger !== undefined)
-    throw new UsageError('--isolate is not needed in virtual time, where the leader waits for you', {
-      next: `write isolate ${name}, and then this line without --isolate`,
-    });
+    throw new UsageError(
+      '--isolate is not needed in virtual time, where the leader waits for you',
+      {
+        next: `write isolate ${name}, and then this line without --isolate`,
+      },
+    );
   if (driver.kvAt === undefined) throw explainMissingAccess(context);
-  if (!capabilitiesOf(driver).has('link-faults')) throw new UsageError(explainMissingCapability('isolate', 'link-faults'));
+  if (!capabilitiesOf(driver).has('link-faults'))
+    throw new UsageError(explainMissingCapability('isolate', 'link-faults'));
 }
 
-/** Both commands pass the gate before either runs, since an isolated leader steps down within a second. */
-function afterIsolating(node: NodeId, command: PreparedCommand, context: CommandContext): PreparedCommand {
+/**
+ * Both commands pass the gate before either runs, since an isolated leader steps down within a
+ * second.
+ */
+function afterIsolating(
+  node: NodeId,
+  command: PreparedCommand,
+  context: CommandContext,
+): PreparedCommand {
   const args = parseCommandArguments(ISOLATE_COMMAND, splitCommandLine(node));
   const isolation = prepareCommand(ISOLATE_COMMAND, args, context);
   let isolated: CommandResult | undefined;
@@ -96,7 +127,9 @@ function afterIsolating(node: NodeId, command: PreparedCommand, context: Command
     question: async (where) => {
       const first = await isolation.question(where);
       const second = await command.question(where);
-      return first === null || second === null ? (first ?? second) : { ...second, text: `${first.text}; ${second.text}` };
+      return first === null || second === null
+        ? (first ?? second)
+        : { ...second, text: `${first.text}; ${second.text}` };
     },
     run: async () => {
       // A repeated command isolates the node once.
@@ -107,13 +140,22 @@ function afterIsolating(node: NodeId, command: PreparedCommand, context: Command
 }
 
 function explainMissingAccess({ readOnlyReason, wall }: CommandContext): UsageError {
-  if (wall !== undefined && readOnlyReason !== undefined) return new UsageError(`at needs the live cluster. ${readOnlyReason}`);
-  return new UsageError('the members of this cluster forward every request, so at cannot ask one alone', {
-    next: "leave out at; --consistency stale reads a member's own copy",
-  });
+  if (wall !== undefined && readOnlyReason !== undefined)
+    return new UsageError(`at needs the live cluster. ${readOnlyReason}`);
+  return new UsageError(
+    'the members of this cluster forward every request, so at cannot ask one alone',
+    {
+      next: "leave out at; --consistency stale reads a member's own copy",
+    },
+  );
 }
 
-function explainFailure(result: CommandResult, { driver }: CommandContext, node: NodeId, isWrite: boolean): CommandResult {
+function explainFailure(
+  result: CommandResult,
+  { driver }: CommandContext,
+  node: NodeId,
+  isWrite: boolean,
+): CommandResult {
   const failure = failureOf(result);
   const reason = explainFailureAt(driver.status(), node, isWrite);
   if (failure === null) return result;
@@ -121,11 +163,18 @@ function explainFailure(result: CommandResult, { driver }: CommandContext, node:
   if (outcome === 'unknown') {
     const message = `${reason?.cause ?? `${node} has not answered in time`}. The write may still be committed, or be discarded.`;
     // The write has no session, so `retry` cannot repeat it.
-    return failedResult(kind, outcome, message, 'read the key before you repeat the write', result.exit);
+    return failedResult(
+      kind,
+      outcome,
+      message,
+      'read the key before you repeat the write',
+      result.exit,
+    );
   }
   if (reason === null) return result;
   const isCutOffByFault =
-    reason.isInMinority && driver.status().faults.some(({ kind }) => kind === 'isolate' || kind === 'partition');
+    reason.isInMinority &&
+    driver.status().faults.some(({ kind }) => kind === 'isolate' || kind === 'partition');
   return failedResult(
     kind,
     outcome,

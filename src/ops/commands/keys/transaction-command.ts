@@ -1,9 +1,15 @@
-/** The `txn` command: compares keys, then executes one of two lists of operations in one revision. */
+/**
+ * The `txn` command: compares keys, then executes one of two lists of operations in one revision.
+ */
 
 import { formatPreciseTime } from '../../../base/text/measured-time.ts';
 import { formatStoredValue } from '../../../base/text/stored-value.ts';
 import { formatTsvRow } from '../../../base/text/tsv.ts';
-import type { KeyRange, TransactionStep, TransactionStepResult } from '../../../client/transaction.ts';
+import type {
+  KeyRange,
+  TransactionStep,
+  TransactionStepResult,
+} from '../../../client/transaction.ts';
 import { type CommandResult, defineCommand } from '../command.ts';
 import { CALL_FLAGS, callOptions } from '../common-args.ts';
 import type { WrittenKeys } from './change/batch.ts';
@@ -16,7 +22,8 @@ import { keyValueToJson } from './value-json.ts';
 export const TRANSACTION_COMMAND = defineCommand({
   name: 'txn',
   group: 'keys and values',
-  summary: 'Compare keys, then run one of two lists of operations atomically; exit code 3 when a comparison failed.',
+  summary:
+    'Compare keys, then run one of two lists of operations atomically; exit code 3 when a comparison failed.',
   params: [
     {
       name: 'statement',
@@ -36,7 +43,10 @@ export const TRANSACTION_COMMAND = defineCommand({
   effect: 'changes',
   review: async (context, args) => {
     const ranges = deletedRanges(args.rest);
-    const preview = ranges.length === 0 ? null : await previewRangeDelete(context, ranges, false, callOptions(context, args));
+    const preview =
+      ranges.length === 0
+        ? null
+        : await previewRangeDelete(context, ranges, false, callOptions(context, args));
     const singles = context.driver.confirmsChanges ? describeSingleChanges(args.rest) : [];
     const text = [...(preview === null ? [] : [preview.text]), ...singles].join(', ') || null;
     return { text, details: preview?.details ?? [], isRisky: preview !== null };
@@ -45,11 +55,17 @@ export const TRANSACTION_COMMAND = defineCommand({
     const started = performance.now();
     const request = parseTransactionStatements(args.rest, context.driver.dialect);
     const store = requireTransactionalStore(context);
-    const { results, revision, succeeded } = await store.transaction(request, callOptions(context, args));
+    const { results, revision, succeeded } = await store.transaction(
+      request,
+      callOptions(context, args),
+    );
     const steps = (succeeded ? request.success : request.failure) ?? [];
     const verdict = succeeded ? 'SUCCESS' : 'FAILURE';
     return {
-      lines: [verdict, ...numberResults(results.map((result, at) => formatStepResult(steps[at], result)))],
+      lines: [
+        verdict,
+        ...numberResults(results.map((result, at) => formatStepResult(steps[at], result))),
+      ],
       raw: `${verdict}\n${results.map((result, at) => rawStepResult(steps[at], result)).join('')}`,
       json: { succeeded, revision, results: results.map(stepResultToJson) },
       written: listWritten(steps, results, revision),
@@ -78,19 +94,27 @@ function listWritten(
 
 /** What either branch may do to single keys. */
 function describeSingleChanges(statements: readonly string[]): readonly string[] {
-  const { success = [], failure = [] } = parseTransactionStatements(statements, { hasHexLeaseIds: true });
+  const { success = [], failure = [] } = parseTransactionStatements(statements, {
+    hasHexLeaseIds: true,
+  });
   const steps = [...success, ...failure];
-  const deleted = steps.flatMap((step) => ('delete' in step && typeof step.delete === 'string' ? step.delete : []));
+  const deleted = steps.flatMap((step) =>
+    'delete' in step && typeof step.delete === 'string' ? step.delete : [],
+  );
   const set = steps.flatMap((step) => ('put' in step ? step.put : []));
-  return Object.entries({ delete: [...new Set(deleted)], set: [...new Set(set)] }).flatMap(([verb, keys]) =>
-    keys.length === 0 ? [] : `may ${verb} ${describeKeys(keys.length, keys)}`,
+  return Object.entries({ delete: [...new Set(deleted)], set: [...new Set(set)] }).flatMap(
+    ([verb, keys]) => (keys.length === 0 ? [] : `may ${verb} ${describeKeys(keys.length, keys)}`),
   );
 }
 
 function deletedRanges(statements: readonly string[]): readonly KeyRange[] {
   // Hexadecimal digits include decimal ones, so this reads the lease ids of every store.
-  const { success = [], failure = [] } = parseTransactionStatements(statements, { hasHexLeaseIds: true });
-  return [...success, ...failure].flatMap((step) => ('delete' in step && typeof step.delete !== 'string' ? step.delete : []));
+  const { success = [], failure = [] } = parseTransactionStatements(statements, {
+    hasHexLeaseIds: true,
+  });
+  return [...success, ...failure].flatMap((step) =>
+    'delete' in step && typeof step.delete !== 'string' ? step.delete : [],
+  );
 }
 
 const isCount = (step: TransactionStep | undefined): boolean =>
@@ -98,11 +122,17 @@ const isCount = (step: TransactionStep | undefined): boolean =>
 const columnsOf = (step: TransactionStep | undefined): 'keys' | 'both' =>
   step !== undefined && 'range' in step && step.range.keysOnly === true ? 'keys' : 'both';
 
-function formatStepResult(step: TransactionStep | undefined, result: TransactionStepResult): readonly string[] {
+function formatStepResult(
+  step: TransactionStep | undefined,
+  result: TransactionStepResult,
+): readonly string[] {
   if (result.deleted !== undefined) return [`(integer) ${result.deleted}`];
-  if (result.kv !== undefined) return [result.kv === null ? '(nil)' : formatStoredValue(result.kv.value)];
+  if (result.kv !== undefined)
+    return [result.kv === null ? '(nil)' : formatStoredValue(result.kv.value)];
   if (result.kvs === undefined) return ['OK'];
-  return isCount(step) ? [`(integer) ${result.count ?? 0}`] : formatRangeLines(result.kvs, columnsOf(step));
+  return isCount(step)
+    ? [`(integer) ${result.count ?? 0}`]
+    : formatRangeLines(result.kvs, columnsOf(step));
 }
 
 function numberResults(results: readonly (readonly string[])[]): readonly string[] {
@@ -119,7 +149,9 @@ function rawStepResult(step: TransactionStep | undefined, result: TransactionSte
   if (isCount(step)) return `${result.count ?? 0}\n`;
   const kvs = result.kvs ?? (result.kv == null ? [] : [result.kv]);
   const isKeysOnly = columnsOf(step) === 'keys';
-  return kvs.map(({ key, value }) => `${formatTsvRow(isKeysOnly ? [key] : [key, value])}\n`).join('');
+  return kvs
+    .map(({ key, value }) => `${formatTsvRow(isKeysOnly ? [key] : [key, value])}\n`)
+    .join('');
 }
 
 function stepResultToJson({ kv, kvs, ...rest }: TransactionStepResult): object {

@@ -1,8 +1,15 @@
-/** Transactions in the language of etcdctl: comparisons such as `version(lock) = 0`, and operations such as `put lock ann`. */
+/**
+ * Transactions in the language of etcdctl: comparisons such as `version(lock) = 0`, and operations
+ * such as `put lock ann`.
+ */
 
 import { type CommandLineWord, splitCommandLine } from '../../../base/text/command-line-words.ts';
 import { UsageError } from '../../../base/usage-error.ts';
-import type { ExpectedOperand, TransactionRequest, TransactionStep } from '../../../client/transaction.ts';
+import type {
+  ExpectedOperand,
+  TransactionRequest,
+  TransactionStep,
+} from '../../../client/transaction.ts';
 import type { Dialect } from '../../cluster/driver.ts';
 import type { CommandArgs } from '../command.ts';
 import { getRequiredArgument } from '../common-args.ts';
@@ -23,14 +30,20 @@ const COMPARED = {
   m: 'modRevision',
   lease: 'lease',
 } as const;
-const COMPARISON = /^(\w+)\s*\(\s*("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[^()\s]+)\s*\)\s*(!=|==?|<=?|>=?)\s*(.*)$/s;
+const COMPARISON =
+  /^(\w+)\s*\(\s*("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[^()\s]+)\s*\)\s*(!=|==?|<=?|>=?)\s*(.*)$/s;
 const EXAMPLE =
   'write a comparison like version(KEY) = 0 or value(KEY) = "text", or an operation: put KEY VALUE, get KEY, del KEY';
 
 const SWITCH = flag.switch('');
 const key = { name: 'key', kind: 'key', summary: 'the key', required: true } as const;
 const value = { name: 'value', kind: 'value', summary: 'the new value', required: true } as const;
-const end = { name: 'end', kind: 'key', summary: 'the key before which to stop', required: false } as const;
+const end = {
+  name: 'end',
+  kind: 'key',
+  summary: 'the key before which to stop',
+  required: false,
+} as const;
 
 interface Operation {
   readonly name: string;
@@ -61,20 +74,38 @@ const GET_FLAGS = {
 const OPERATIONS = [
   operation({ name: 'put', params: [key, value], flags: PUT_FLAGS }, (put, args, dialect) => {
     const { lease } = args.flags;
-    return { put, value: getRequiredArgument(args, 'value'), ...(lease !== null && { lease: parseLeaseId(lease, dialect) }) };
+    return {
+      put,
+      value: getRequiredArgument(args, 'value'),
+      ...(lease !== null && { lease: parseLeaseId(lease, dialect) }),
+    };
   }),
-  operation({ name: 'get', params: [key, end], flags: GET_FLAGS }, (start, { values, flags: { prefix, fromKey, ...query } }) => {
-    if (!prefix && !fromKey && !values.has('end')) return { get: start };
-    return { range: { ...(prefix ? { prefix: start } : { start, end: values.get('end') ?? null }), ...query } };
-  }),
+  operation(
+    { name: 'get', params: [key, end], flags: GET_FLAGS },
+    (start, { values, flags: { prefix, fromKey, ...query } }) => {
+      if (!prefix && !fromKey && !values.has('end')) return { get: start };
+      return {
+        range: {
+          ...(prefix ? { prefix: start } : { start, end: values.get('end') ?? null }),
+          ...query,
+        },
+      };
+    },
+  ),
   operation({ name: 'del', params: [key], flags: DEL_FLAGS }, (start, { flags }) => {
     if (flags.prefix) return { delete: { prefix: start } };
     return { delete: flags.fromKey ? { start } : start };
   }),
 ];
 
-/** One statement per element: comparisons, an optional `then`, operations, `else`, operations. Throws UsageError. */
-export function parseTransactionStatements(statements: readonly string[], dialect: Dialect = {}): TransactionRequest {
+/**
+ * One statement per element: comparisons, an optional `then`, operations, `else`, operations.
+ * Throws UsageError.
+ */
+export function parseTransactionStatements(
+  statements: readonly string[],
+  dialect: Dialect = {},
+): TransactionRequest {
   const compare: Comparison[] = [];
   const success: TransactionStep[] = [];
   const failure: TransactionStep[] = [];
@@ -104,13 +135,21 @@ export function parseTransactionStatements(statements: readonly string[], dialec
   return { compare, success, failure };
 }
 
-/** Parses a comparison of the `txn` command, such as `version(lock) = 0`; null for a text that is not a comparison. */
+/**
+ * Parses a comparison of the `txn` command, such as `version(lock) = 0`; null for a text that is
+ * not a comparison.
+ */
 function parseComparison(statement: string, dialect: Dialect): Comparison | null {
-  const [, name = '', keyText = '', operator = '', operandText = ''] = COMPARISON.exec(statement) ?? [];
+  const [, name = '', keyText = '', operator = '', operandText = ''] =
+    COMPARISON.exec(statement) ?? [];
   if (name === '') return null;
-  const target = Object.hasOwn(COMPARED, name.toLowerCase()) ? COMPARED[name.toLowerCase() as keyof typeof COMPARED] : null;
+  const target = Object.hasOwn(COMPARED, name.toLowerCase())
+    ? COMPARED[name.toLowerCase() as keyof typeof COMPARED]
+    : null;
   if (target === null) {
-    throw new UsageError(`${name}(...) cannot be compared`, { next: 'choose value, version, create, mod or lease' });
+    throw new UsageError(`${name}(...) cannot be compared`, {
+      next: 'choose value, version, create, mod or lease',
+    });
   }
   const compared = singleWord(keyText, statement);
   const operand = singleWord(operandText, statement);
@@ -133,22 +172,28 @@ function expect<Operand extends string | number>(
   if (operator === '!=') return { not: operand };
   if (operator === '>') return { above: operand };
   if (operator === '<') return { below: operand };
-  throw new UsageError(`unknown operator ${operator} in ${statement}`, { next: 'compare with =, !=, < or >' });
+  throw new UsageError(`unknown operator ${operator} in ${statement}`, {
+    next: 'compare with =, !=, < or >',
+  });
 }
 
 function singleWord(text: string, statement: string): string {
   const [word, ...others] = splitCommandLine(text);
   if (word !== undefined && others.length === 0) return word.text;
-  throw new UsageError(`${word === undefined ? 'something is missing' : 'there are too many words'} in ${statement}`, {
-    next: 'write a comparison like value(KEY) = "text", with quotes around text that has spaces',
-  });
+  throw new UsageError(
+    `${word === undefined ? 'something is missing' : 'there are too many words'} in ${statement}`,
+    {
+      next: 'write a comparison like value(KEY) = "text", with quotes around text that has spaces',
+    },
+  );
 }
 
 function parseOperation(statement: string, dialect: Dialect): TransactionStep {
   const words = splitCommandLine(statement);
   const [name, ...rest] = words;
   const syntax = OPERATIONS.find((known) => known.name === operationName(name));
-  if (syntax === undefined) throw new UsageError(`"${statement}" is not allowed in a transaction`, { next: EXAMPLE });
+  if (syntax === undefined)
+    throw new UsageError(`"${statement}" is not allowed in a transaction`, { next: EXAMPLE });
   return syntax.parse(rest, dialect);
 }
 

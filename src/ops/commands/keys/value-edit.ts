@@ -30,7 +30,8 @@ export interface ValueEditor {
 
 /** Null if the value can be edited as text. */
 export function findEditProblem(value: string, clusterFlags: TypedFlags = {}): string | null {
-  if (parseKubernetesObjectName(value) !== null) return 'This is a Kubernetes object: change it with kubectl edit.';
+  if (parseKubernetesObjectName(value) !== null)
+    return 'This is a Kubernetes object: change it with kubectl edit.';
   if (!isNonUtf8ByteText(value)) return null;
   return `This value is not text. In a terminal: ${formatLine('argv', 'put', ['KEY', '-'], clusterFlags)} < FILE`;
 }
@@ -41,11 +42,17 @@ export function beginDraft(base: KeyValue | null): Draft {
   return { base, layout, text: layout === null ? value : indentJson(value).join('\n') };
 }
 
-/** Text that is not valid JSON is stored as it was typed, since its strings cannot be told from its indentation. */
+/**
+ * Text that is not valid JSON is stored as it was typed, since its strings cannot be told from its
+ * indentation.
+ */
 export const valueOfDraft = ({ layout, text }: Draft): string =>
   layout !== null && findJsonSyntaxError(text) === null ? compactJson(text, layout) : text;
 
 export function findJsonWarning({ base, text }: Draft): string | null {
-  const problem = base !== null && findJsonSyntaxError(base.value) === null ? findJsonSyntaxError(text) : null;
-  return problem === null ? null : `The stored value is valid JSON, and yours is not: ${problem.replace(/\s+/g, ' ')}`;
+  const problem =
+    base !== null && findJsonSyntaxError(base.value) === null ? findJsonSyntaxError(text) : null;
+  return problem === null
+    ? null
+    : `The stored value is valid JSON, and yours is not: ${problem.replace(/\s+/g, ' ')}`;
 }

@@ -1,4 +1,7 @@
-/** Names the sessions that wrote keys. The history stores only their numbers, so the names come from the report of `usage`. */
+/**
+ * Names the sessions that wrote keys. The history stores only their numbers, so the names come from
+ * the report of `usage`.
+ */
 
 import { pause } from '../../../base/wait.ts';
 import type { ClusterDriver } from '../../cluster/driver.ts';
@@ -10,7 +13,11 @@ export type WriterNames = ReadonlyMap<number, string>;
 type Origin = { readonly session: number | null } | null;
 
 /** `name` is the key or the prefix that was written. Never rejects. */
-export async function readWriterNames(driver: ClusterDriver, name: string, origins: readonly Origin[]): Promise<WriterNames> {
+export async function readWriterNames(
+  driver: ClusterDriver,
+  name: string,
+  origins: readonly Origin[],
+): Promise<WriterNames> {
   const unnamed = new Set(origins.flatMap((origin) => origin?.session ?? []));
   const names = new Map<number, string>();
   // The debugger would show the further reads as messages.
@@ -22,7 +29,8 @@ export async function readWriterNames(driver: ClusterDriver, name: string, origi
       if (unnamed.size === 0 || done.signal.aborted) return;
       const report = await driver.usage?.(prefix).catch(() => null);
       for (const { session, name: writer } of report?.rows.flatMap(({ writers }) => writers) ?? [])
-        if (session !== null && writer !== null && unnamed.delete(session)) names.set(session, writer);
+        if (session !== null && writer !== null && unnamed.delete(session))
+          names.set(session, writer);
     }
   };
   await Promise.race([read(), pause(DEADLINE_MS, done.signal)]);

@@ -18,17 +18,30 @@ export const CLUSTER_PROGRAMS = [
     summary: 'Create or resume a cluster on this machine, and open the console.',
     flags: {
       detach: flag.switch('do not open the console; print a summary and leave the nodes running'),
-      engine: flag.choice('run members of etcd, which must be installed, instead of nodes of this store', ['etcd']),
+      engine: flag.choice(
+        'run members of etcd, which must be installed, instead of nodes of this store',
+        ['etcd'],
+      ),
       traffic: flag.switch('start with background traffic (the t key in the console)'),
-      basePort: flag.integer('the first of consecutive ports (default: free ports, which the cluster then keeps)', 1, 65_535),
+      basePort: flag.integer(
+        'the first of consecutive ports (default: free ports, which the cluster then keeps)',
+        1,
+        65_535,
+      ),
       ...NODE_FLAGS,
-      snapshotEntries: flag.integer('log entries between snapshots, for a new cluster (default 100,000)', 1, 1e9),
+      snapshotEntries: flag.integer(
+        'log entries between snapshots, for a new cluster (default 100,000)',
+        1,
+        1e9,
+      ),
       history: flag.integer(
         `changes that a new cluster keeps for old revisions (default ${describeHistory(LIMITS.historyChanges)}; with --etcd-api ${describeHistory(LIMITS.etcdHistoryChanges)}); a larger number raises the size in proportion`,
         0,
         LIMITS.maxHistoryChanges,
       ),
-      operationLog: flag.switch('record disk operations in a new cluster (needed for fault power-loss)'),
+      operationLog: flag.switch(
+        'record disk operations in a new cluster (needed for fault power-loss)',
+      ),
       ...CONSOLE_FLAGS,
     },
     overrides: { detach: Object.keys(CONSOLE_FLAGS) },
@@ -45,17 +58,34 @@ export const CLUSTER_PROGRAMS = [
   }),
   program('init', {
     group: 'clusters',
-    summary: 'Write a folder for each node of a new cluster, and the files for systemd, Compose or Kubernetes.',
+    summary:
+      'Write a folder for each node of a new cluster, and the files for systemd, Compose or Kubernetes.',
     flags: {
-      node: flag.list('the name and address of a node; repeat it for each machine', 'name=host:port'),
+      node: flag.list(
+        'the name and address of a node; repeat it for each machine',
+        'name=host:port',
+      ),
       out: flag.file('the folder to create; nothing is overwritten', 'dir'),
       name: flag.text('the name of the cluster (default: that of the folder)', 'name'),
-      for: flag.choice('also write the files that run the nodes on this platform', ['systemd', 'compose', 'kubernetes']),
-      nodes: flag.integer('the number of containers, instead of --node (default 3)', 1, LIMITS.maxNodes),
-      image: flag.text('the image of the containers (default: raftkv-tui, tagged with this version)', 'name'),
+      for: flag.choice('also write the files that run the nodes on this platform', [
+        'systemd',
+        'compose',
+        'kubernetes',
+      ]),
+      nodes: flag.integer(
+        'the number of containers, instead of --node (default 3)',
+        1,
+        LIMITS.maxNodes,
+      ),
+      image: flag.text(
+        'the image of the containers (default: raftkv-tui, tagged with this version)',
+        'name',
+      ),
       rootless: flag.switch('write the files of Compose for rootless Docker or Podman'),
       namespace: flag.text('the namespace in Kubernetes (default: default)', 'name'),
-      manualRollout: flag.switch('let Kubernetes update a pod only when you delete it (the update strategy OnDelete)'),
+      manualRollout: flag.switch(
+        'let Kubernetes update a pod only when you delete it (the update strategy OnDelete)',
+      ),
       hostName: HOST_NAME_FLAG,
       ...NODE_FLAGS,
     },
@@ -72,8 +102,13 @@ export const CLUSTER_PROGRAMS = [
     acceptsUrl: true,
     params: [param('[node]', 'the node to trust if two clusters answer: n2, or n2=host2:7000')],
     group: 'clusters',
-    summary: "Update a folder created by init from the running cluster, and copy its token files to each node's folder.",
-    flags: { offline: flag.switch('ask no node, and write only the tokens and settings, as before the first start') },
+    summary:
+      "Update a folder created by init from the running cluster, and copy its token files to each node's folder.",
+    flags: {
+      offline: flag.switch(
+        'ask no node, and write only the tokens and settings, as before the first start',
+      ),
+    },
     examples: [
       'sync --cluster ./prod',
       'sync --offline --cluster ./prod',
@@ -85,7 +120,8 @@ export const CLUSTER_PROGRAMS = [
   program('renew', {
     cluster: 'folder',
     group: 'clusters',
-    summary: "Renew all certificates in a folder created by init, including the authority's. The nodes need not be running.",
+    summary:
+      "Renew all certificates in a folder created by init, including the authority's. The nodes need not be running.",
     flags: { hostName: HOST_NAME_FLAG },
     examples: ['renew --cluster ./prod', 'renew --host-name kv.example.org --cluster ./prod'],
     effect: 'changes',
@@ -93,7 +129,8 @@ export const CLUSTER_PROGRAMS = [
   program('env', {
     cluster: 'folder',
     group: 'clusters',
-    summary: 'Print the environment variables that connect etcdctl to a cluster started with --etcd-api.',
+    summary:
+      'Print the environment variables that connect etcdctl to a cluster started with --etcd-api.',
     examples: ['env', 'env --cluster ./prod', 'env --json'],
     effect: 'reads',
   }),
@@ -112,16 +149,33 @@ export const CLUSTER_PROGRAMS = [
   program('token', {
     cluster: 'folder',
     params: [
-      { ...param('[action]', 'ls (default), add or remove'), kind: 'choice', choices: ['ls', 'add', 'remove'] },
+      {
+        ...param('[action]', 'ls (default), add or remove'),
+        kind: 'choice',
+        choices: ['ls', 'add', 'remove'],
+      },
       param('[name]', 'the application or person that uses the token'),
     ],
     group: 'clusters',
-    summary: 'List, add or remove tokens. A new token can access all keys, unless it gets --read or --write.',
+    summary:
+      'List, add or remove tokens. A new token can access all keys, unless it gets --read or --write.',
     flags: {
-      read: flag.list("allow reading the keys with this prefix, or all keys with ''; may be repeated", 'prefix'),
-      write: flag.list('allow reading and writing the keys with this prefix; may be repeated', 'prefix'),
-      role: flag.choice('the role of the token (default for a new one: client)', ['client', 'admin', 'peer']),
-      out: flag.file('write the new token to this file instead of printing it; nothing is overwritten'),
+      read: flag.list(
+        "allow reading the keys with this prefix, or all keys with ''; may be repeated",
+        'prefix',
+      ),
+      write: flag.list(
+        'allow reading and writing the keys with this prefix; may be repeated',
+        'prefix',
+      ),
+      role: flag.choice('the role of the token (default for a new one: client)', [
+        'client',
+        'admin',
+        'peer',
+      ]),
+      out: flag.file(
+        'write the new token to this file instead of printing it; nothing is overwritten',
+      ),
     },
     examples: [
       'token add billing --write billing/ --read config/',
@@ -134,10 +188,14 @@ export const CLUSTER_PROGRAMS = [
   program('attach', {
     cluster: 'any',
     params: [
-      param('[targets...]', 'the name of a local cluster, or node URLs: ws:// for this store, https:// or host:port for etcd'),
+      param(
+        '[targets...]',
+        'the name of a local cluster, or node URLs: ws:// for this store, https:// or host:port for etcd',
+      ),
     ],
     group: 'clusters',
-    summary: 'Open the console on a running cluster, read-only at first. The nodes keep running when it closes.',
+    summary:
+      'Open the console on a running cluster, read-only at first. The nodes keep running when it closes.',
     flags: {
       write: flag.switch('allow changes from the start (the W key in the console)'),
       diagnose: flag.switch('check each step of the connection instead of opening the console'),
@@ -163,7 +221,10 @@ export const CLUSTER_PROGRAMS = [
       ...SCREEN_FLAGS,
       plain: CONSOLE_FLAGS.plain,
     },
-    examples: ['replay raftkv-default-2026-01-02T12-04-31.ndjson', 'replay split-vote.ndjson --json'],
+    examples: [
+      'replay raftkv-default-2026-01-02T12-04-31.ndjson',
+      'replay split-vote.ndjson --json',
+    ],
     effect: 'reads',
   }),
   program('node', {
@@ -171,11 +232,21 @@ export const CLUSTER_PROGRAMS = [
     summary: 'Run one node in the foreground, for example on a machine of its own.',
     flags: {
       config: flag.file('the configuration file (JSON)'),
-      check: flag.switch('only check what a start needs; exit with 78 if it would fail, and 1 on other errors'),
-      newCluster: flag.switch('use on the first start of a new cluster, when all data folders are empty'),
-      acceptDataLoss: flag.switch('continue with the undamaged part of a log that no other node can repair'),
+      check: flag.switch(
+        'only check what a start needs; exit with 78 if it would fail, and 1 on other errors',
+      ),
+      newCluster: flag.switch(
+        'use on the first start of a new cluster, when all data folders are empty',
+      ),
+      acceptDataLoss: flag.switch(
+        'continue with the undamaged part of a log that no other node can repair',
+      ),
     },
-    examples: ['node --config n1/node.json', 'node --config n1/node.json --new-cluster', 'node --config n1/node.json --check'],
+    examples: [
+      'node --config n1/node.json',
+      'node --config n1/node.json --new-cluster',
+      'node --config n1/node.json --check',
+    ],
     nodePath: ({ flags }) => flags.config,
     effect: ({ flags }) => (flags.acceptDataLoss ? 'irreversible' : 'reads'),
   }),
@@ -217,7 +288,8 @@ export const CLUSTER_PROGRAMS = [
   program('separate', {
     cluster: 'local',
     group: 'clusters',
-    summary: 'Make a copied cluster independent: a new id, new ports and new tokens, with the same data.',
+    summary:
+      'Make a copied cluster independent: a new id, new ports and new tokens, with the same data.',
     examples: ['separate --home /backup/raftkv-tui', 'separate --cluster copy'],
     effect: 'changes',
   }),

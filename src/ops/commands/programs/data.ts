@@ -3,15 +3,29 @@
 import { flag } from '../flag.ts';
 import { param, program } from './define.ts';
 
-export const IMPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'env', 'properties', 'etcd', 'consul', 'backup', 'yaml'] as const;
+export const IMPORT_FORMATS = [
+  'ndjson',
+  'tsv',
+  'csv',
+  'json',
+  'env',
+  'properties',
+  'etcd',
+  'consul',
+  'backup',
+  'yaml',
+] as const;
 export const EXPORT_FORMATS = ['ndjson', 'tsv', 'csv', 'json', 'spreadsheet'] as const;
 
 export const DATA_PROGRAMS = [
   program('sh', {
     cluster: 'any',
     group: 'data',
-    summary: 'Open the shell, with history, completion and help. Also runs lines from a pipe, or one line with -c.',
-    flags: { command: { ...flag.list('run this line and exit; may be repeated', 'line'), short: 'c' } },
+    summary:
+      'Open the shell, with history, completion and help. Also runs lines from a pipe, or one line with -c.',
+    flags: {
+      command: { ...flag.list('run this line and exit; may be repeated', 'line'), short: 'c' },
+    },
     examples: ['sh', 'sh -c \'put greeting "hello, world"\'', 'sh < lines.txt'],
     effect: 'reads',
   }),
@@ -26,22 +40,46 @@ export const DATA_PROGRAMS = [
     group: 'data',
     summary: 'Import keys from a file. An interrupted import continues where it stopped.',
     flags: {
-      format: flag.choice("the format (default: detected from the file's name and content)", IMPORT_FORMATS),
-      dryRun: flag.switch('write nothing; show the format, the first records and what would change'),
+      format: flag.choice(
+        "the format (default: detected from the file's name and content)",
+        IMPORT_FORMATS,
+      ),
+      dryRun: flag.switch(
+        'write nothing; show the format, the first records and what would change',
+      ),
       prefix: flag.key('add this prefix to every key'),
       flatten: flag.switch('make a key of each nested value in YAML or JSON, such as db/host'),
-      document: flag.integer('read this document of a YAML file that has several, counted from 1 without the empty ones', 1),
-      prune: flag.switch('make --prefix equal to the file: write only what differs, and delete the keys that the file lacks'),
-      maxDeletes: flag.integer('with --prune: write nothing if more than this many keys would be deleted'),
-      fullKeys: flag.switch('with --prune: the keys in the file already begin with --prefix, as those of an export do'),
+      document: flag.integer(
+        'read this document of a YAML file that has several, counted from 1 without the empty ones',
+        1,
+      ),
+      prune: flag.switch(
+        'make --prefix equal to the file: write only what differs, and delete the keys that the file lacks',
+      ),
+      maxDeletes: flag.integer(
+        'with --prune: write nothing if more than this many keys would be deleted',
+      ),
+      fullKeys: flag.switch(
+        'with --prune: the keys in the file already begin with --prefix, as those of an export do',
+      ),
       encoding: flag.text('such as gbk or windows-1252 (default: UTF-8 or UTF-16)', 'name'),
-      headerRows: flag.integer('rows of titles and headers above the data in CSV or TSV, empty ones not counted'),
-      keyColumn: flag.text('the column with the keys (CSV: default key; TSV: the first row is a header)', 'name'),
+      headerRows: flag.integer(
+        'rows of titles and headers above the data in CSV or TSV, empty ones not counted',
+      ),
+      keyColumn: flag.text(
+        'the column with the keys (CSV: default key; TSV: the first row is a header)',
+        'name',
+      ),
       valueColumn: flag.text('the column with the values (CSV: default value)', 'name'),
-      separator: flag.text('the separator of CSV cells, or tab (default: detected in the first rows)', 'character'),
+      separator: flag.text(
+        'the separator of CSV cells, or tab (default: detected in the first rows)',
+        'character',
+      ),
       raw: flag.switch('keep backslashes in TSV, and quotes and comments in values of .env'),
       inFlight: flag.integer('concurrent writes', 1, 256).default(256),
-      transactions: flag.switch('import faster, in transactions of up to 128 records that share a revision'),
+      transactions: flag.switch(
+        'import faster, in transactions of up to 128 records that share a revision',
+      ),
       skipBad: flag.switch('report bad records and continue'),
       restart: flag.switch('start from the beginning instead of continuing'),
       deadline: flag.duration('time limit for one write, elections included').default('60s'),
@@ -73,9 +111,15 @@ export const DATA_PROGRAMS = [
       ),
       prefix: flag.key('only keys that begin with this'),
       skipLeased: flag.switch('leave out the keys that have a lease, such as locks'),
-      anyRevision: flag.switch('read each page at its newest revision instead of all at one revision'),
+      anyRevision: flag.switch(
+        'read each page at its newest revision instead of all at one revision',
+      ),
     },
-    examples: ['export backup.ndjson', 'export keys.csv --format spreadsheet', 'export - --format tsv --prefix city:'],
+    examples: [
+      'export backup.ndjson',
+      'export keys.csv --format spreadsheet',
+      'export - --format tsv --prefix city:',
+    ],
     effect: 'reads',
   }),
 ] as const;

@@ -27,7 +27,8 @@ export const SETUP_PROGRAMS = [
   program('completion', {
     params: [{ ...param('<shell>', 'bash, zsh or fish'), choices: COMPLETION_SHELLS }],
     group: 'this program',
-    summary: 'Print a script that completes commands, flags, clusters, nodes and lessons in your shell.',
+    summary:
+      'Print a script that completes commands, flags, clusters, nodes and lessons in your shell.',
     examples: [
       'completion bash >> ~/.bashrc',
       'completion zsh >> ~/.zshrc',

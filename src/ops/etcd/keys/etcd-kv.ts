@@ -8,7 +8,11 @@ import { type CallOptions, KvClient } from '../../../client/kv-client.ts';
 import type { RangeResponse } from '../../../store/etcd-proto/generated/messages.ts';
 import type { RangeQuery } from '../../../store/kv/commands.ts';
 import { rangeQueryOf } from '../../../store/kv/range.ts';
-import type { RpcMethodName, RpcMethodParamsInput, RpcMethodResult } from '../../../store/wire/methods.ts';
+import type {
+  RpcMethodName,
+  RpcMethodParamsInput,
+  RpcMethodResult,
+} from '../../../store/wire/methods.ts';
 import type { EtcdCaller, EtcdCallOptions } from '../caller.ts';
 import type { Request } from '../transport/channel.ts';
 import { decodeKeyValue, encodeLease, encodeRange, encodeValue, revisionOf } from './key-codec.ts';
@@ -30,8 +34,10 @@ export function etcdClient(caller: EtcdCaller): KvClient {
         ...writeCalls(caller),
         ...leaseCalls(caller),
         'kv.get': (params, options) => get(caller, params.key, { ...options, ...params }),
-        'kv.range': (params, options) => range(caller, rangeQueryOf(params), { ...options, ...params }),
-        // The cast: etcd does not know the origin of a deletion, which `KvClient.history` allows for.
+        'kv.range': (params, options) =>
+          range(caller, rangeQueryOf(params), { ...options, ...params }),
+        // The cast: etcd does not know the origin of a deletion, which `KvClient.history` allows
+        // for.
         'kv.history': ({ key, limit = 0, before, consistency = 'linearizable' }, options) =>
           histories.read(
             key,
@@ -39,14 +45,18 @@ export function etcdClient(caller: EtcdCaller): KvClient {
             { ...options, consistency },
           ) as Result<'kv.history'>,
       },
-      (method) => Promise.reject(new RpcError('METHOD_NOT_FOUND', { detail: `${method} is not available for etcd.` })),
+      (method) =>
+        Promise.reject(
+          new RpcError('METHOD_NOT_FOUND', { detail: `${method} is not available for etcd.` }),
+        ),
     ),
     watch: (query, options) => watchEtcdKeys(caller, query, options),
     hasTransactions: true,
   });
   const histories = new EtcdKeyHistory({
     get: (key, options) => kv.get(key, options),
-    replay: (query, options, onChange) => replayEtcdChanges(caller, query, { ...options, needsLeader: false }, onChange),
+    replay: (query, options, onChange) =>
+      replayEtcdChanges(caller, query, { ...options, needsLeader: false }, onChange),
   });
   return kv;
 }
@@ -60,9 +70,17 @@ function writeCalls(caller: EtcdCaller): CallTable {
   });
   return {
     'kv.put': async (params, options) => {
-      const request = { key: textToBytes(params.key), value: encodeValue(params), lease: encodeLease(params.lease) };
+      const request = {
+        key: textToBytes(params.key),
+        value: encodeValue(params),
+        lease: encodeLease(params.lease),
+      };
       const response = await caller.call('Put', request, forWrite(options));
-      return { revision: revisionOf(response), index: asLogIndex(0), term: asTerm(Number(response.header?.raft_term ?? 0)) };
+      return {
+        revision: revisionOf(response),
+        index: asLogIndex(0),
+        term: asTerm(Number(response.header?.raft_term ?? 0)),
+      };
     },
     'kv.delete': async ({ key }, options) => {
       const response = await caller.call('DeleteRange', encodeRange({ key }), forWrite(options));
@@ -70,7 +88,11 @@ function writeCalls(caller: EtcdCaller): CallTable {
     },
     'kv.cas': async ({ key, expect, value }, options) => {
       const request = encodeTransaction({
-        compare: [expect === null ? { key, target: 'version', operand: 0 } : { key, target: 'value', value: expect }],
+        compare: [
+          expect === null
+            ? { key, target: 'version', operand: 0 }
+            : { key, target: 'value', value: expect },
+        ],
         success: [{ type: 'put', key, value }],
         failure: [{ type: 'range', key }],
       });
@@ -92,20 +114,43 @@ function writeCalls(caller: EtcdCaller): CallTable {
 async function get(caller: EtcdCaller, key: string, options: ReadOptions): Result<'kv.get'> {
   const response = await read(caller, encodeRange({ key }), options);
   const [found] = response.kvs;
-  return { kv: found === undefined ? null : decodeKeyValue(found), revision: options.revision ?? revisionOf(response) };
+  return {
+    kv: found === undefined ? null : decodeKeyValue(found),
+    revision: options.revision ?? revisionOf(response),
+  };
 }
 
-async function range(caller: EtcdCaller, query: RangeQuery, options: ReadOptions): Result<'kv.range'> {
+async function range(
+  caller: EtcdCaller,
+  query: RangeQuery,
+  options: ReadOptions,
+): Result<'kv.range'> {
   const limit = query.limit || LIMITS.rangeRows;
   try {
-    if (query.reverse && !query.countOnly) return await lastKeys(caller, { ...query, limit }, options);
-    const request = { ...encodeRange(query), limit, keys_only: query.keysOnly, count_only: query.countOnly };
+    if (query.reverse && !query.countOnly)
+      return await lastKeys(caller, { ...query, limit }, options);
+    const request = {
+      ...encodeRange(query),
+      limit,
+      keys_only: query.keysOnly,
+      count_only: query.countOnly,
+    };
     const response = await read(caller, request, options);
     const { count, kvs, more } = response;
     // Members may run different releases, so only the response itself can show that it has leases.
-    if (query.keysOnly && options.needsLeases === true && kvs.length > 0 && kvs.every(({ lease }) => lease === 0))
+    if (
+      query.keysOnly &&
+      options.needsLeases === true &&
+      kvs.length > 0 &&
+      kvs.every(({ lease }) => lease === 0)
+    )
       return await range(caller, { ...query, keysOnly: false }, options);
-    return { kvs: kvs.map(decodeKeyValue), count: Number(count), more, revision: options.revision ?? revisionOf(response) };
+    return {
+      kvs: kvs.map(decodeKeyValue),
+      count: Number(count),
+      more,
+      revision: options.revision ?? revisionOf(response),
+    };
   } catch (error) {
     // etcd limits a page by its keys only, not by its bytes.
     if (limit === 1 || !(error instanceof RpcError) || error.kind !== 'TOO_LARGE') throw error;
@@ -113,15 +158,27 @@ async function range(caller: EtcdCaller, query: RangeQuery, options: ReadOptions
   }
 }
 
-/** To sort in descending order, etcd would read the whole range with its values. So the first key to read is found by counting. */
-async function lastKeys(caller: EtcdCaller, query: RangeQuery, options: ReadOptions): Result<'kv.range'> {
+/**
+ * To sort in descending order, etcd would read the whole range with its values. So the first key to
+ * read is found by counting.
+ */
+async function lastKeys(
+  caller: EtcdCaller,
+  query: RangeQuery,
+  options: ReadOptions,
+): Result<'kv.range'> {
   const bounds = encodeRange(query);
   const first = await read(caller, { ...bounds, count_only: true }, options);
   const pinned = { ...options, revision: options.revision ?? revisionOf(first) };
   const keysFrom = async (key: Buffer): Promise<EtcdKeyCountWithFirstKey> => {
-    const isPastEnd = bounds.range_end?.equals(Buffer.of(0)) === false && key.compare(bounds.range_end) >= 0;
+    const isPastEnd =
+      bounds.range_end?.equals(Buffer.of(0)) === false && key.compare(bounds.range_end) >= 0;
     if (isPastEnd) return { count: 0, first: null };
-    const { count, kvs } = await read(caller, { ...bounds, key, limit: 1, keys_only: true }, pinned);
+    const { count, kvs } = await read(
+      caller,
+      { ...bounds, key, limit: 1, keys_only: true },
+      pinned,
+    );
     return { count: Number(count), first: kvs[0]?.key ?? null };
   };
   const key = await findStartOfLastEtcdKeys({ start: bounds.key, wanted: query.limit, keysFrom });
@@ -135,8 +192,16 @@ async function lastKeys(caller: EtcdCaller, query: RangeQuery, options: ReadOpti
   };
 }
 
-function read(caller: EtcdCaller, request: Request<'Range'>, options: ReadOptions): Promise<RangeResponse> {
+function read(
+  caller: EtcdCaller,
+  request: Request<'Range'>,
+  options: ReadOptions,
+): Promise<RangeResponse> {
   const { consistency, deadlineMs, node, revision, signal } = options;
   const serializable = consistency === 'stale';
-  return caller.call('Range', { ...request, revision, serializable }, { node, deadlineMs, signal, needsLeader: !serializable });
+  return caller.call(
+    'Range',
+    { ...request, revision, serializable },
+    { node, deadlineMs, signal, needsLeader: !serializable },
+  );
 }

@@ -1,10 +1,17 @@
-/** Converts keys, ranges and lease ids between this program, which holds bytes as strings (base/byte-text.ts), and etcd. */
+/**
+ * Converts keys, ranges and lease ids between this program, which holds bytes as strings
+ * (base/byte-text.ts), and etcd.
+ */
 
 import type { Revision } from '../../../base/brand.ts';
 import { asRevision } from '../../../base/brand.ts';
 import { bytesToText, textToBytes } from '../../../base/byte-text.ts';
 import { hexLeaseId } from '../../../client/lease-id.ts';
-import type { KeyValue as EtcdKeyValue, Int64, ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
+import type {
+  KeyValue as EtcdKeyValue,
+  Int64,
+  ResponseHeader,
+} from '../../../store/etcd-proto/generated/messages.ts';
 import type { KeyValue } from '../../../store/kv/commands.ts';
 import { fromHex, toHex } from '../transport/transport.ts';
 
@@ -23,7 +30,10 @@ export interface EtcdRange {
   readonly range_end?: Buffer;
 }
 
-/** Computes the bounds on bytes. The end of a prefix as text would include foreign keys that are not UTF-8. */
+/**
+ * Computes the bounds on bytes. The end of a prefix as text would include foreign keys that are not
+ * UTF-8.
+ */
 export function encodeRange({ key, start = '', end, prefix }: KeySelection): EtcdRange {
   if (key !== undefined) return { key: textToBytes(key) };
   const prefixBytes = textToBytes(prefix ?? '');
@@ -42,7 +52,9 @@ function emptyRangeAt(from: Buffer): EtcdRange {
 
 function endOfPrefix(prefix: Buffer): Buffer | null {
   const last = prefix.findLastIndex((byte) => byte < 0xff);
-  return last < 0 ? null : Buffer.concat([prefix.subarray(0, last), Buffer.of((prefix[last] ?? 0) + 1)]);
+  return last < 0
+    ? null
+    : Buffer.concat([prefix.subarray(0, last), Buffer.of((prefix[last] ?? 0) + 1)]);
 }
 
 export function encodeValue({
@@ -55,7 +67,14 @@ export function encodeValue({
   return base64 === undefined ? textToBytes(value) : Buffer.from(base64, 'base64');
 }
 
-export function decodeKeyValue({ key, value, create_revision, mod_revision, version, lease }: EtcdKeyValue): KeyValue {
+export function decodeKeyValue({
+  key,
+  value,
+  create_revision,
+  mod_revision,
+  version,
+  lease,
+}: EtcdKeyValue): KeyValue {
   return {
     key: bytesToText(key),
     value: bytesToText(value),
@@ -67,7 +86,8 @@ export function decodeKeyValue({ key, value, create_revision, mod_revision, vers
 }
 
 export const decodeLease = (id: Int64): number => hexLeaseId(toHex(id));
-export const encodeLease = (id: number | undefined): bigint => BigInt.asIntN(64, fromHex(String(id ?? 0)));
+export const encodeLease = (id: number | undefined): bigint =>
+  BigInt.asIntN(64, fromHex(String(id ?? 0)));
 
 export function revisionOf({ header }: { readonly header?: ResponseHeader }): Revision {
   return asRevision(Number(header?.revision ?? 0));

@@ -1,4 +1,7 @@
-/** Reads one level of the key hierarchy in etcd: the keys below each prefix, and on request their bytes. */
+/**
+ * Reads one level of the key hierarchy in etcd: the keys below each prefix, and on request their
+ * bytes.
+ */
 import { storedByteLength } from '../../../base/text/stored-value.ts';
 import type { KvClient } from '../../../client/kv-client.ts';
 import { readRangePages } from '../../../client/range-pages.ts';
@@ -20,15 +23,25 @@ interface Row {
   readonly bytes: number | null;
 }
 
-/** Counts the keys only. It skips from prefix to prefix, so the cost depends on the prefixes, not on the keys. */
-export async function readEtcdKeyTreeLevel(kv: Pick<KvClient, 'range'>, parent: string): Promise<KeyStorageUsageByPrefix> {
+/**
+ * Counts the keys only. It skips from prefix to prefix, so the cost depends on the prefixes, not on
+ * the keys.
+ */
+export async function readEtcdKeyTreeLevel(
+  kv: Pick<KvClient, 'range'>,
+  parent: string,
+): Promise<KeyStorageUsageByPrefix> {
   const prefixOf = prefixFinder(parent, SEPARATORS);
   /** Each prefix with the number of keys from its first one to the end of the level. */
   const found: { readonly prefix: string; readonly keysFrom: number }[] = [];
   for (let start: string | null = parent; start !== null && found.length <= MAX_PREFIXES; ) {
-    const page = await kv.range({ prefix: parent, start, limit: PAGE_KEYS, keysOnly: true }, { consistency: 'stale' });
+    const page = await kv.range(
+      { prefix: parent, start, limit: PAGE_KEYS, keysOnly: true },
+      { consistency: 'stale' },
+    );
     for (const [index, { key }] of page.kvs.entries())
-      if (prefixOf(key) !== found.at(-1)?.prefix) found.push({ prefix: prefixOf(key), keysFrom: page.count - index });
+      if (prefixOf(key) !== found.at(-1)?.prefix)
+        found.push({ prefix: prefixOf(key), keysFrom: page.count - index });
     const last = found.at(-1)?.prefix ?? parent;
     const isBranch = last !== parent && SEPARATORS.includes(last.at(-1) ?? '');
     if (!page.more) start = null;
@@ -52,7 +65,11 @@ export async function measureEtcdKeyTreeLevel(
 ): Promise<KeyStorageUsageByPrefix> {
   const prefixOf = prefixFinder(parent, SEPARATORS);
   const rows: { readonly prefix: string; keys: number; bytes: number }[] = [];
-  const options = { consistency: 'stale', deadlineMs: PAGE_DEADLINE_MS, ...(signal !== undefined && { signal }) } as const;
+  const options = {
+    consistency: 'stale',
+    deadlineMs: PAGE_DEADLINE_MS,
+    ...(signal !== undefined && { signal }),
+  } as const;
   for await (const { kvs } of readRangePages(kv, { prefix: parent }, options)) {
     for (const { key, value } of kvs) {
       const prefix = prefixOf(key);
@@ -64,11 +81,21 @@ export async function measureEtcdKeyTreeLevel(
     }
   }
   const rest = rows.sort((one, other) => other.bytes - one.bytes).splice(MAX_PREFIXES);
-  const sum = (field: 'keys' | 'bytes'): number => rest.reduce((total, row) => total + row[field], 0);
-  return reportOf(rest.length === 0 ? rows : [...rows, { prefix: parent, keys: sum('keys'), bytes: sum('bytes') }]);
+  const sum = (field: 'keys' | 'bytes'): number =>
+    rest.reduce((total, row) => total + row[field], 0);
+  return reportOf(
+    rest.length === 0
+      ? rows
+      : [...rows, { prefix: parent, keys: sum('keys'), bytes: sum('bytes') }],
+  );
 }
 
 function reportOf(rows: readonly Row[]): KeyStorageUsageByPrefix {
   const keys = rows.reduce((sum, row) => sum + row.keys, 0);
-  return { keys, rows: rows.map((row) => ({ ...row, writes: 0, writers: [] })), recentWrites: 0, since: null };
+  return {
+    keys,
+    rows: rows.map((row) => ({ ...row, writes: 0, writers: [] })),
+    recentWrites: 0,
+    since: null,
+  };
 }

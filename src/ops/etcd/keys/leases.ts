@@ -21,15 +21,27 @@ export function leaseCalls(caller: EtcdCaller): CallTable {
   return {
     'lease.grant': async ({ ttlMs }, options) => {
       const request = { TTL: Math.ceil(ttlMs / 1_000) };
-      const { ID, TTL } = await caller.call('LeaseGrant', request, { ...options, changes: true, needsLeader: true });
+      const { ID, TTL } = await caller.call('LeaseGrant', request, {
+        ...options,
+        changes: true,
+        needsLeader: true,
+      });
       return { lease: decodeLease(ID), ttlMs: toMs(TTL) };
     },
     'lease.revoke': async ({ lease }, options) => {
       const ID = encodeLease(lease);
       // etcd does not report how many keys a revocation deletes.
-      const before = await caller.call('LeaseTimeToLive', { ID, keys: true }, { ...options, needsLeader: true });
+      const before = await caller.call(
+        'LeaseTimeToLive',
+        { ID, keys: true },
+        { ...options, needsLeader: true },
+      );
       try {
-        const response = await caller.call('LeaseRevoke', { ID }, { ...options, changes: true, needsLeader: true });
+        const response = await caller.call(
+          'LeaseRevoke',
+          { ID },
+          { ...options, changes: true, needsLeader: true },
+        );
         return { revoked: true, deleted: before.keys.length, revision: revisionOf(response) };
       } catch (error) {
         if (!(error instanceof RpcError) || error.kind !== 'LEASE_NOT_FOUND') throw error;
@@ -38,7 +50,11 @@ export function leaseCalls(caller: EtcdCaller): CallTable {
     },
     'lease.keepAlive': async ({ leases }, options) => ({
       leases: await mapInBatches(leases, async (lease) => {
-        const { TTL } = await caller.call('LeaseKeepAlive', { ID: encodeLease(lease) }, { ...options, needsLeader: true });
+        const { TTL } = await caller.call(
+          'LeaseKeepAlive',
+          { ID: encodeLease(lease) },
+          { ...options, needsLeader: true },
+        );
         return { lease, ttlMs: TTL > 0 ? toMs(TTL) : null };
       }),
     }),
@@ -57,21 +73,39 @@ export function leaseCalls(caller: EtcdCaller): CallTable {
         .sort((one, other) => Number(unsigned(one) - unsigned(other)));
       const page = await mapInBatches(ids.slice(0, limit), (id) => readLease(caller, id, options));
       const rows = page.filter((lease) => lease !== null).map(({ keys, ...row }) => row);
-      return { leases: rows, more: ids.length > limit, count: leases.length - (page.length - rows.length) };
+      return {
+        leases: rows,
+        more: ids.length > limit,
+        count: leases.length - (page.length - rows.length),
+      };
     },
   };
 }
 
-/** Null if the lease has expired. A lease with keys that the user may not read is shown without keys. */
-async function readLease(caller: EtcdCaller, ID: Int64, options: CallOptions): Promise<Lease | null> {
-  const read = (keys: boolean) => caller.call('LeaseTimeToLive', { ID, keys }, { ...options, needsLeader: true });
+/**
+ * Null if the lease has expired. A lease with keys that the user may not read is shown without
+ * keys.
+ */
+async function readLease(
+  caller: EtcdCaller,
+  ID: Int64,
+  options: CallOptions,
+): Promise<Lease | null> {
+  const read = (keys: boolean) =>
+    caller.call('LeaseTimeToLive', { ID, keys }, { ...options, needsLeader: true });
   const { TTL, grantedTTL, keys } = await read(true).catch((error: unknown) => {
     if (error instanceof RpcError && error.kind === 'FORBIDDEN') return read(false);
     throw error;
   });
   if (TTL < 0) return null;
   const names = keys.toSorted(Buffer.compare).map(bytesToText);
-  return { lease: decodeLease(ID), ttlMs: toMs(grantedTTL), remainingMs: toMs(TTL), keyCount: keys.length, keys: names };
+  return {
+    lease: decodeLease(ID),
+    ttlMs: toMs(grantedTTL),
+    remainingMs: toMs(TTL),
+    keyCount: keys.length,
+    keys: names,
+  };
 }
 
 async function mapInBatches<T, R>(items: readonly T[], map: (item: T) => Promise<R>): Promise<R[]> {

@@ -1,6 +1,7 @@
 /**
- * Reads past changes from a watch of etcd, which does not say when it has sent them all. A replay is complete once it has reached
- * its last revision, or once the stream is silent and the events explain the keys of that revision.
+ * Reads past changes from a watch of etcd, which does not say when it has sent them all. A replay
+ * is complete once it has reached its last revision, or once the stream is silent and the events
+ * explain the keys of that revision.
  */
 import { RpcError } from '../../../base/errors.ts';
 import type { PutOrDeleteEvent, ReadOptions } from '../../../client/kv-client.ts';
@@ -13,7 +14,10 @@ import { type EtcdWatchOptions, watchEtcdKeys } from './watch-keys.ts';
 
 /** etcd sends old events every 100 ms, but needs longer to encode those of many keys. */
 const SILENCE_MS = { key: 300, prefix: 750 };
-/** To find the newest key, etcd loads the whole range into its memory. A larger range is only counted. */
+/**
+ * To find the newest key, etcd loads the whole range into its memory. A larger range is only
+ * counted.
+ */
 const MAX_SORTED_KEYS = 10_000;
 
 /** What the changes of a replay add up to. */
@@ -40,7 +44,13 @@ export async function replayEtcdChanges(
   let expected: Promise<Partial<Effect>> | undefined;
   let events = 0;
   let reached = 0;
-  const watching = { deadlineMs, maxOutageMs: deadlineMs, needsLeader, signal, lastRevision: query.last };
+  const watching = {
+    deadlineMs,
+    maxOutageMs: deadlineMs,
+    needsLeader,
+    signal,
+    lastRevision: query.last,
+  };
   const silenceMs = SILENCE_MS['key' in query.keys ? 'key' : 'prefix'];
   const deletes = followDeletes(caller, query, watching, silenceMs);
   const judge = async (): Promise<void> => {
@@ -49,12 +59,17 @@ export async function replayEtcdChanges(
     await deletes.settled;
     expected ??= readEffect(caller, query, { ...options, signal });
     const { newestPut = 0, growth = seen.growth } = await expected;
-    const isExplained = seen.newestPut >= newestPut && seen.growth === growth && reached >= deletes.newest;
+    const isExplained =
+      seen.newestPut >= newestPut && seen.growth === growth && reached >= deletes.newest;
     if (events === eventsBefore && (isExplained || isLate)) verdict.resolve(isExplained);
   };
   const silence = { ms: silenceMs, onSilence: () => void judge().catch(verdict.reject) };
   const read = async (): Promise<boolean> => {
-    for await (const event of watchEtcdKeys(caller, { ...query.keys, fromRevision: query.from }, { ...watching, silence })) {
+    for await (const event of watchEtcdKeys(
+      caller,
+      { ...query.keys, fromRevision: query.from },
+      { ...watching, silence },
+    )) {
       if (event.revision > query.last || signal.aborted) break;
       events += 1;
       reached = event.revision;
@@ -68,7 +83,10 @@ export async function replayEtcdChanges(
   return Promise.race([read(), verdict.promise]).finally(() => ended.abort());
 }
 
-/** The present keys show nothing of one that was created and deleted. Deletes have no values, so on their own they arrive quickly. */
+/**
+ * The present keys show nothing of one that was created and deleted. Deletes have no values, so on
+ * their own they arrive quickly.
+ */
 function followDeletes(
   caller: EtcdCaller,
   { keys, from, last }: ReplayQuery,
@@ -77,9 +95,17 @@ function followDeletes(
 ): { readonly newest: number; readonly settled: Promise<void> } {
   const { promise: settled, resolve, reject } = Promise.withResolvers<void>();
   const deletes = { newest: 0, settled };
-  const options = { ...watching, filters: ['NOPUT'], silence: { ms: silenceMs, onSilence: resolve } } as const;
+  const options = {
+    ...watching,
+    filters: ['NOPUT'],
+    silence: { ms: silenceMs, onSilence: resolve },
+  } as const;
   const read = async (): Promise<void> => {
-    for await (const { revision } of watchEtcdKeys(caller, { ...keys, fromRevision: from }, options))
+    for await (const { revision } of watchEtcdKeys(
+      caller,
+      { ...keys, fromRevision: from },
+      options,
+    ))
       if (revision <= last) deletes.newest = revision;
   };
   read().then(resolve, reject);
@@ -89,19 +115,35 @@ function followDeletes(
 }
 
 /** Leaves out what cannot be read. */
-async function readEffect(caller: EtcdCaller, { keys, from, last }: ReplayQuery, options: ReadOptions): Promise<Partial<Effect>> {
+async function readEffect(
+  caller: EtcdCaller,
+  { keys, from, last }: ReplayQuery,
+  options: ReadOptions,
+): Promise<Partial<Effect>> {
   const { deadlineMs, node, signal } = options;
   const common = { ...encodeRange(keys), serializable: options.consistency === 'stale' };
   const read = (request: Request<'Range'>): Promise<RangeResponse | null> =>
-    caller.call('Range', { ...common, ...request }, { deadlineMs, node, signal }).catch((error: unknown) => {
-      if (error instanceof RpcError && error.kind === 'COMPACTED') return null;
-      throw error;
-    });
+    caller
+      .call('Range', { ...common, ...request }, { deadlineMs, node, signal })
+      .catch((error: unknown) => {
+        if (error instanceof RpcError && error.kind === 'COMPACTED') return null;
+        throw error;
+      });
   // To etcd, revision 0 means the newest.
-  const countAt = (revision: number) => (revision === 0 ? { count: 0 } : read({ revision, count_only: true }));
+  const countAt = (revision: number) =>
+    revision === 0 ? { count: 0 } : read({ revision, count_only: true });
   const [before, after] = await Promise.all([countAt(from - 1), countAt(last)]);
   const count = Number(after?.count ?? 0);
-  const newest = { revision: last, limit: 1, keys_only: true, sort_target: 'MOD', sort_order: 'DESCEND' } as const;
+  const newest = {
+    revision: last,
+    limit: 1,
+    keys_only: true,
+    sort_target: 'MOD',
+    sort_order: 'DESCEND',
+  } as const;
   const kv = count === 0 || count > MAX_SORTED_KEYS ? undefined : (await read(newest))?.kvs[0];
-  return { ...(kv && { newestPut: Number(kv.mod_revision) }), ...(before && after && { growth: count - Number(before.count) }) };
+  return {
+    ...(kv && { newestPut: Number(kv.mod_revision) }),
+    ...(before && after && { growth: count - Number(before.count) }),
+  };
 }

@@ -1,4 +1,7 @@
-/** Watches keys of an etcd cluster. Yields every change once and in order, even if members or connections are lost. */
+/**
+ * Watches keys of an etcd cluster. Yields every change once and in order, even if members or
+ * connections are lost.
+ */
 import { bytesToText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { pause } from '../../../base/wait.ts';
@@ -27,7 +30,11 @@ export async function* watchEtcdKeys(
   query: WatchQuery,
   options: EtcdWatchOptions,
 ): AsyncGenerator<PutOrDeleteEvent> {
-  const { deadlineMs = ETCD_DEADLINE_MS, maxOutageMs = Number.POSITIVE_INFINITY, needsLeader = true } = options;
+  const {
+    deadlineMs = ETCD_DEADLINE_MS,
+    maxOutageMs = Number.POSITIVE_INFINITY,
+    needsLeader = true,
+  } = options;
   const { signal, silence, lastRevision = Number.POSITIVE_INFINITY } = options;
   const isAborted = (): boolean => signal?.aborted === true;
   const { transport } = caller;
@@ -35,15 +42,21 @@ export async function* watchEtcdKeys(
   // A key of the watch itself, since the user may be denied all others.
   const ownKey = { key: range.key, count_only: true };
   let deadline = performance.now() + deadlineMs;
-  /** The first revision that was not yielded. Without a given start, the watch begins after all acknowledged writes. */
-  let next = query.fromRevision ?? revisionOf(await caller.call('Range', ownKey, { deadlineMs, signal, needsLeader })) + 1;
+  /**
+   * The first revision that was not yielded. Without a given start, the watch begins after all
+   * acknowledged writes.
+   */
+  let next =
+    query.fromRevision ??
+    revisionOf(await caller.call('Range', ownKey, { deadlineMs, signal, needsLeader })) + 1;
   while (!isAborted()) {
     const [address = { url: '' }] = caller.endpoints();
     const timing = { signal, timeoutMs: CONNECT_MS, needsLeader };
     let isServed = false;
     try {
       // Renews an expired token, which etcd would report to a watch as a missing permission.
-      if (transport.hasLogin) await transport.call(address, 'Range', { ...ownKey, serializable: true }, timing);
+      if (transport.hasLogin)
+        await transport.call(address, 'Range', { ...ownKey, serializable: true }, timing);
       const create_request = {
         ...range,
         start_revision: next,
@@ -51,7 +64,8 @@ export async function* watchEtcdKeys(
         progress_notify: true,
         filters: options.filters,
       };
-      const open: OpenWatch = (observer) => transport.stream(address, 'Watch', { create_request }, { ...timing, observer });
+      const open: OpenWatch = (observer) =>
+        transport.stream(address, 'Watch', { create_request }, { ...timing, observer });
       for await (const response of readResponses(open, range, silence)) {
         if (response.created) {
           isServed = true;
@@ -61,7 +75,8 @@ export async function* watchEtcdKeys(
         }
         const events = response.events.flatMap((event) => decodeEvent(event, query));
         yield* events;
-        // A response without events reports progress: all changes up to its revision have been sent.
+        // A response without events reports progress: all changes up to its revision have been
+        // sent.
         next = Math.max(next, (events.at(-1)?.revision ?? revisionOf(response)) + 1);
         if (next > lastRevision) return;
       }
@@ -81,9 +96,18 @@ export async function* watchEtcdKeys(
 type OpenWatch = (observer?: StreamObserver<Request<'Watch'>>) => AsyncIterable<WatchResponse>;
 
 /** Throws if etcd cancels the watch. */
-async function* readResponses(open: OpenWatch, range: EtcdRange, silence?: SilenceOptions): AsyncGenerator<WatchResponse> {
-  // The probe is a second watch that never gets an event. Newer releases do not answer every request for progress.
-  const meter = silence && new SilenceMeter(silence, { create_request: { ...range, filters: ['NOPUT', 'NODELETE'] } } as const);
+async function* readResponses(
+  open: OpenWatch,
+  range: EtcdRange,
+  silence?: SilenceOptions,
+): AsyncGenerator<WatchResponse> {
+  // The probe is a second watch that never gets an event. Newer releases do not answer every
+  // request for progress.
+  const meter =
+    silence &&
+    new SilenceMeter(silence, {
+      create_request: { ...range, filters: ['NOPUT', 'NODELETE'] },
+    } as const);
   let watchId: Int64 | undefined;
   try {
     for await (const response of open(meter)) {
@@ -102,15 +126,25 @@ async function* readResponses(open: OpenWatch, range: EtcdRange, silence?: Silen
 }
 
 function cancellationOf({ compact_revision, cancel_reason }: WatchResponse): Error {
-  if (compact_revision > 0) return new RpcError('COMPACTED', { compactedBelow: Number(compact_revision) });
+  if (compact_revision > 0)
+    return new RpcError('COMPACTED', { compactedBelow: Number(compact_revision) });
   const message = `etcd ended the watch: ${cancel_reason || 'without a reason'}`;
   return new EtcdCallError(message, { wasSent: true, grpcCode: GRPC_CODES.invalidArgument });
 }
 
-function decodeEvent({ kv, prev_kv, type }: Event, { previous }: WatchQuery): readonly PutOrDeleteEvent[] {
+function decodeEvent(
+  { kv, prev_kv, type }: Event,
+  { previous }: WatchQuery,
+): readonly PutOrDeleteEvent[] {
   if (kv === undefined) return [];
   const position = { key: bytesToText(kv.key), revision: Number(kv.mod_revision) };
   const event: PutOrDeleteEvent =
-    type === 'DELETE' ? { type: 'delete', ...position, kv: null } : { type: 'put', ...position, kv: decodeKeyValue(kv) };
-  return [previous === true ? { ...event, previous: prev_kv === undefined ? null : decodeKeyValue(prev_kv) } : event];
+    type === 'DELETE'
+      ? { type: 'delete', ...position, kv: null }
+      : { type: 'put', ...position, kv: decodeKeyValue(kv) };
+  return [
+    previous === true
+      ? { ...event, previous: prev_kv === undefined ? null : decodeKeyValue(prev_kv) }
+      : event,
+  ];
 }

@@ -1,4 +1,6 @@
-/** Converts failed calls of etcd to errors of this program, which say whether the outcome is known. */
+/**
+ * Converts failed calls of etcd to errors of this program, which say whether the outcome is known.
+ */
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { type ErrorKind, RpcError } from '../../../base/errors.ts';
 
@@ -19,7 +21,10 @@ interface CallDetails {
   readonly wasSent: boolean;
   /** The status with which etcd answered. */
   readonly grpcCode?: number | null;
-  /** `final`: another attempt would fail in the same way, as with a wrong certificate. `oversized`: the response. */
+  /**
+   * `final`: another attempt would fail in the same way, as with a wrong certificate. `oversized`:
+   * the response.
+   */
   readonly problem?: 'timeout' | 'final' | 'oversized' | 'other-cluster' | null;
 }
 
@@ -38,11 +43,15 @@ export class EtcdCallError extends Error {
 }
 
 export function timeoutError(url: string, timeoutMs: number, wasSent: boolean): EtcdCallError {
-  return new EtcdCallError(`${url}: no answer within ${Math.round(timeoutMs)} ms`, { wasSent, problem: 'timeout' });
+  return new EtcdCallError(`${url}: no answer within ${Math.round(timeoutMs)} ms`, {
+    wasSent,
+    problem: 'timeout',
+  });
 }
 
 /** The message of an error without the URL that it may begin with. */
-export const reasonOf = (error: unknown, url: string): string => errorMessageOf(error).replace(`${url}: `, '');
+export const reasonOf = (error: unknown, url: string): string =>
+  errorMessageOf(error).replace(`${url}: `, '');
 
 /** Whether etcd itself answered with this error, so that the member runs. */
 export function isRefusal(error: unknown): error is EtcdCallError {
@@ -57,15 +66,21 @@ export function nullIfRefused(error: unknown): null {
 
 /** Whether etcd refused a call for lack of a valid token, so that a new login may help. */
 export function needsLogin(message: string): boolean {
-  return /user name is empty|invalid auth token|revision (?:of auth store|in header) is old/.test(message);
+  return /user name is empty|invalid auth token|revision (?:of auth store|in header) is old/.test(
+    message,
+  );
 }
 
 export function lacksLeader(error: unknown): error is EtcdCallError {
   return isRefusal(error) && /no leader/.test(error.message);
 }
 
-/** Requests that etcd refused before it proposed them. They have the status code of a lost connection. */
-const NOT_PROPOSED = /no leader|rpc not supported for learner|not capable|raft proposal dropped|there is no connection available/;
+/**
+ * Requests that etcd refused before it proposed them. They have the status code of a lost
+ * connection.
+ */
+const NOT_PROPOSED =
+  /no leader|rpc not supported for learner|not capable|raft proposal dropped|there is no connection available/;
 
 /** Refusals that are known by their text, since the code differs between releases and services. */
 const BY_TEXT: readonly (readonly [RegExp, ErrorKind, reason?: string])[] = [
@@ -101,17 +116,26 @@ export function classifyEtcdFailure(error: unknown, changes: boolean): EtcdCallF
   if (error instanceof RpcError) return { error, mayRetry: false };
   const detail = errorMessageOf(error);
   if (!(error instanceof EtcdCallError))
-    return { error: new RpcError(changes ? 'UNKNOWN_OUTCOME' : 'INTERNAL', { detail }), mayRetry: false };
+    return {
+      error: new RpcError(changes ? 'UNKNOWN_OUTCOME' : 'INTERNAL', { detail }),
+      mayRetry: false,
+    };
   const refusal = error.grpcCode === null ? null : definiteError(error.grpcCode, detail);
   if (refusal !== null) return { error: refusal, mayRetry: refusal.kind === 'OVERLOADED' };
   if (changes && error.wasSent && !NOT_PROPOSED.test(detail))
-    return { error: new RpcError('UNKNOWN_OUTCOME', { detail, reason: 'no-session' }), mayRetry: false };
-  if (error.problem === 'oversized') return { error: new RpcError('TOO_LARGE', { detail }), mayRetry: false };
+    return {
+      error: new RpcError('UNKNOWN_OUTCOME', { detail, reason: 'no-session' }),
+      mayRetry: false,
+    };
+  if (error.problem === 'oversized')
+    return { error: new RpcError('TOO_LARGE', { detail }), mayRetry: false };
   return { error: new RpcError('NO_QUORUM', { detail }), mayRetry: error.problem !== 'final' };
 }
 
 function definiteError(code: number, detail: string): RpcError | null {
   if (needsLogin(detail)) return new RpcError('UNAUTHENTICATED', { detail, reason: 'etcd-login' });
   const [, kind = BY_CODE[code], reason] = BY_TEXT.find(([pattern]) => pattern.test(detail)) ?? [];
-  return kind === undefined ? null : new RpcError(kind, reason === undefined ? { detail } : { detail, reason });
+  return kind === undefined
+    ? null
+    : new RpcError(kind, reason === undefined ? { detail } : { detail, reason });
 }

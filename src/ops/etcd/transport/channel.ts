@@ -45,14 +45,25 @@ export interface Channel {
   readonly isOpen: boolean;
   /** When the server's certificate expires, in milliseconds since 1970. */
   readonly certificateEndsAt: number | null;
-  call<M extends MethodName>(method: M, request: Request<M>, options: ChannelOptions): Promise<ResponseOf<M>>;
+  call<M extends MethodName>(
+    method: M,
+    request: Request<M>,
+    options: ChannelOptions,
+  ): Promise<ResponseOf<M>>;
   /** Sends one request and yields the responses. Ends silently when `signal` aborts. */
-  stream<M extends MethodName>(method: M, request: Request<M>, options: StreamOptions<M>): AsyncGenerator<ResponseOf<M>>;
+  stream<M extends MethodName>(
+    method: M,
+    request: Request<M>,
+    options: StreamOptions<M>,
+  ): AsyncGenerator<ResponseOf<M>>;
   close(): void;
 }
 
 /** A larger response is refused, since it could fill the memory. */
 export const MAX_RESPONSE_BYTES = 256 * 1_024 * 1_024;
-/** An idle stream is checked this often, since a dead connection reports no error. etcd allows a ping every 5 s. */
+/**
+ * An idle stream is checked this often, since a dead connection reports no error. etcd allows a
+ * ping every 5 s.
+ */
 export const PING_EVERY_MS = 10_000;
 export const PING_TIMEOUT_MS = 5_000;

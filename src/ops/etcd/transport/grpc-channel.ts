@@ -1,9 +1,23 @@
-/** One gRPC connection to etcd. It never reconnects: the transport opens a new one and checks which member answers. */
+/**
+ * One gRPC connection to etcd. It never reconnects: the transport opens a new one and checks which
+ * member answers.
+ */
 import { isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
-import { type ChannelCredentials, Client, connectivityState, credentials, Metadata, type ServiceError } from '@grpc/grpc-js';
+import {
+  type ChannelCredentials,
+  Client,
+  connectivityState,
+  credentials,
+  Metadata,
+  type ServiceError,
+} from '@grpc/grpc-js';
 import { onAbort } from '../../../client/deadline.ts';
-import { grpcMethod, type MethodName, type ResponseOf } from '../../../store/etcd-proto/services.ts';
+import {
+  grpcMethod,
+  type MethodName,
+  type ResponseOf,
+} from '../../../store/etcd-proto/services.ts';
 import { parseUrlHostAndPort } from '../../cluster/connection-steps.ts';
 import { EtcdCallError, GRPC_CODES, timeoutError } from './call-error.ts';
 import {
@@ -28,8 +42,18 @@ const SETTINGS = {
   'grpc.service_config_disable_resolution': 1,
 };
 const DEADLINE_EXCEEDED = 4;
-/** Codes that the library and proxies also use for failures of their own: unknown, cancelled, exhausted, internal and so on. */
-const AMBIGUOUS_CODES: readonly number[] = [1, GRPC_CODES.unknown, DEADLINE_EXCEEDED, GRPC_CODES.resourceExhausted, 13, 14];
+/**
+ * Codes that the library and proxies also use for failures of their own: unknown, cancelled,
+ * exhausted, internal and so on.
+ */
+const AMBIGUOUS_CODES: readonly number[] = [
+  1,
+  GRPC_CODES.unknown,
+  DEADLINE_EXCEEDED,
+  GRPC_CODES.resourceExhausted,
+  13,
+  14,
+];
 const ETCD_TEXT = /^(?:etcdserver|auth|mvcc|lease|grpc):|^raft proposal/;
 
 export class GrpcChannel implements Channel {
@@ -46,7 +70,8 @@ export class GrpcChannel implements Channel {
       this.#client = new Client(target, credentials.createInsecure(), SETTINGS);
       return;
     }
-    // The library sends the host as TLS server name, which must not be an IP address. The certificate is checked against `host`.
+    // The library sends the host as TLS server name, which must not be an IP address. The
+    // certificate is checked against `host`.
     const name = isIP(host) === 0 ? {} : { 'grpc.ssl_target_name_override': 'localhost' };
     this.#client = new Client(target, this.#credentials(host, tls), { ...SETTINGS, ...name });
   }
@@ -59,15 +84,26 @@ export class GrpcChannel implements Channel {
   async connect(timeoutMs: number): Promise<boolean> {
     const channel = this.#client.getChannel();
     const deadline = Date.now() + timeoutMs;
-    for (let state = channel.getConnectivityState(true); ; state = channel.getConnectivityState(true)) {
+    for (
+      let state = channel.getConnectivityState(true);
+      ;
+      state = channel.getConnectivityState(true)
+    ) {
       if (state === connectivityState.READY) return true;
-      if (state === connectivityState.TRANSIENT_FAILURE || state === connectivityState.SHUTDOWN) return false;
-      const late = await new Promise((resolve) => channel.watchConnectivityState(state, deadline, resolve));
+      if (state === connectivityState.TRANSIENT_FAILURE || state === connectivityState.SHUTDOWN)
+        return false;
+      const late = await new Promise((resolve) =>
+        channel.watchConnectivityState(state, deadline, resolve),
+      );
       if (late !== undefined) throw timeoutError(this.#url, timeoutMs, false);
     }
   }
 
-  call<M extends MethodName>(method: M, request: Request<M>, options: ChannelOptions): Promise<ResponseOf<M>> {
+  call<M extends MethodName>(
+    method: M,
+    request: Request<M>,
+    options: ChannelOptions,
+  ): Promise<ResponseOf<M>> {
     const { path, requestSerialize, responseDeserialize } = grpcMethod(method);
     return new Promise((resolve, reject) => {
       const call = this.#client.makeUnaryRequest(
@@ -87,10 +123,19 @@ export class GrpcChannel implements Channel {
     });
   }
 
-  async *stream<M extends MethodName>(method: M, request: Request<M>, options: StreamOptions<M>): AsyncGenerator<ResponseOf<M>> {
+  async *stream<M extends MethodName>(
+    method: M,
+    request: Request<M>,
+    options: StreamOptions<M>,
+  ): AsyncGenerator<ResponseOf<M>> {
     const { path, requestSerialize, responseDeserialize, requestStream } = grpcMethod(method);
     const { signal, timeoutMs } = options;
-    const call = this.#client.makeBidiStreamRequest(path, requestSerialize, responseDeserialize, metadataOf(options));
+    const call = this.#client.makeBidiStreamRequest(
+      path,
+      requestSerialize,
+      responseDeserialize,
+      metadataOf(options),
+    );
     // Cancelling emits an error after the loop has ended.
     call.on('error', () => {});
     call.write(request);
@@ -109,7 +154,9 @@ export class GrpcChannel implements Channel {
       }
     } catch (error) {
       if (signal?.aborted === true) return;
-      throw isLate ? timeoutError(this.#url, timeoutMs, true) : this.#convert(error as ServiceError, timeoutMs);
+      throw isLate
+        ? timeoutError(this.#url, timeoutMs, true)
+        : this.#convert(error as ServiceError, timeoutMs);
     } finally {
       clearTimeout(timer);
       stopListening();
@@ -136,7 +183,8 @@ export class GrpcChannel implements Channel {
     if (ETCD_TEXT.test(text) || (code !== undefined && !AMBIGUOUS_CODES.includes(code)))
       return new EtcdCallError(text, { wasSent: true, grpcCode: code });
     if (code === DEADLINE_EXCEEDED) return timeoutError(this.#url, timeoutMs, true);
-    const problem = code === GRPC_CODES.resourceExhausted && /larger than max/.test(text) ? 'oversized' : null;
+    const problem =
+      code === GRPC_CODES.resourceExhausted && /larger than max/.test(text) ? 'oversized' : null;
     return new EtcdCallError(`${this.#url}: ${text}`, { wasSent: true, problem });
   }
 }

@@ -1,4 +1,7 @@
-/** Finds out how an address serves etcd's API, and which member answers there. Never sends a password. */
+/**
+ * Finds out how an address serves etcd's API, and which member answers there. Never sends a
+ * password.
+ */
 
 import { onAbort } from '../../../client/deadline.ts';
 import type { ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
@@ -15,8 +18,16 @@ export interface OpenChannel {
   readonly header: ResponseHeader | null;
 }
 
-/** Prefers gRPC, which every etcd serves and which accepts all kinds of certificates. Sends no token. Throws EtcdCallError. */
-export async function openChannel(url: string, tls: TlsOptions, http: HttpClient, timing: Timing): Promise<OpenChannel> {
+/**
+ * Prefers gRPC, which every etcd serves and which accepts all kinds of certificates. Sends no
+ * token. Throws EtcdCallError.
+ */
+export async function openChannel(
+  url: string,
+  tls: TlsOptions,
+  http: HttpClient,
+  timing: Timing,
+): Promise<OpenChannel> {
   const first = await tryGrpc(url, tls, timing);
   if (first !== null) return first;
   // If this fails too, its error names the cause. The gRPC library does not report it.
@@ -53,18 +64,34 @@ async function tryGrpc(url: string, tls: TlsOptions, timing: Timing): Promise<Op
 /** Some releases report their status only after a login, and learners do not list the members. */
 export async function identify(channel: Channel, timing: ChannelOptions): Promise<OpenChannel> {
   const response = await channel.call('Status', {}, timing).catch((error: unknown) => {
-    if (!isRefusal(error) || isMissing(error) || !error.wasSent || !/etcdserver: |auth: /.test(error.message)) throw error;
+    if (
+      !isRefusal(error) ||
+      isMissing(error) ||
+      !error.wasSent ||
+      !/etcdserver: |auth: /.test(error.message)
+    )
+      throw error;
     return channel.call('MemberList', {}, timing).catch(nullIfRefused);
   });
   return { channel, header: response?.header ?? null };
 }
 
 /** The member's id from its pages, which need no login. Null if the port serves neither page. */
-export async function readMemberId(url: string, http: HttpClient, timing: Timing): Promise<string | null> {
-  const read = async (path: string): Promise<string> => (await http.read(url, path, timing).catch(() => null)) ?? '';
-  return parseRaftPage(await read('/debug/vars'))?.id ?? SERVER_ID.exec(await read('/metrics'))?.[1] ?? null;
+export async function readMemberId(
+  url: string,
+  http: HttpClient,
+  timing: Timing,
+): Promise<string | null> {
+  const read = async (path: string): Promise<string> =>
+    (await http.read(url, path, timing).catch(() => null)) ?? '';
+  return (
+    parseRaftPage(await read('/debug/vars'))?.id ??
+    SERVER_ID.exec(await read('/metrics'))?.[1] ??
+    null
+  );
 }
 
 const SERVER_ID = /^etcd_server_id\{server_id="([\da-f]+)"\} 1$/m;
 
-const isMissing = (error: unknown): boolean => isRefusal(error) && error.grpcCode === GRPC_CODES.unimplemented;
+const isMissing = (error: unknown): boolean =>
+  isRefusal(error) && error.grpcCode === GRPC_CODES.unimplemented;

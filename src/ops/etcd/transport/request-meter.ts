@@ -1,4 +1,7 @@
-/** Counts the requests sent to each etcd member, so that the console can show the load that it causes. */
+/**
+ * Counts the requests sent to each etcd member, so that the console can show the load that it
+ * causes.
+ */
 
 const WINDOW_MS = 10_000;
 
@@ -16,7 +19,8 @@ export class EtcdRequestMeter {
     const times = this.#recent(url, now);
     const since = times[0];
     if (since === undefined || now === since) return 0;
-    // Divides by the time since the first counted request, which is shorter than the full window if the console has just opened.
+    // Divides by the time since the first counted request, which is shorter than the full window if
+    // the console has just opened.
     return ((times.length - 1) * 1_000) / (now - since);
   }
 

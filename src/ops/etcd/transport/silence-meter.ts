@@ -7,9 +7,10 @@ export interface SilenceOptions {
 }
 
 /**
- * Tells a silent stream from one on which a large message is still arriving. The gateway's channel reports the bytes that it
- * receives. The gRPC library shows only whole messages, so the meter sends a probe there, whose response must queue behind any
- * message in transit. The reader of the stream calls `noteMessage` or `noteProbeResponse` for each message.
+ * Tells a silent stream from one on which a large message is still arriving. The gateway's channel
+ * reports the bytes that it receives. The gRPC library shows only whole messages, so the meter
+ * sends a probe there, whose response must queue behind any message in transit. The reader of the
+ * stream calls `noteMessage` or `noteProbeResponse` for each message.
  */
 export class SilenceMeter<Request> implements StreamObserver<Request> {
   readonly #options: SilenceOptions;

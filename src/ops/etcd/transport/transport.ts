@@ -1,14 +1,22 @@
 /**
- * Calls etcd at an address, over gRPC or the JSON gateway. The user's endpoints define the cluster, and only they get the
- * password. Any other address gets a call only after it has shown the ids of this cluster and of the expected member.
+ * Calls etcd at an address, over gRPC or the JSON gateway. The user's endpoints define the cluster,
+ * and only they get the password. Any other address gets a call only after it has shown the ids of
+ * this cluster and of the expected member.
  *
- * Newer releases report these ids only with a token. Such an address gets the token if its pages show the expected member's id,
- * and must then show both ids.
+ * Newer releases report these ids only with a token. Such an address gets the token if its pages
+ * show the expected member's id, and must then show both ids.
  */
 import { ClientDeadline, TIMED_OUT } from '../../../client/deadline.ts';
 import type { Int64, ResponseHeader } from '../../../store/etcd-proto/generated/messages.ts';
 import type { MethodName, ResponseOf } from '../../../store/etcd-proto/services.ts';
-import { EtcdCallError, isRefusal, lacksLeader, needsLogin, nullIfRefused, timeoutError } from './call-error.ts';
+import {
+  EtcdCallError,
+  isRefusal,
+  lacksLeader,
+  needsLogin,
+  nullIfRefused,
+  timeoutError,
+} from './call-error.ts';
 import type { Channel, Request, StreamOptions, Timing, TlsOptions } from './channel.ts';
 import { HttpClient } from './http-client.ts';
 import { identify, openChannel, readMemberId } from './open-channel.ts';
@@ -25,7 +33,13 @@ export interface EtcdCredentials {
   readonly skipsVerification?: boolean;
 }
 
-export const NO_CREDENTIALS: EtcdCredentials = { ca: null, cert: null, key: null, user: null, password: null };
+export const NO_CREDENTIALS: EtcdCredentials = {
+  ca: null,
+  cert: null,
+  key: null,
+  user: null,
+  password: null,
+};
 
 export interface Address {
   readonly url: string;
@@ -35,7 +49,10 @@ export interface Address {
 
 export interface TransportOptions extends Timing {
   readonly needsLeader?: boolean | undefined;
-  /** Checks first that the member responds: a write to a paused process would have an unknown outcome. */
+  /**
+   * Checks first that the member responds: a write to a paused process would have an unknown
+   * outcome.
+   */
   readonly changes?: boolean;
 }
 
@@ -54,7 +71,9 @@ interface Connection {
 const CONNECT_MS = 5_000;
 /** For this long after a response, a write needs no check that the member responds. */
 const TRUSTED_MS = 3_000;
-/** Many releases answer these without a token. They do not wait for a login, which needs a quorum. */
+/**
+ * Many releases answer these without a token. They do not wait for a login, which needs a quorum.
+ */
 const OPEN_METHODS: readonly MethodName[] = ['Status', 'MemberList'];
 
 export class EtcdTransport {
@@ -73,10 +92,21 @@ export class EtcdTransport {
   /** Null while authentication is off; undefined before a login. */
   #token: string | null | undefined;
 
-  constructor(endpoints: readonly string[], { ca, cert, key, user, password, skipsVerification }: EtcdCredentials) {
+  constructor(
+    endpoints: readonly string[],
+    { ca, cert, key, user, password, skipsVerification }: EtcdCredentials,
+  ) {
     this.endpoints = endpoints;
-    const files = { ...(ca !== null && { ca }), ...(cert !== null && { cert }), ...(key !== null && { key }) };
-    this.tls = { ...files, allowPartialTrustChain: true, rejectUnauthorized: skipsVerification !== true };
+    const files = {
+      ...(ca !== null && { ca }),
+      ...(cert !== null && { cert }),
+      ...(key !== null && { key }),
+    };
+    this.tls = {
+      ...files,
+      allowPartialTrustChain: true,
+      rejectUnauthorized: skipsVerification !== true,
+    };
     this.#login = user === null ? null : { name: user, password: password ?? '' };
     this.#http = new HttpClient(this.tls);
   }
@@ -86,7 +116,11 @@ export class EtcdTransport {
   }
 
   /** What the newest connection to `url` has shown; null if there was none. */
-  describe(url: string): (Pick<Channel, 'protocol' | 'certificateEndsAt'> & { readonly memberId: string | null }) | null {
+  describe(
+    url: string,
+  ):
+    | (Pick<Channel, 'protocol' | 'certificateEndsAt'> & { readonly memberId: string | null })
+    | null {
     const connection = this.#connections.get(url);
     if (connection === undefined) return null;
     const { channel, header } = connection;
@@ -113,10 +147,22 @@ export class EtcdTransport {
     const deadline = new ClientDeadline(options.timeoutMs);
     for (let isRetry = false; ; isRetry = true) {
       const isOpen = !isRetry && OPEN_METHODS.includes(method);
-      const { connection, token } = await this.#prepare(address, { ...options, timeoutMs: deadline.remainingMs }, isOpen);
+      const { connection, token } = await this.#prepare(
+        address,
+        { ...options, timeoutMs: deadline.remainingMs },
+        isOpen,
+      );
       try {
-        const response = await connection.channel.call(method, request, { ...options, timeoutMs: deadline.remainingMs, token });
-        this.#noteResponse(address.url, connection, 'header' in response ? response.header : undefined);
+        const response = await connection.channel.call(method, request, {
+          ...options,
+          timeoutMs: deadline.remainingMs,
+          token,
+        });
+        this.#noteResponse(
+          address.url,
+          connection,
+          'header' in response ? response.header : undefined,
+        );
         return response;
       } catch (error) {
         if (!isRefusal(error)) connection.answeredAt = Number.NEGATIVE_INFINITY;
@@ -134,9 +180,16 @@ export class EtcdTransport {
   ): AsyncGenerator<ResponseOf<M>> {
     for (let mayRetry = true; ; mayRetry = false) {
       const { connection, token } = await this.#prepare(address, options);
-      const signal = AbortSignal.any([this.#closed.signal, ...(options.signal === undefined ? [] : [options.signal])]);
+      const signal = AbortSignal.any([
+        this.#closed.signal,
+        ...(options.signal === undefined ? [] : [options.signal]),
+      ]);
       try {
-        for await (const response of connection.channel.stream(method, request, { ...options, signal, token })) {
+        for await (const response of connection.channel.stream(method, request, {
+          ...options,
+          signal,
+          token,
+        })) {
           mayRetry = false;
           yield response;
         }
@@ -147,12 +200,20 @@ export class EtcdTransport {
     }
   }
 
-  /** Reads a page such as `/metrics`. Null if the member answers calls but does not serve the page, as on a gRPC-only port. */
+  /**
+   * Reads a page such as `/metrics`. Null if the member answers calls but does not serve the page,
+   * as on a gRPC-only port.
+   */
   async read(address: Address, path: string, timing: Timing): Promise<string | null> {
     const { channel } = await this.#connect(address, timing);
     this.meter.count(address.url, performance.now());
     return this.#http.read(address.url, path, timing).catch((error: unknown) => {
-      if (channel.protocol === 'gRPC' && error instanceof EtcdCallError && error.problem !== 'timeout') return null;
+      if (
+        channel.protocol === 'gRPC' &&
+        error instanceof EtcdCallError &&
+        error.problem !== 'timeout'
+      )
+        return null;
       throw error;
     });
   }
@@ -184,7 +245,11 @@ export class EtcdTransport {
         : await this.#tokenFor(address, { timeoutMs: deadline.remainingMs, signal });
       connection = await this.#connect(address, { timeoutMs: deadline.remainingMs, signal });
       if (connection.header === null && connection.pageId !== null) {
-        const { header } = await identify(connection.channel, { timeoutMs: deadline.remainingMs, signal, token });
+        const { header } = await identify(connection.channel, {
+          timeoutMs: deadline.remainingMs,
+          signal,
+          token,
+        });
         this.#noteResponse(address.url, connection, header ?? undefined);
         this.#verifyIdentity(address, connection);
       }
@@ -200,9 +265,12 @@ export class EtcdTransport {
     const { url } = address;
     const known = this.#connections.get(url);
     const connection =
-      known?.channel.isOpen === true ? known : await shareAttempt(this.#opening, url, timing, () => this.#open(url));
+      known?.channel.isOpen === true
+        ? known
+        : await shareAttempt(this.#opening, url, timing, () => this.#open(url));
     if (connection.header === null && !this.endpoints.includes(url)) {
-      const read = () => readMemberId(url, this.#http, { timeoutMs: CONNECT_MS, signal: this.#closed.signal });
+      const read = () =>
+        readMemberId(url, this.#http, { timeoutMs: CONNECT_MS, signal: this.#closed.signal });
       connection.pageId ??= await shareAttempt(this.#pageIds, url, timing, read);
     }
     this.#verifyIdentity(address, connection);
@@ -214,14 +282,20 @@ export class EtcdTransport {
     this.#connections.get(url)?.channel.close();
     if (!signal.aborted) {
       this.meter.count(url, performance.now());
-      const { channel, header } = await openChannel(url, this.tls, this.#http, { timeoutMs: CONNECT_MS, signal });
+      const { channel, header } = await openChannel(url, this.tls, this.#http, {
+        timeoutMs: CONNECT_MS,
+        signal,
+      });
       const connection = { channel, header: null, pageId: null, answeredAt: 0 };
       this.#noteResponse(url, connection, header ?? undefined);
       this.#connections.set(url, connection);
       if (!signal.aborted) return connection;
       channel.close();
     }
-    throw new EtcdCallError('the connection to etcd is closed', { wasSent: false, problem: 'final' });
+    throw new EtcdCallError('the connection to etcd is closed', {
+      wasSent: false,
+      problem: 'final',
+    });
   }
 
   #noteResponse(url: string, connection: Connection, header: ResponseHeader | undefined): void {
@@ -244,20 +318,24 @@ export class EtcdTransport {
   #findMismatch({ url, memberId }: Address, { header, pageId }: Connection): string | null {
     if (this.endpoints.includes(url)) return null;
     const id = header === null ? pageId : toHex(header.member_id);
-    if (id === null) return 'it reports its id only after a login, and serves neither /debug/vars nor /metrics';
+    if (id === null)
+      return 'it reports its id only after a login, and serves neither /debug/vars nor /metrics';
     return id === memberId ? null : 'another member answers there';
   }
 
   async #tokenFor({ url }: Address, timing: Timing): Promise<string | null> {
     if (this.#login === null) return null;
     if (this.#token !== undefined) return this.#token;
-    // All members accept the token of one. Each endpoint has its own login, so that a silent one delays no other.
+    // All members accept the token of one. Each endpoint has its own login, so that a silent one
+    // delays no other.
     const logIn = (at: string): Promise<string | null> =>
       shareAttempt(this.#logins, at, timing, () => this.#logIn(at)).catch((error: unknown) => {
         if (!(error instanceof EtcdCallError) || error.problem !== 'timeout') throw error;
         throw new EtcdCallError(`${error.message} to the login, which needs a quorum`, error);
       });
-    const token = await (this.endpoints.includes(url) ? logIn(url) : firstSuccess(this.endpoints.map(logIn)));
+    const token = await (this.endpoints.includes(url)
+      ? logIn(url)
+      : firstSuccess(this.endpoints.map(logIn)));
     this.#token = token;
     return token;
   }
@@ -266,23 +344,30 @@ export class EtcdTransport {
     const timing = { timeoutMs: CONNECT_MS, signal: this.#closed.signal };
     const { channel } = await this.#connect({ url }, timing);
     try {
-      return (await channel.call('Authenticate', this.#login ?? {}, { ...timing, needsLeader: true })).token;
+      return (
+        await channel.call('Authenticate', this.#login ?? {}, { ...timing, needsLeader: true })
+      ).token;
     } catch (error) {
       if (isRefusal(error) && /authentication is not enabled/.test(error.message)) return null;
-      if (lacksLeader(error)) throw new EtcdCallError(`${url}: it answers, but has no leader, so the login fails`, error);
+      if (lacksLeader(error))
+        throw new EtcdCallError(`${url}: it answers, but has no leader, so the login fails`, error);
       throw error;
     }
   }
 
   /** True if `error` asks for a new login, and there is a user. */
   #dropToken(error: unknown, used: string | null): boolean {
-    if (this.#login === null || !isRefusal(error) || !error.wasSent || !needsLogin(error.message)) return false;
+    if (this.#login === null || !isRefusal(error) || !error.wasSent || !needsLogin(error.message))
+      return false;
     if (this.#token === used) this.#token = undefined;
     return true;
   }
 }
 
-/** Lets concurrent callers share the work for one URL. Each waits only as long as its own timing allows. */
+/**
+ * Lets concurrent callers share the work for one URL. Each waits only as long as its own timing
+ * allows.
+ */
 async function shareAttempt<T>(
   running: Map<string, Promise<T>>,
   url: string,
@@ -297,5 +382,7 @@ async function shareAttempt<T>(
 }
 
 function firstSuccess<T>(attempts: readonly Promise<T>[]): Promise<T> {
-  return Promise.any(attempts).catch((error: AggregateError) => Promise.reject(error.errors.find(isRefusal) ?? error.errors[0]));
+  return Promise.any(attempts).catch((error: AggregateError) =>
+    Promise.reject(error.errors.find(isRefusal) ?? error.errors[0]),
+  );
 }

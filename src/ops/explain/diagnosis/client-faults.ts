@@ -1,4 +1,7 @@
-/** Reports the injected faults of clients. No node's status shows them, since the cluster itself stays healthy. */
+/**
+ * Reports the injected faults of clients. No node's status shows them, since the cluster itself
+ * stays healthy.
+ */
 import { formatCountWithNoun } from '../../../base/text/wording.ts';
 import { type ClientFaultAction, isClientFaultAction } from '../../../store/fault/client-faults.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
@@ -7,7 +10,9 @@ import type { Finding } from '../finding.ts';
 export function findClientFaults({ faults }: ClusterStatus): readonly Finding[] {
   return faults.flatMap((fault): readonly Finding[] => {
     if (!isClientFaultAction(fault.action)) return [];
-    const evidence = ['This fault affects neither the links between the nodes, nor the console and the commands.'];
+    const evidence = [
+      'This fault affects neither the links between the nodes, nor the console and the commands.',
+    ];
     return [
       {
         kind: 'client-fault',
@@ -27,7 +32,8 @@ function describe(action: ClientFaultAction, lostReplies: number | undefined): s
   const nodes = action.nodes.join(', ');
   if (action.type === 'lose-reply' && lostReplies === action.count)
     return `The fault has lost ${formatCountWithNoun(lostReplies, 'reply', 'replies')} to ${clients}, and will lose no more.`;
-  if (action.type === 'lose-reply') return `Writes of ${clients} on ${nodes} may commit without a reply.`;
+  if (action.type === 'lose-reply')
+    return `Writes of ${clients} on ${nodes} may commit without a reply.`;
   const effect = action.delayMs === null ? 'lost' : 'delayed';
   if (action.bothWays) return `Messages between ${clients} and ${nodes} are ${effect}.`;
   return action.direction === 'requests'

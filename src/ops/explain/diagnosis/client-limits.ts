@@ -12,10 +12,19 @@ const NEAR_SHARE = 0.9;
 export function findClientLimits(cluster: ClusterStatus): readonly Finding[] {
   return cluster.nodes
     .filter(isReporting)
-    .flatMap((node) => [findLimit(cluster, node, 'connections') ?? [], findLimit(cluster, node, 'watches') ?? []].flat());
+    .flatMap((node) =>
+      [
+        findLimit(cluster, node, 'connections') ?? [],
+        findLimit(cluster, node, 'watches') ?? [],
+      ].flat(),
+    );
 }
 
-function findLimit(cluster: ClusterStatus, { id, status }: ReportingNode, name: LimitName): Finding | null {
+function findLimit(
+  cluster: ClusterStatus,
+  { id, status }: ReportingNode,
+  name: LimitName,
+): Finding | null {
   const usage = status[name];
   if (usage === undefined) return null;
   const { hasRefusedLately, limit, refused, source, used } = usage;
@@ -23,8 +32,13 @@ function findLimit(cluster: ClusterStatus, { id, status }: ReportingNode, name: 
   const isReached = used >= limit;
   const belowLimit = hasRefusedLately ? 'was recently at' : 'is near';
   const state = isReached ? 'has reached' : belowLimit;
-  const copy = cluster.operatorDir === undefined ? '' : ` (and in your copy, ${cluster.operatorDir}/${id}/node.json)`;
-  const file = isLocal(cluster) ? `${cluster.dir}/${id}/node.json` : `the node.json of ${id}${copy}`;
+  const copy =
+    cluster.operatorDir === undefined
+      ? ''
+      : ` (and in your copy, ${cluster.operatorDir}/${id}/node.json)`;
+  const file = isLocal(cluster)
+    ? `${cluster.dir}/${id}/node.json`
+    : `the node.json of ${id}${copy}`;
   const raise = {
     setting: `raise ${LIMIT_SETTINGS[name]} in ${file}`,
     files: `raise the limit of open files of ${id} (LimitNOFILE, ulimit -n)`,
@@ -41,7 +55,13 @@ function findLimit(cluster: ClusterStatus, { id, status }: ReportingNode, name: 
     remedy: [
       ...(isLocal(cluster)
         ? [byHand(raise[source]), runCommand('restart', id)]
-        : [onMachines(cluster, [id], `${raise[source]}, then ${describePlannedRestart(cluster, [id])}`)]),
+        : [
+            onMachines(
+              cluster,
+              [id],
+              `${raise[source]}, then ${describePlannedRestart(cluster, [id])}`,
+            ),
+          ]),
       { ...byHand(OVERLOADS[name].remedy), when: 'if some are not needed' },
     ],
   };

@@ -1,15 +1,26 @@
 /**
- * Finds nodes whose settings, tokens or authorities differ from the operator's folder, or without one from each other. Also finds
- * settings that cannot work together.
+ * Finds nodes whose settings, tokens or authorities differ from the operator's folder, or without
+ * one from each other. Also finds settings that cannot work together.
  */
 import { LIMITS } from '../../../base/limits.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { CredentialFingerprint } from '../../../store/net/api/service.ts';
 import type { ClusterSettings } from '../../../store/replica/status.ts';
 import type { ClusterAudit, ClusterStatus } from '../../cluster/driver.ts';
-import { describeSetting, findSlowHeartbeat, SETTING_NAMES, type SettingName } from '../../cluster/settings.ts';
+import {
+  describeSetting,
+  findSlowHeartbeat,
+  SETTING_NAMES,
+  type SettingName,
+} from '../../cluster/settings.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { describePlannedRestart, isLocal, onMachines, RELOAD_NOTE, replaceFiles } from './remedies.ts';
+import {
+  describePlannedRestart,
+  isLocal,
+  onMachines,
+  RELOAD_NOTE,
+  replaceFiles,
+} from './remedies.ts';
 import { isReporting } from './reports.ts';
 
 type Kind = CredentialFingerprint['kind'];
@@ -23,7 +34,9 @@ export function findDrift(
   const kinds = Object.keys(CREDENTIALS) as readonly Kind[];
   const settings = SETTING_NAMES.filter((name) => name !== 'leaseReads' || explained.length === 0);
   return [
-    ...(audit === undefined ? [] : kinds.flatMap((kind) => compareCredentials(cluster, audit, kind, explained))),
+    ...(audit === undefined
+      ? []
+      : kinds.flatMap((kind) => compareCredentials(cluster, audit, kind, explained))),
     ...settings.flatMap((name) => compareSetting(cluster, audit?.folder?.settings, name)),
     ...findConflictingSettings(cluster),
     ...findMissingHostNames(cluster, audit),
@@ -31,17 +44,29 @@ export function findDrift(
   ];
 }
 
-const verb = (ids: readonly string[], word: string): string => `${list(ids)} ${word}${ids.length === 1 ? 's' : ''}`;
+const verb = (ids: readonly string[], word: string): string =>
+  `${list(ids)} ${word}${ids.length === 1 ? 's' : ''}`;
 
-function compareSetting(cluster: ClusterStatus, home: ClusterSettings | undefined, name: SettingName): readonly Finding[] {
-  const nodes = cluster.nodes.filter(isReporting).flatMap(({ id, status: { dataBytes, quotaBytes, settings } }) => {
-    // Releases 0.2.0 and 0.3.0 report only their quota.
-    const own = settings ?? (name === 'quotaBytes' && dataBytes !== undefined ? { quotaBytes } : null);
-    return own === null ? [] : [{ id, own, value: describeSetting(own, name) }];
-  });
-  const groups = [...Map.groupBy(nodes, ({ value }) => value)].sort(([, a], [, b]) => b.length - a.length);
+function compareSetting(
+  cluster: ClusterStatus,
+  home: ClusterSettings | undefined,
+  name: SettingName,
+): readonly Finding[] {
+  const nodes = cluster.nodes
+    .filter(isReporting)
+    .flatMap(({ id, status: { dataBytes, quotaBytes, settings } }) => {
+      // Releases 0.2.0 and 0.3.0 report only their quota.
+      const own =
+        settings ?? (name === 'quotaBytes' && dataBytes !== undefined ? { quotaBytes } : null);
+      return own === null ? [] : [{ id, own, value: describeSetting(own, name) }];
+    });
+  const groups = [...Map.groupBy(nodes, ({ value }) => value)].sort(
+    ([, a], [, b]) => b.length - a.length,
+  );
   const right = home ?? groups[0]?.[1][0]?.own ?? {};
-  const ids = nodes.filter(({ value }) => value !== describeSetting(right, name)).map(({ id }) => id);
+  const ids = nodes
+    .filter(({ value }) => value !== describeSetting(right, name))
+    .map(({ id }) => id);
   if (ids.length === 0) return [];
   const values = groups
     .map(
@@ -57,25 +82,39 @@ function compareSetting(cluster: ClusterStatus, home: ClusterSettings | undefine
   const evidence = name === 'quotaBytes' ? ["The leader's quota applies."] : [];
   const finding = { kind: 'settings', severity: 'warn', nodes: ids, text, evidence } as const;
   // `start` writes each node.json of a local cluster from its cluster.json.
-  if (isLocal(cluster)) return [{ ...finding, remedy: [runCommand('stop'), runCommand('start', '--detach')] }];
+  if (isLocal(cluster))
+    return [{ ...finding, remedy: [runCommand('stop'), runCommand('start', '--detach')] }];
   // Nodes that disagree on leaseReads refuse each other.
   const restart =
     name === 'leaseReads' && ids.length > 1
       ? 'restart them all at once, which stops writes for a moment'
       : describePlannedRestart(cluster, ids);
   const remedy = [
-    onMachines(cluster, ids, `${describeEdit(right, name)} the node.json of ${list(ids)}, then ${restart}`),
+    onMachines(
+      cluster,
+      ids,
+      `${describeEdit(right, name)} the node.json of ${list(ids)}, then ${restart}`,
+    ),
     ...(home === undefined
       ? []
-      : [{ ...byHand(`change the value under "settings" in ${file}`), when: 'if that file has the wrong value' }]),
+      : [
+          {
+            ...byHand(`change the value under "settings" in ${file}`),
+            when: 'if that file has the wrong value',
+          },
+        ]),
   ];
   return [{ ...finding, remedy }];
 }
 
 /** Any node may lead, so the slowest heartbeat counts. */
 function findConflictingSettings(cluster: ClusterStatus): readonly Finding[] {
-  const nodes = cluster.nodes.filter(isReporting).flatMap(({ id, status: { settings } }) => (settings ? { id, settings } : []));
-  const heartbeatMs = Math.max(...nodes.map(({ settings }) => settings.heartbeatMs ?? LIMITS.heartbeatMs));
+  const nodes = cluster.nodes
+    .filter(isReporting)
+    .flatMap(({ id, status: { settings } }) => (settings ? { id, settings } : []));
+  const heartbeatMs = Math.max(
+    ...nodes.map(({ settings }) => settings.heartbeatMs ?? LIMITS.heartbeatMs),
+  );
   const affected = nodes.flatMap(({ id, settings }) => {
     const slow = findSlowHeartbeat({ ...settings, heartbeatMs }, cluster.nodes.length);
     return slow === null ? [] : [{ id, ...slow }];
@@ -86,7 +125,11 @@ function findConflictingSettings(cluster: ClusterStatus): readonly Finding[] {
   const ids = affected.map(({ id }) => id);
   const edit = `set "electionMs": ${electionMs}`;
   const remedy = isLocal(cluster)
-    ? [byHand(`${edit} under "options" in ${cluster.dir}/cluster.json`), runCommand('stop'), runCommand('start', '--detach')]
+    ? [
+        byHand(`${edit} under "options" in ${cluster.dir}/cluster.json`),
+        runCommand('stop'),
+        runCommand('start', '--detach'),
+      ]
     : [
         ...(cluster.operatorDir === undefined
           ? [onMachines(cluster, ids, `${edit} in the node.json of ${list(ids)}`)]
@@ -107,12 +150,21 @@ function describeEdit(settings: ClusterSettings, name: SettingName): string {
   return `set "${name}": { "port": PORT${value.noLogin === true ? ', "noLogin": true' : ''} }, with a free port, in`;
 }
 
-/** A node loads a new certificate by itself, but reads the names in its node.json only when it starts. */
-function findMissingHostNames(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly Finding[] {
+/**
+ * A node loads a new certificate by itself, but reads the names in its node.json only when it
+ * starts.
+ */
+function findMissingHostNames(
+  cluster: ClusterStatus,
+  audit: ClusterAudit | undefined,
+): readonly Finding[] {
   const lacking = [...(audit?.hostNames ?? [])].flatMap(([id, names]) => {
-    const isKnown = (name: string): boolean => names.some((known) => known.toLowerCase() === name.toLowerCase());
+    const isKnown = (name: string): boolean =>
+      names.some((known) => known.toLowerCase() === name.toLowerCase());
     // A name with a variable has a value only on the node's machine.
-    const missing = audit?.folder?.hostNames?.get(id)?.filter((name) => !isKnown(name) && !name.includes('$')) ?? [];
+    const missing =
+      audit?.folder?.hostNames?.get(id)?.filter((name) => !isKnown(name) && !name.includes('$')) ??
+      [];
     return missing.length === 0 ? [] : [{ id, missing: list(missing) }];
   });
   return [...Map.groupBy(lacking, ({ missing }) => missing)].map(([missing, group]) => {
@@ -122,26 +174,46 @@ function findMissingHostNames(cluster: ClusterStatus, audit: ClusterAudit | unde
       severity: 'warn',
       nodes: ids,
       text: `${verb(ids, 'run')} without ${missing} in hostNames, unlike the node.json in ${cluster.operatorDir}.`,
-      evidence: ['A node refuses host names that it does not know, and reads hostNames only when it starts.'],
+      evidence: [
+        'A node refuses host names that it does not know, and reads hostNames only when it starts.',
+      ],
       remedy: [replaceFiles(cluster, ids, ['node.json'], 'restart')],
     };
   });
 }
 
-function findOutdatedFolder({ operatorDir }: ClusterStatus, audit: ClusterAudit | undefined): readonly Finding[] {
+function findOutdatedFolder(
+  { operatorDir }: ClusterStatus,
+  audit: ClusterAudit | undefined,
+): readonly Finding[] {
   if (audit?.folder === undefined || audit.folder.adopted.length === 0) return [];
   const { adopted, settings } = audit.folder;
   const text = `${operatorDir}/access.json is outdated: all nodes have ${list(adopted.map((name) => describeSetting(settings, name)))}.`;
-  return [{ kind: 'settings', severity: 'warn', nodes: [], text, evidence: [], remedy: [runCommand('sync')] }];
+  return [
+    {
+      kind: 'settings',
+      severity: 'warn',
+      nodes: [],
+      text,
+      evidence: [],
+      remedy: [runCommand('sync')],
+    },
+  ];
 }
 
-const CREDENTIALS: Readonly<Record<Kind, { readonly noun: string; readonly action: string; readonly file: string }>> = {
+const CREDENTIALS: Readonly<
+  Record<Kind, { readonly noun: string; readonly action: string; readonly file: string }>
+> = {
   client: { noun: 'client token', action: 'accept', file: 'client.token' },
   admin: { noun: 'admin token', action: 'accept', file: 'admin.token' },
   peer: { noun: 'peer token', action: 'accept', file: 'peer.token' },
   limited: { noun: 'limited token', action: 'accept', file: 'limited.token' },
   authority: { noun: 'authority', action: 'trust', file: 'ca.crt' },
-  'etcd-authority': { noun: 'authority of etcd clients', action: 'trust', file: 'the caFile of etcdApi.tls' },
+  'etcd-authority': {
+    noun: 'authority of etcd clients',
+    action: 'trust',
+    file: 'the caFile of etcdApi.tls',
+  },
 };
 
 function compareCredentials(
@@ -152,21 +224,29 @@ function compareCredentials(
 ): readonly Finding[] {
   const ofKind = (all: readonly CredentialFingerprint[] = []): readonly CredentialFingerprint[] =>
     all.filter((each) => each.kind === kind);
-  // A node or a folder may have no limited tokens. For the other kinds, an empty list means that they are unknown.
+  // A node or a folder may have no limited tokens. For the other kinds, an empty list means that
+  // they are unknown.
   const mayBeEmpty = kind === 'limited';
   const nodes = cluster.nodes
     .map(({ id }) => ({ id, own: ofKind(audit.credentials.get(id)) }))
-    .filter(({ id, own }) => (own.length > 0 || (mayBeEmpty && audit.credentials.has(id))) && !explained.includes(id));
+    .filter(
+      ({ id, own }) =>
+        (own.length > 0 || (mayBeEmpty && audit.credentials.has(id))) && !explained.includes(id),
+    );
   const inFolder = ofKind(audit.folder?.credentials);
-  const all = new Map([...nodes.flatMap(({ own }) => own), ...inFolder].map((each) => [each.fingerprint, each]));
+  const all = new Map(
+    [...nodes.flatMap(({ own }) => own), ...inFolder].map((each) => [each.fingerprint, each]),
+  );
   return [...all.values()].flatMap((credential) => {
     const isIn = (own: readonly CredentialFingerprint[]): boolean =>
       own.some((each) => each.fingerprint === credential.fingerprint);
     const having = nodes.filter(({ own }) => isIn(own)).map(({ id }) => id);
-    const isInFolder = inFolder.length === 0 && !(mayBeEmpty && audit.folder) ? null : isIn(inFolder);
+    const isInFolder =
+      inFolder.length === 0 && !(mayBeEmpty && audit.folder) ? null : isIn(inFolder);
     // A node with another version of this token gets only the finding about that version.
     const hasOtherVersion = (own: readonly CredentialFingerprint[]): boolean =>
-      isInFolder === true && own.some((each) => each.name === credential.name && isOutdated(each, inFolder));
+      isInFolder === true &&
+      own.some((each) => each.name === credential.name && isOutdated(each, inFolder));
     const without = nodes.filter(({ own }) => !isIn(own) && !hasOtherVersion(own));
     if (without.length === 0 && isInFolder !== false) return [];
     const lacking = without.map(({ id }) => id);
@@ -177,15 +257,28 @@ function compareCredentials(
       isInFolder,
       isOutdated: isOutdated(credential, inFolder),
     });
-    const withNone = isInFolder === false ? [] : without.filter(({ own }) => own.length === 0).map(({ id }) => id);
+    const withNone =
+      isInFolder === false ? [] : without.filter(({ own }) => own.length === 0).map(({ id }) => id);
     if (withNone.length === 0) return [finding];
-    const upgrade = byHand(`upgrade ${list(withNone)}, since releases before 0.6.0 ignore limited.token`);
-    return [{ ...finding, remedy: [...finding.remedy, { ...upgrade, when: 'if the file is already there' }] }];
+    const upgrade = byHand(
+      `upgrade ${list(withNone)}, since releases before 0.6.0 ignore limited.token`,
+    );
+    return [
+      {
+        ...finding,
+        remedy: [...finding.remedy, { ...upgrade, when: 'if the file is already there' }],
+      },
+    ];
   });
 }
 
-/** Whether the folder has this limited token only with another line, as after a change of its rules. */
-function isOutdated({ kind, name, fingerprint }: CredentialFingerprint, inFolder: readonly CredentialFingerprint[]): boolean {
+/**
+ * Whether the folder has this limited token only with another line, as after a change of its rules.
+ */
+function isOutdated(
+  { kind, name, fingerprint }: CredentialFingerprint,
+  inFolder: readonly CredentialFingerprint[],
+): boolean {
   return (
     kind === 'limited' &&
     inFolder.some((each) => each.name === name) &&
@@ -213,7 +306,9 @@ function describeDifference(
   const reload = (ids: readonly string[], from: string): RemedyStep =>
     onMachines(cluster, ids, `replace ${file} of ${list(ids)} with ${from}; ${RELOAD_NOTE}`);
   const sync =
-    credential.kind === 'authority' ? [] : [{ ...runCommand('sync'), when: 'if you have not run it since you edited that file' }];
+    credential.kind === 'authority'
+      ? []
+      : [{ ...runCommand('sync'), when: 'if you have not run it since you edited that file' }];
   // A platform delivers the nodes' folders, so `sync` must update those first.
   const followFolder = (ids: readonly string[]): readonly RemedyStep[] =>
     cluster.deployment === undefined || credential.kind === 'etcd-authority'
@@ -249,19 +344,34 @@ function describeDifference(
         reload(having, `that of ${lacking[0]}`),
         { ...reload(lacking, `that of ${having[0]} instead`), when: 'if it is still needed' },
       ];
-  return { ...finding, severity: 'error', nodes: having, text: `${verb(having, action)} ${what}, but ${doNot}.`, remedy };
+  return {
+    ...finding,
+    severity: 'error',
+    nodes: having,
+    text: `${verb(having, action)} ${what}, but ${doNot}.`,
+    remedy,
+  };
 }
 
 /** Says which running nodes `doctor` could not check or compare with the others, and why. */
-export function listUncompared(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly string[] {
+export function listUncompared(
+  cluster: ClusterStatus,
+  audit: ClusterAudit | undefined,
+): readonly string[] {
   const failed = cluster.nodes.filter(({ id }) => audit?.errors.has(id)).map(({ id }) => id);
   const unchecked = cluster.nodes
     .map(({ id }) => id)
-    .filter((id) => audit?.checks?.has(id) === false && (audit.credentials.has(id) || audit.errors.has(id)));
+    .filter(
+      (id) =>
+        audit?.checks?.has(id) === false && (audit.credentials.has(id) || audit.errors.has(id)),
+    );
   const uncompared = [...Map.groupBy(failed, (id) => audit?.errors.get(id))].map(([kind, ids]) => {
     if (kind === 'METHOD_NOT_FOUND')
       return `Settings, tokens and authorities of ${list(ids)} were not compared: releases before 0.4.0 do not report them.`;
-    const reason = kind === 'FORBIDDEN' || kind === 'UNAUTHENTICATED' ? 'that needs the admin token' : 'no answer came in time';
+    const reason =
+      kind === 'FORBIDDEN' || kind === 'UNAUTHENTICATED'
+        ? 'that needs the admin token'
+        : 'no answer came in time';
     return `Tokens and authorities of ${list(ids)} were not compared: ${reason}.`;
   });
   if (unchecked.length === 0) return uncompared;

@@ -1,4 +1,7 @@
-/** Reports the ports of etcd's API that `doctor` could not reach. It is a warning, since a firewall may be meant to do that. */
+/**
+ * Reports the ports of etcd's API that `doctor` could not reach. It is a warning, since a firewall
+ * may be meant to do that.
+ */
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterAudit } from '../../cluster/driver.ts';
 import { byHand, type Finding } from '../finding.ts';
@@ -14,7 +17,10 @@ export function findBlockedEtcdPorts(audit: ClusterAudit | undefined): readonly 
       severity: 'warn',
       nodes,
       text: `This machine cannot reach etcd's API on ${list(nodes)}.`,
-      evidence: blocked.map(({ id, reason, url }) => `${id} accepts connections on its own port, but not at ${url}: ${reason}.`),
+      evidence: blocked.map(
+        ({ id, reason, url }) =>
+          `${id} accepts connections on its own port, but not at ${url}: ${reason}.`,
+      ),
       remedy: [{ ...step, when: "if etcd's clients cannot connect from their machines either" }],
     },
   ];

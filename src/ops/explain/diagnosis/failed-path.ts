@@ -1,4 +1,7 @@
-/** What to check when connections to a running node fail. The step follows from how they fail, and claims no cause. */
+/**
+ * What to check when connections to a running node fail. The step follows from how they fail, and
+ * claims no cause.
+ */
 
 import { classifyConnectFailure, isSilentFailure } from '../../../store/net/connect-problem.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
@@ -7,9 +10,17 @@ import { foreignEngineOf } from './foreign-engine.ts';
 import { addressOf, describeCheck, formatLogCommands, onMachines, onPlatform } from './remedies.ts';
 
 /** `from` says where the connections to `id` start: `this machine`, or the names of nodes. */
-export function checkPath(cluster: ClusterStatus, from: string, id: string, failure: string): RemedyStep {
+export function checkPath(
+  cluster: ClusterStatus,
+  from: string,
+  id: string,
+  failure: string,
+): RemedyStep {
   const address = addressOf(cluster, id);
-  const hint = foreignEngineOf(cluster) === null ? `; to see whether ${id} listens elsewhere, ${describeCheck(cluster, id)}` : '';
+  const hint =
+    foreignEngineOf(cluster) === null
+      ? `; to see whether ${id} listens elsewhere, ${describeCheck(cluster, id)}`
+      : '';
   const cause = classifyConnectFailure(failure);
   if (cause === 'no-such-host') return byHand(`check the DNS entry of ${address} on ${from}`);
   if (cause === 'not-listening')
@@ -18,7 +29,8 @@ export function checkPath(cluster: ClusterStatus, from: string, id: string, fail
       [id],
       `check that ${id} listens at ${address}, that this address leads to its machine, and that nothing rejects connections from ${from}, such as a firewall${hint}`,
     );
-  if (isSilentFailure(failure)) return byHand(`check the network path from ${from} to ${address}, including any firewall`);
+  if (isSilentFailure(failure))
+    return byHand(`check the network path from ${from} to ${address}, including any firewall`);
   return onPlatform(
     cluster,
     [id],

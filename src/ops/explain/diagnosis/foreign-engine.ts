@@ -1,7 +1,10 @@
 /** What the diagnosis needs to know about an engine other than this store. */
 import type { ClusterStatus } from '../../cluster/driver.ts';
 
-/** Its members report no links and have no tokens, and their machines have none of this program's files. */
+/**
+ * Its members report no links and have no tokens, and their machines have none of this program's
+ * files.
+ */
 export interface ForeignEngine {
   readonly renewCertificates: string;
   readonly restore: string;
@@ -19,7 +22,12 @@ const ETCD: ForeignEngine = {
   addressFlag: '--endpoints',
 };
 
-/** Null for this store. A recorded status does not name its engine, so the fields that only etcd fills decide. */
+/**
+ * Null for this store. A recorded status does not name its engine, so the fields that only etcd
+ * fills decide.
+ */
 export function foreignEngineOf({ nodes, polling }: ClusterStatus): ForeignEngine | null {
-  return polling !== undefined || nodes.some(({ database }) => database !== undefined) ? ETCD : null;
+  return polling !== undefined || nodes.some(({ database }) => database !== undefined)
+    ? ETCD
+    : null;
 }

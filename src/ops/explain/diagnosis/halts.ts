@@ -1,4 +1,6 @@
-/** Finds nodes that have stopped taking part because of their disks, and second copies of a member. */
+/**
+ * Finds nodes that have stopped taking part because of their disks, and second copies of a member.
+ */
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { describeReplacedNode } from '../../../store/net/connect-problem.ts';
 import type { Halt } from '../../../store/replica/halt.ts';
@@ -33,9 +35,14 @@ const HALTED = { kind: 'halted', severity: 'error' } as const;
 export function findHalts(cluster: ClusterStatus, audit?: ClusterAudit): readonly Finding[] {
   const nodes = cluster.nodes.filter(isReporting);
   const haltedBy = (...causes: readonly Halt['cause' | 'recovery'][]): readonly ReportingNode[] =>
-    nodes.filter(({ status: { halted } }) => halted !== undefined && causes.includes(halted.recovery ?? halted.cause));
+    nodes.filter(
+      ({ status: { halted } }) =>
+        halted !== undefined && causes.includes(halted.recovery ?? halted.cause),
+    );
   const copies = cluster.nodes.flatMap((node) => findCopy(cluster, node));
-  const outdated = haltedBy('older-disk', 'second-copy').filter(({ id }) => !copies.some((copy) => copy.nodes.includes(id)));
+  const outdated = haltedBy('older-disk', 'second-copy').filter(
+    ({ id }) => !copies.some((copy) => copy.nodes.includes(id)),
+  );
   return [
     ...findLostFiles(cluster, haltedBy('files-removed', 'files-replaced')),
     ...findUnfinishedRecovery(cluster, haltedBy('left-cluster')),
@@ -43,14 +50,19 @@ export function findHalts(cluster: ClusterStatus, audit?: ClusterAudit): readonl
     ...findOldCluster(cluster, audit),
     ...haltedBy('log-conflict').map(describeConflict),
     ...outdated.map((node) => describeOutdated(cluster, node)),
-    ...nodes.filter((node) => isOfOtherHistory(cluster, node)).map((node) => describeOtherHistory(cluster, node)),
+    ...nodes
+      .filter((node) => isOfOtherHistory(cluster, node))
+      .map((node) => describeOtherHistory(cluster, node)),
     ...nodes.flatMap((node) => findRefusedDisk(cluster, node)),
     ...copies,
     ...nodes.flatMap((node) => findRefilledDisk(cluster, node)),
   ];
 }
 
-function findUnfinishedRecovery(cluster: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
+function findUnfinishedRecovery(
+  cluster: ClusterStatus,
+  nodes: readonly ReportingNode[],
+): readonly Finding[] {
   if (nodes.length === 0) return [];
   const ids = nodes.map(({ id }) => id);
   const text = `${list(ids)} ${ids.length === 1 ? 'has' : 'have'} left the cluster for a restore or a recovery that has not finished.`;
@@ -78,14 +90,25 @@ function describeReplaced(node: ReportingNode): Finding {
   };
 }
 
-function findOldCluster(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly Finding[] {
-  const members = cluster.nodes.filter(isInOldCluster).map(({ id, silence = '', url }) => ({ id, url, answer: silence }));
+function findOldCluster(
+  cluster: ClusterStatus,
+  audit: ClusterAudit | undefined,
+): readonly Finding[] {
+  const members = cluster.nodes
+    .filter(isInOldCluster)
+    .map(({ id, silence = '', url }) => ({ id, url, answer: silence }));
   const others = (audit?.replacedNodes ?? [])
     .filter(({ id }) => !members.some((member) => member.id === id))
     .map(({ clusterId, id, url }) => ({ id, url, answer: describeReplacedNode(clusterId) }));
   const current = cluster.nodes.filter(isReporting).map((node) => node.id);
-  const inNew = current.length === 0 ? [] : [`${list(current)} ${current.length === 1 ? 'is' : 'are'} in the new cluster.`];
-  const rescue = (id: string): RemedyStep => ({ ...backUp(id), when: `if you need writes that only ${id} has` });
+  const inNew =
+    current.length === 0
+      ? []
+      : [`${list(current)} ${current.length === 1 ? 'is' : 'are'} in the new cluster.`];
+  const rescue = (id: string): RemedyStep => ({
+    ...backUp(id),
+    when: `if you need writes that only ${id} has`,
+  });
   // A recovery replaces the data of all members, so each rescue must come before it.
   const atRisk = cluster.leader === null ? members.map(({ id }) => id) : [];
   return [...members, ...others].map(({ answer, id, url }) => ({
@@ -100,7 +123,10 @@ function findOldCluster(cluster: ClusterStatus, audit: ClusterAudit | undefined)
 function retireOldNode(cluster: ClusterStatus, id: string): readonly RemedyStep[] {
   if (!cluster.nodes.some((node) => node.id === id))
     return [byHand(`stop ${id} and disable its service, since it is not a member`)];
-  const recover = { ...runCommand('recover', '--live'), when: 'if the new cluster has lost its majority' };
+  const recover = {
+    ...runCommand('recover', '--live'),
+    when: 'if the new cluster has lost its majority',
+  };
   return cluster.leader === null ? [recover] : refillNodes(cluster, [id]);
 }
 
@@ -117,7 +143,10 @@ function describeConflict({ id, status: { halted } }: ReportingNode): Finding {
   };
 }
 
-function describeOutdated(cluster: ClusterStatus, { id, status: { halted } }: ReportingNode): Finding {
+function describeOutdated(
+  cluster: ClusterStatus,
+  { id, status: { halted } }: ReportingNode,
+): Finding {
   const at = halted?.address === undefined ? '' : ` at ${hostOf(halted.address)}`;
   const isOlder = halted?.cause === 'older-disk';
   const text = `${id} does not serve: its disk is ${isOlder ? 'out of date' : `a second copy of ${id}`}.`;
@@ -129,10 +158,15 @@ function describeOutdated(cluster: ClusterStatus, { id, status: { halted } }: Re
   const start = down.length === 0 ? [] : [startNodes(cluster, down)];
   const when = 'if it stays halted, since it may have writes that the others lack';
   const byOperator =
-    cluster.leader === null ? [] : [backUp(id), ...refillNodes(cluster, [id])].map((step) => ({ ...step, when }));
+    cluster.leader === null
+      ? []
+      : [backUp(id), ...refillNodes(cluster, [id])].map((step) => ({ ...step, when }));
   const finding = { ...HALTED, nodes: [id], text };
-  if (cluster.leader !== null && hasWholeMajority(cluster)) return { ...finding, evidence, remedy: [...start, ...byOperator] };
-  const sides = cluster.nodes.filter((node) => node.id === id || node.id === halted?.peer).flatMap(describeData);
+  if (cluster.leader !== null && hasWholeMajority(cluster))
+    return { ...finding, evidence, remedy: [...start, ...byOperator] };
+  const sides = cluster.nodes
+    .filter((node) => node.id === id || node.id === halted?.peer)
+    .flatMap(describeData);
   const remedy = [
     ...(hasWholeMajority(cluster) ? start : recoverFromAccuser(cluster, halted)),
     ...trustOutdated(cluster, halted),
@@ -140,7 +174,10 @@ function describeOutdated(cluster: ClusterStatus, { id, status: { halted } }: Re
   return { ...finding, evidence: [...evidence, ...sides], remedy };
 }
 
-/** A node that the operator has trusted does not halt again, but the peer with the newer data still refuses it. */
+/**
+ * A node that the operator has trusted does not halt again, but the peer with the newer data still
+ * refuses it.
+ */
 function findRefusedDisk(cluster: ClusterStatus, node: ReportingNode): readonly Finding[] {
   const { id, status } = node;
   const refuser = findRefuser(cluster, id);
@@ -161,7 +198,10 @@ function describeData(node: ObservedNode): readonly string[] {
   const data = `${node.id} has ${formatCountWithNoun(keys, 'key')} at revision ${revision}, and its log ends at entry ${lastIndex} of term ${lastTerm}.`;
   if (appliedIndex >= lastIndex) return [data];
   const entries = formatCountWithNoun(lastIndex - appliedIndex, 'log entry', 'log entries');
-  return [data, `That count leaves out ${entries} that ${node.id} has not applied, which may hold acknowledged writes.`];
+  return [
+    data,
+    `That count leaves out ${entries} that ${node.id} has not applied, which may hold acknowledged writes.`,
+  ];
 }
 
 /** While the node with the newer data is down, `recover` would be advised for an old disk. */
@@ -169,27 +209,38 @@ function recoverFromAccuser(cluster: ClusterStatus, halt: Halt | undefined): rea
   const accuser = cluster.nodes.find(({ id }) => id === halt?.peer);
   if (accuser === undefined || isReporting(accuser)) return recoverFromLostDisks(cluster);
   // A node that is paused or cannot be reached has a finding with its own remedy.
-  return needsStart(accuser) && accuser.unknown === undefined ? [startNodes(cluster, [accuser.id])] : [];
+  return needsStart(accuser) && accuser.unknown === undefined
+    ? [startNodes(cluster, [accuser.id])]
+    : [];
 }
 
-/** One intact disk beside two restored ones looks like a rehearsal's folder beside two intact ones, so the operator chooses. */
+/**
+ * One intact disk beside two restored ones looks like a rehearsal's folder beside two intact ones,
+ * so the operator chooses.
+ */
 function trustOutdated(cluster: ClusterStatus, halt: Halt | undefined): readonly RemedyStep[] {
   if (halt?.cause !== 'older-disk') return [];
-  const ids = cluster.nodes.filter(({ status }) => status?.halted?.cause === 'older-disk').map(({ id }) => id);
+  const ids = cluster.nodes
+    .filter(({ status }) => status?.halted?.cause === 'older-disk')
+    .map(({ id }) => id);
   const when = `instead, if the folder of ${halt.peer} is the wrong one or is lost (this loses the writes that only ${halt.peer} has)`;
   return [{ ...runCommand('trust', ids.join(',')), when }];
 }
 
 /**
- * A disk with writes of its own, such as one from a rehearsal, takes the other disks for outdated. Its node therefore ignores their
- * verdicts and does not halt.
+ * A disk with writes of its own, such as one from a rehearsal, takes the other disks for outdated.
+ * Its node therefore ignores their verdicts and does not halt.
  */
 function isOfOtherHistory(cluster: ClusterStatus, suspect: ReportingNode): boolean {
   const { id, status } = suspect;
   const leader = cluster.nodes.find((node) => node.id === cluster.leader);
-  // Until the cluster takes a write, the other history only continues the leader's, so the refusal goes the other way.
-  const refused = leader && (reportOn(leader, id)?.refusedCopy ?? reportOn(suspect, leader.id)?.refusedCopy);
-  const isInPlace = refused?.kind === 'older' && locate(refused.copy, refused.member) === locate(refused.member, refused.copy);
+  // Until the cluster takes a write, the other history only continues the leader's, so the refusal
+  // goes the other way.
+  const refused =
+    leader && (reportOn(leader, id)?.refusedCopy ?? reportOn(suspect, leader.id)?.refusedCopy);
+  const isInPlace =
+    refused?.kind === 'older' &&
+    locate(refused.copy, refused.member) === locate(refused.member, refused.copy);
   return isInPlace && status.halted === undefined && status.leader === null && !status.repairing;
 }
 
@@ -200,7 +251,9 @@ function describeOtherHistory(cluster: ClusterStatus, { id }: ReportingNode): Fi
     text: `${id} does not serve: its disk is from another history of the cluster, such as a rehearsal on a copy.`,
     evidence: [
       `${id} and the leader ${cluster.leader} cannot connect, since one of them refuses the disk of the other.`,
-      ...cluster.nodes.filter((node) => node.id === id || node.id === cluster.leader).flatMap(describeData),
+      ...cluster.nodes
+        .filter((node) => node.id === id || node.id === cluster.leader)
+        .flatMap(describeData),
     ],
     remedy: [
       onMachines(cluster, [id], 'stop the node, put its own data folder back, and start it again'),
@@ -224,7 +277,9 @@ function findCopy(cluster: ClusterStatus, { id }: ObservedNode): readonly Findin
     const copy = locate(refused.copy, refused.member);
     const member = locate(refused.member, refused.copy);
     // An older disk in the same place is the member itself, which has gone back in time.
-    return refused.kind === 'older' && copy === member ? [] : [{ peer: peer.id, ip: refused.copy.ip, copy, member }];
+    return refused.kind === 'older' && copy === member
+      ? []
+      : [{ peer: peer.id, ip: refused.copy.ip, copy, member }];
   });
   const [first] = reports;
   if (first === undefined) return [];
@@ -250,11 +305,18 @@ function findCopy(cluster: ClusterStatus, { id }: ObservedNode): readonly Findin
   ];
 }
 
-function findRefilledDisk(cluster: ClusterStatus, { id, status: { outdatedDisk } }: ReportingNode): readonly Finding[] {
+function findRefilledDisk(
+  cluster: ClusterStatus,
+  { id, status: { outdatedDisk } }: ReportingNode,
+): readonly Finding[] {
   if (outdatedDisk === undefined) return [];
   const text = `${id} started from an outdated disk, and has replaced its data with the leader's.`;
   const remedy = [
-    onMachines(cluster, [id], `delete ${outdatedDisk.keptIn} when you no longer need it; a restart of ${id} ends this warning`),
+    onMachines(
+      cluster,
+      [id],
+      `delete ${outdatedDisk.keptIn} when you no longer need it; a restart of ${id} ends this warning`,
+    ),
   ];
   return [{ kind: 'old-disk', severity: 'warn', nodes: [id], text, evidence: [], remedy }];
 }

@@ -1,4 +1,7 @@
-/** Advises on nodes whose files were removed or replaced, and whose data are therefore only in memory. */
+/**
+ * Advises on nodes whose files were removed or replaced, and whose data are therefore only in
+ * memory.
+ */
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
@@ -8,21 +11,34 @@ import { hasWholeMajority, type ReportingNode } from './reports.ts';
 /** A refill needs a leader, and a node that is down may turn out to have lost its data too. */
 const AWAIT_LEADER: RemedyStep = { ...runCommand('doctor'), when: 'once the other nodes run' };
 
-/** One finding for all such nodes, so that no step restarts one of them while its memory is needed. */
-export function findLostFiles(cluster: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
+/**
+ * One finding for all such nodes, so that no step restarts one of them while its memory is needed.
+ */
+export function findLostFiles(
+  cluster: ClusterStatus,
+  nodes: readonly ReportingNode[],
+): readonly Finding[] {
   if (nodes.length === 0) return [];
 
   const ids = nodes.map(({ id }) => id);
-  const verbOf = ({ status }: ReportingNode): string => (status.halted?.cause === 'files-removed' ? 'removed' : 'replaced');
+  const verbOf = ({ status }: ReportingNode): string =>
+    status.halted?.cause === 'files-removed' ? 'removed' : 'replaced';
   const text = `Data files of ${list(ids)} were ${list([...new Set(nodes.map(verbOf))], 'or')}: ${ids.length === 1 ? 'it does' : 'they do'} not serve.`;
   const evidence = nodes.map(
-    (node) => `${node.status.halted?.file} was ${verbOf(node)}. ${node.id} has revision ${node.status.revision} in memory.`,
+    (node) =>
+      `${node.status.halted?.file} was ${verbOf(node)}. ${node.id} has revision ${node.status.revision} in memory.`,
   );
   const finding = { kind: 'halted', severity: 'error', nodes: ids, text } as const;
 
   if (hasWholeMajority(cluster) && cluster.leader !== null) {
     const remedy = refillNodes(cluster, ids);
-    return [{ ...finding, evidence: [...evidence, 'The other nodes have all acknowledged writes.'], remedy }];
+    return [
+      {
+        ...finding,
+        evidence: [...evidence, 'The other nodes have all acknowledged writes.'],
+        remedy,
+      },
+    ];
   }
 
   const caution = `That memory may be the last copy, so do not kill or restart ${list(ids, 'or')}.`;
@@ -30,8 +46,16 @@ export function findLostFiles(cluster: ClusterStatus, nodes: readonly ReportingN
   return [{ ...finding, evidence: [...evidence, caution], remedy }];
 }
 
-/** `recover` chooses between the logs and the memory. On other machines, nodes before release 0.6.0 cannot offer their memory. */
+/**
+ * `recover` chooses between the logs and the memory. On other machines, nodes before release 0.6.0
+ * cannot offer their memory.
+ */
 function recoverWithMemory(cluster: ClusterStatus, ids: readonly string[]): readonly RemedyStep[] {
   if (isLocal(cluster) || canRecoverLive(cluster)) return recoverFromLostDisks(cluster);
-  return [...ids.map(backUp), byHand('restore the newest of those backups, unless another node has a newer log to recover from')];
+  return [
+    ...ids.map(backUp),
+    byHand(
+      'restore the newest of those backups, unless another node has a newer log to recover from',
+    ),
+  ];
 }

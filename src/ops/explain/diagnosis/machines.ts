@@ -1,4 +1,7 @@
-/** Finds trouble that is coming to a node which still serves: a filling disk, a filling cgroup, and damaged files. */
+/**
+ * Finds trouble that is coming to a node which still serves: a filling disk, a filling cgroup, and
+ * damaged files.
+ */
 
 import { majority } from '../../../base/majority.ts';
 import { clamp } from '../../../base/numbers.ts';
@@ -23,7 +26,10 @@ import { isReporting, type ReportingNode } from './reports.ts';
 
 const GIB = 1_024 ** 3;
 
-/** A disk is short of something if less than this share is free. On a very large disk, the other bounds apply. */
+/**
+ * A disk is short of something if less than this share is free. On a very large disk, the other
+ * bounds apply.
+ */
 interface Threshold {
   readonly share: number;
   readonly bytes: number;
@@ -36,24 +42,40 @@ const MAX_GROUP_SHARE = 0.9;
 const lacksBytes = ({ freeBytes, totalBytes }: DiskSpace, { bytes, share }: Threshold): boolean =>
   freeBytes < Math.min(bytes, share * totalBytes);
 
-function lacksInodes({ freeInodes, totalInodes }: DiskSpace, { inodes, share }: Threshold): boolean {
-  return freeInodes !== undefined && freeInodes < clamp(share * (totalInodes ?? 0), MIN_INODES, inodes);
+function lacksInodes(
+  { freeInodes, totalInodes }: DiskSpace,
+  { inodes, share }: Threshold,
+): boolean {
+  return (
+    freeInodes !== undefined && freeInodes < clamp(share * (totalInodes ?? 0), MIN_INODES, inodes)
+  );
 }
 
 export function isDiskNearlyFull({ status }: ObservedNode): boolean {
-  return status?.space !== undefined && (lacksBytes(status.space, CRITICAL) || lacksInodes(status.space, CRITICAL));
+  return (
+    status?.space !== undefined &&
+    (lacksBytes(status.space, CRITICAL) || lacksInodes(status.space, CRITICAL))
+  );
 }
 
 export function isGroupNearlyFull({ status }: ObservedNode): boolean {
-  return status?.groupMemory !== undefined && status.groupMemory.usedBytes > MAX_GROUP_SHARE * status.groupMemory.limitBytes;
+  return (
+    status?.groupMemory !== undefined &&
+    status.groupMemory.usedBytes > MAX_GROUP_SHARE * status.groupMemory.limitBytes
+  );
 }
 
 export function findMachineProblems(cluster: ClusterStatus): readonly Finding[] {
   const checks = [findLowSpace, findFewInodes, findFullGroup, findDamagedFiles];
-  return cluster.nodes.filter(isReporting).flatMap((node) => checks.flatMap((check) => check(cluster, node) ?? []));
+  return cluster.nodes
+    .filter(isReporting)
+    .flatMap((node) => checks.flatMap((check) => check(cluster, node) ?? []));
 }
 
-function findLowSpace(cluster: ClusterStatus, { id, status: { fullDisk, space } }: ReportingNode): Finding | null {
+function findLowSpace(
+  cluster: ClusterStatus,
+  { id, status: { fullDisk, space } }: ReportingNode,
+): Finding | null {
   if (space === undefined || fullDisk !== undefined || !lacksBytes(space, WARNING)) return null;
   const percent = Math.floor(100 * (1 - space.freeBytes / Math.max(1, space.totalBytes)));
   return {
@@ -68,8 +90,16 @@ function findLowSpace(cluster: ClusterStatus, { id, status: { fullDisk, space } 
   };
 }
 
-function findFewInodes(cluster: ClusterStatus, { id, status: { fullDisk, space } }: ReportingNode): Finding | null {
-  if (space === undefined || !lacksInodes(space, WARNING) || (fullDisk !== undefined && space.freeInodes === 0)) return null;
+function findFewInodes(
+  cluster: ClusterStatus,
+  { id, status: { fullDisk, space } }: ReportingNode,
+): Finding | null {
+  if (
+    space === undefined ||
+    !lacksInodes(space, WARNING) ||
+    (fullDisk !== undefined && space.freeInodes === 0)
+  )
+    return null;
   const { dir, freeInodes = 0, totalInodes = 0 } = space;
   return {
     kind: 'inodes',
@@ -79,22 +109,44 @@ function findFewInodes(cluster: ClusterStatus, { id, status: { fullDisk, space }
     evidence: [
       `${formatWithCommas(freeInodes)} of ${formatWithCommas(totalInodes)} inodes are free. Without them, ${id} cannot write a snapshot or continue its log in a new file.`,
     ],
-    remedy: [onMachines(cluster, [id], 'delete files of other programs from that disk; df -i shows its inodes')],
+    remedy: [
+      onMachines(
+        cluster,
+        [id],
+        'delete files of other programs from that disk; df -i shows its inodes',
+      ),
+    ],
   };
 }
 
-/** The node refuses writes only for its own memory. Other processes of the group can still get it killed. */
+/**
+ * The node refuses writes only for its own memory. Other processes of the group can still get it
+ * killed.
+ */
 function findFullGroup(cluster: ClusterStatus, node: ReportingNode): Finding | null {
   const { id, status } = node;
-  if (status.groupMemory === undefined || !isGroupNearlyFull(node) || status.shortage?.kind === 'memory') return null;
+  if (
+    status.groupMemory === undefined ||
+    !isGroupNearlyFull(node) ||
+    status.shortage?.kind === 'memory'
+  )
+    return null;
   const { group, limitBytes, usedBytes } = status.groupMemory;
   return {
     kind: 'memory',
     severity: 'warn',
     nodes: [id],
     text: `The cgroup of ${id} is near its memory limit, at which the kernel kills a process.`,
-    evidence: [`The processes in ${group} use ${formatByteSize(usedBytes)} of ${formatByteSize(limitBytes)}.`],
-    remedy: [onMachines(cluster, [id], `raise the memory limit of ${group}, or move other processes out of it`)],
+    evidence: [
+      `The processes in ${group} use ${formatByteSize(usedBytes)} of ${formatByteSize(limitBytes)}.`,
+    ],
+    remedy: [
+      onMachines(
+        cluster,
+        [id],
+        `raise the memory limit of ${group}, or move other processes out of it`,
+      ),
+    ],
   };
 }
 
@@ -120,19 +172,32 @@ function findDamagedFiles(cluster: ClusterStatus, { id, status }: ReportingNode)
 function replaceDamagedFiles(cluster: ClusterStatus, id: string): readonly RemedyStep[] {
   const voters = listVoters(cluster);
   const intact = cluster.nodes.filter(
-    (each) => voters.includes(each.id) && isReporting(each) && !hasHarmfulDamage(each.status) && !each.status.repairing,
+    (each) =>
+      voters.includes(each.id) &&
+      isReporting(each) &&
+      !hasHarmfulDamage(each.status) &&
+      !each.status.repairing,
   );
   if (intact.length < majority(voters.length)) return recoverFromMemory(cluster);
 
   const [successor] = intact;
-  const handOver = id === cluster.leader && successor !== undefined ? [runCommand('transfer', successor.id)] : [];
-  return [...handOver, ...(isLocal(cluster) ? [] : [runCommand('can-stop', id)]), ...refillNodes(cluster, [id])];
+  const handOver =
+    id === cluster.leader && successor !== undefined ? [runCommand('transfer', successor.id)] : [];
+  return [
+    ...handOver,
+    ...(isLocal(cluster) ? [] : [runCommand('can-stop', id)]),
+    ...refillNodes(cluster, [id]),
+  ];
 }
 
 /** Only a look at the stopped disks tells whether a start needs the damaged part of a file. */
 function recoverFromMemory(cluster: ClusterStatus): readonly RemedyStep[] {
   if (isLocal(cluster))
-    return [runCommand('stop'), { ...runCommand('recover'), when: 'if stop advises it' }, runCommand('start', '--detach')];
+    return [
+      runCommand('stop'),
+      { ...runCommand('recover'), when: 'if stop advises it' },
+      runCommand('start', '--detach'),
+    ];
   if (canRecoverLive(cluster)) return recoverFromLostDisks(cluster);
   return [
     runCommand('backup', 'rescue.backup'),

@@ -1,10 +1,17 @@
-/** What each member sees, without any conclusion: its connections in each direction, its machine, and its last errors. */
+/**
+ * What each member sees, without any conclusion: its connections in each direction, its machine,
+ * and its last errors.
+ */
 
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatAge } from '../../../base/text/measured-time.ts';
 import { formatCountWithNoun, joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { withoutTlsHint } from '../../../store/net/connect-problem.ts';
-import { isPeerSilent, type MemberStatus, type PeerConnectionStatus } from '../../../store/replica/status.ts';
+import {
+  isPeerSilent,
+  type MemberStatus,
+  type PeerConnectionStatus,
+} from '../../../store/replica/status.ts';
 import { withoutLossAdvice } from '../../../store/storage/storage-error.ts';
 import type { ClusterAudit, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import { reachesHaltedPeer } from '../node-texts.ts';
@@ -20,17 +27,28 @@ export interface MemberReport {
   readonly observations: readonly string[];
 }
 
-export function reportOnMembers(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly MemberReport[] {
+export function reportOnMembers(
+  cluster: ClusterStatus,
+  audit: ClusterAudit | undefined,
+): readonly MemberReport[] {
   return cluster.nodes.map((node) => {
     const { errors = [], names = [], problems = [] } = audit?.checks?.get(node.id) ?? {};
     const observations = [
       ...(isReporting(node) ? node.status.links.map(describeLink) : []),
-      ...(isReporting(node) && audit !== undefined ? [`timing: ${describeTiming(node.status)}`] : []),
+      ...(isReporting(node) && audit !== undefined
+        ? [`timing: ${describeTiming(node.status)}`]
+        : []),
       ...(names.length === 0 ? [] : [`names: ${names.map(describeName).join('; ')}`]),
       ...problems.filter(({ level }) => level === 'note').map(({ text }) => `note: ${text}`),
-      ...errors.map(({ agoMs, text }) => `logged ${formatAge(agoMs)} ago: ${withoutLossAdvice(text)}`),
+      ...errors.map(
+        ({ agoMs, text }) => `logged ${formatAge(agoMs)} ago: ${withoutLossAdvice(text)}`,
+      ),
     ];
-    return { id: node.id, summary: `${node.id} at ${addressOf(cluster, node.id)} ${describeState(node)}`, observations };
+    return {
+      id: node.id,
+      summary: `${node.id} at ${addressOf(cluster, node.id)} ${describeState(node)}`,
+      observations,
+    };
   });
 }
 
@@ -44,7 +62,18 @@ function describeState(node: ObservedNode): string {
 
 /** Each member opens its own connection to each peer. */
 function describeLink(link: PeerConnectionStatus): string {
-  const { answer, breaks, connected, failure, incomingIp, peer, queuedBytes, refusal, rttMs, silentMs } = link;
+  const {
+    answer,
+    breaks,
+    connected,
+    failure,
+    incomingIp,
+    peer,
+    queuedBytes,
+    refusal,
+    rttMs,
+    silentMs,
+  } = link;
   if (reachesHaltedPeer(link)) return `to ${peer}: refused, because that node has halted`;
   const outgoing = [
     connected
@@ -56,30 +85,51 @@ function describeLink(link: PeerConnectionStatus): string {
     ...(breaks === undefined ? [] : [describeBreaks(breaks)]),
   ];
   const heard = isPeerSilent(link) ? `nothing for ${formatAge(silentMs ?? 0)}` : 'heard';
-  const incoming = silentMs === undefined ? '' : `; from ${peer}: ${heard}${incomingIp === undefined ? '' : ` (${incomingIp})`}`;
+  const incoming =
+    silentMs === undefined
+      ? ''
+      : `; from ${peer}: ${heard}${incomingIp === undefined ? '' : ` (${incomingIp})`}`;
   return `to ${peer}: ${outgoing.join(', ')}${incoming}`;
 }
 
-export const describeBreaks = ({ count, last }: NonNullable<PeerConnectionStatus['breaks']>): string =>
+export const describeBreaks = ({
+  count,
+  last,
+}: NonNullable<PeerConnectionStatus['breaks']>): string =>
   `broke ${formatCountWithNoun(count, 'time')} in ten minutes, last ${formatAge(last.agoMs)} ago (${last.text})`;
 
-export const describeScheduling = ({ runningShare, waitingShare }: NonNullable<MemberStatus['scheduling']>): string =>
+export const describeScheduling = ({
+  runningShare,
+  waitingShare,
+}: NonNullable<MemberStatus['scheduling']>): string =>
   `ran ${Math.round(100 * runningShare)} % of the time, and waited for a processor ${Math.round(100 * waitingShare)} %`;
 
 export function describeTiming({ loopDelay, scheduling, sync }: MemberStatus): string {
-  const times = list([`syncs take ${sync.p99Ms.toFixed(1)} ms (p99)`, `it stalled for up to ${Math.round(loopDelay.maxMs)} ms`]);
+  const times = list([
+    `syncs take ${sync.p99Ms.toFixed(1)} ms (p99)`,
+    `it stalled for up to ${Math.round(loopDelay.maxMs)} ms`,
+  ]);
   return scheduling === undefined ? times : `${times}; it ${describeScheduling(scheduling)}`;
 }
 
 const RECENT_MS = 120_000;
 
 /** A cluster without findings may still refuse a client, and only the log of a node tells why. */
-export function listRecentErrors(cluster: ClusterStatus, audit: ClusterAudit | undefined): readonly string[] {
+export function listRecentErrors(
+  cluster: ClusterStatus,
+  audit: ClusterAudit | undefined,
+): readonly string[] {
   return cluster.nodes.flatMap(({ id }) => {
     // The links to the members work, so what was logged about them is over.
-    const isCurrent = (text: string): boolean => !cluster.nodes.some((peer) => /peer: ([^,)]+)/.exec(text)?.[1] === peer.id);
+    const isCurrent = (text: string): boolean =>
+      !cluster.nodes.some((peer) => /peer: ([^,)]+)/.exec(text)?.[1] === peer.id);
     // The last line is often only the consequence of an earlier one.
-    const recent = audit?.checks?.get(id)?.errors.filter(({ agoMs, text }) => agoMs < RECENT_MS && isCurrent(text)) ?? [];
-    return recent.map(({ agoMs, text }) => `${id} logged ${formatAge(agoMs)} ago: ${withoutLossAdvice(text)}`);
+    const recent =
+      audit?.checks
+        ?.get(id)
+        ?.errors.filter(({ agoMs, text }) => agoMs < RECENT_MS && isCurrent(text)) ?? [];
+    return recent.map(
+      ({ agoMs, text }) => `${id} logged ${formatAge(agoMs)} ago: ${withoutLossAdvice(text)}`,
+    );
   });
 }

@@ -1,4 +1,7 @@
-/** Adds the results of the nodes' own checks to the findings: as the evidence of one that they explain, or as a new one. */
+/**
+ * Adds the results of the nodes' own checks to the findings: as the evidence of one that they
+ * explain, or as a new one.
+ */
 import type { StartProblem } from '../../../store/replica/status.ts';
 import type { ClusterAudit, ClusterStatus, ObservedNode } from '../../cluster/driver.ts';
 import type { Finding, FindingKind } from '../finding.ts';
@@ -33,24 +36,40 @@ export function addStartProblems(
   audit: ClusterAudit | undefined,
   known: readonly Finding[],
 ): readonly Finding[] {
-  const groups = cluster.nodes.flatMap((node) => groupProblems(node, audit?.checks?.get(node.id)?.problems ?? [], known));
-  const explained = known.map((finding) =>
-    groups.filter(({ explains }) => explains === finding).reduce((sum, group) => addEvidence(cluster, sum, group), finding),
+  const groups = cluster.nodes.flatMap((node) =>
+    groupProblems(node, audit?.checks?.get(node.id)?.problems ?? [], known),
   );
-  const unrelated = groups.filter(({ explains, problems }) => explains === undefined && !problems.every(isNote));
+  const explained = known.map((finding) =>
+    groups
+      .filter(({ explains }) => explains === finding)
+      .reduce((sum, group) => addEvidence(cluster, sum, group), finding),
+  );
+  const unrelated = groups.filter(
+    ({ explains, problems }) => explains === undefined && !problems.every(isNote),
+  );
   return [...explained, ...unrelated.map((group) => createFinding(cluster, group))];
 }
 
-function groupProblems(node: ObservedNode, all: readonly StartProblem[], known: readonly Finding[]): readonly ProblemGroup[] {
-  return [...Map.groupBy(all, (problem) => findExplained(node, problem, known))].map(([explains, problems]) => ({
-    id: node.id,
-    problems,
-    explains,
-    isRestartUnsafe: isReporting(node) && problems.some(isError),
-  }));
+function groupProblems(
+  node: ObservedNode,
+  all: readonly StartProblem[],
+  known: readonly Finding[],
+): readonly ProblemGroup[] {
+  return [...Map.groupBy(all, (problem) => findExplained(node, problem, known))].map(
+    ([explains, problems]) => ({
+      id: node.id,
+      problems,
+      explains,
+      isRestartUnsafe: isReporting(node) && problems.some(isError),
+    }),
+  );
 }
 
-function findExplained(node: ObservedNode, problem: StartProblem, known: readonly Finding[]): Finding | undefined {
+function findExplained(
+  node: ObservedNode,
+  problem: StartProblem,
+  known: readonly Finding[],
+): Finding | undefined {
   // The kind of a file system says nothing about why a node fails.
   if (problem.topic === 'data' && !isError(problem)) return undefined;
   const kinds = [...EXPLAINS[problem.topic], ...(isReporting(node) ? [] : ABSENT)];
@@ -62,15 +81,24 @@ function addEvidence(cluster: ClusterStatus, finding: Finding, group: ProblemGro
   const relevant = problems.some(isError) ? withoutNotes(problems) : problems;
   const unsaid = relevant.filter(({ text }) => !finding.evidence.includes(text));
   const evidence = [...describeProblems(id, unsaid), ...finding.evidence];
-  const remedy = ABSENT.includes(finding.kind) ? [...listRepairs(cluster, group), ...finding.remedy] : finding.remedy;
+  const remedy = ABSENT.includes(finding.kind)
+    ? [...listRepairs(cluster, group), ...finding.remedy]
+    : finding.remedy;
   const becomesError = isRestartUnsafe && finding.severity !== 'error';
   if (!becomesError) return { ...finding, evidence, remedy };
-  return { ...finding, severity: 'error', evidence: [...evidence, describeVerdict(id, problems)], remedy };
+  return {
+    ...finding,
+    severity: 'error',
+    evidence: [...evidence, describeVerdict(id, problems)],
+    remedy,
+  };
 }
 
 function createFinding(cluster: ClusterStatus, group: ProblemGroup): Finding {
   const { id, isRestartUnsafe, problems } = group;
-  const confirm = isRestartUnsafe ? [onPlatform(cluster, [id], `before you restart ${id}, ${describeCheck(cluster, id)}`)] : [];
+  const confirm = isRestartUnsafe
+    ? [onPlatform(cluster, [id], `before you restart ${id}, ${describeCheck(cluster, id)}`)]
+    : [];
   return {
     kind: 'next-start',
     severity: isRestartUnsafe ? 'error' : 'warn',
@@ -94,5 +122,7 @@ const describeProblems = (id: string, problems: readonly StartProblem[]): readon
 
 function describeVerdict(id: string, problems: readonly StartProblem[]): string {
   if (problems.some(({ level }) => level === 'fatal')) return `The next start of ${id} would fail.`;
-  return problems.some(isError) ? `${id} may not work after its next start.` : `The set-up of ${id} needs attention.`;
+  return problems.some(isError)
+    ? `${id} may not work after its next start.`
+    : `The set-up of ${id} needs attention.`;
 }

@@ -7,7 +7,10 @@ import { isReporting, type ReportingNode } from './reports.ts';
 
 /** Clients repeat a refused call, so a few refusals are normal in a burst. */
 const MIN_REFUSALS = 100;
-/** The first two have findings of their own. The others follow from another refusal or from a change of the leader. */
+/**
+ * The first two have findings of their own. The others follow from another refusal or from a change
+ * of the leader.
+ */
 const UNREPORTED: readonly OverloadCause[] = ['connections', 'watches', 'order', 'transfer'];
 
 export function findOverloads(cluster: ClusterStatus): readonly Finding[] {
@@ -28,7 +31,8 @@ function findOverload({ id, status }: ReportingNode): Finding | null {
     nodes: [id],
     text: `${id} has refused ${formatWithCommas(total)} calls with OVERLOADED in the last minute.`,
     evidence: causes.map(
-      ({ cause, count }) => `It refused ${formatWithCommas(count)} because ${OVERLOADS[cause].when} (${cause}).`,
+      ({ cause, count }) =>
+        `It refused ${formatWithCommas(count)} because ${OVERLOADS[cause].when} (${cause}).`,
     ),
     remedy: [byHand(`${OVERLOADS[main.cause].remedy}; the command clients shows who calls`)],
   };

@@ -1,4 +1,7 @@
-/** Finds what peers know of a node that this program may not reach: an unfinished move, or a lack of file descriptors. */
+/**
+ * Finds what peers know of a node that this program may not reach: an unfinished move, or a lack of
+ * file descriptors.
+ */
 import { sameUrl } from '../../../base/same-url.ts';
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import { withoutTlsHint } from '../../../store/net/connect-problem.ts';
@@ -8,20 +11,33 @@ import { describePlannedRestart, hostOf, isLocal, onMachines } from './remedies.
 import { isReporting, reportOn } from './reports.ts';
 
 export function findReportedByPeers(cluster: ClusterStatus): readonly Finding[] {
-  return cluster.nodes.flatMap((node) => findFileShortage(cluster, node) ?? findMove(cluster, node) ?? []);
+  return cluster.nodes.flatMap(
+    (node) => findFileShortage(cluster, node) ?? findMove(cluster, node) ?? [],
+  );
 }
 
 function findFileShortage(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   const { id, silence } = node;
-  const peers = cluster.nodes.filter((peer) => reportOn(peer, id)?.isOutOfFiles === true).map((peer) => peer.id);
+  const peers = cluster.nodes
+    .filter((peer) => reportOn(peer, id)?.isOutOfFiles === true)
+    .map((peer) => peer.id);
   if (peers.length === 0 && !(isReporting(node) && node.status.isOutOfFiles === true)) return null;
   const evidence = [
     `${id} has reported it${peers.length === 0 ? '' : ` to ${list(peers)}`}.`,
-    ...(silence === undefined ? [] : [`This program cannot connect to it: ${withoutTlsHint(silence)}.`]),
+    ...(silence === undefined
+      ? []
+      : [`This program cannot connect to it: ${withoutTlsHint(silence)}.`]),
   ];
   const raise = `raise the limit of open files of ${id} (LimitNOFILE, ulimit -n), then ${describePlannedRestart(cluster, [id])}`;
   const text = `${id} is out of file descriptors: it accepts no new connections.`;
-  return { kind: 'open-files', severity: 'error', nodes: [id], text, evidence, remedy: [onMachines(cluster, [id], raise)] };
+  return {
+    kind: 'open-files',
+    severity: 'error',
+    nodes: [id],
+    text,
+    evidence,
+    remedy: [onMachines(cluster, [id], raise)],
+  };
 }
 
 function findMove(cluster: ClusterStatus, node: ObservedNode): Finding | null {
@@ -29,8 +45,14 @@ function findMove(cluster: ClusterStatus, node: ObservedNode): Finding | null {
   const peers = cluster.nodes.filter((peer) => reportOn(peer, id)?.url !== undefined);
   const links = peers.flatMap((peer) => reportOn(peer, id) ?? []);
   const { movesTo, url } = links[0] ?? {};
-  // A single peer may just know the node by another name, and so may all of them if it answers at the announced address.
-  if (url === undefined || movesTo === undefined || links.some((link) => link.movesTo === undefined)) return null;
+  // A single peer may just know the node by another name, and so may all of them if it answers at
+  // the announced address.
+  if (
+    url === undefined ||
+    movesTo === undefined ||
+    links.some((link) => link.movesTo === undefined)
+  )
+    return null;
   // A relay reaches the node at its old address too.
   if (isReporting(node) && node.route === undefined && sameUrl(node.url, movesTo)) return null;
   const from = hostOf(url);
@@ -50,7 +72,9 @@ function findMove(cluster: ClusterStatus, node: ObservedNode): Finding | null {
     severity: 'warn',
     nodes: [id],
     text: `${id} has not moved to ${to} yet: it still runs at ${from}.`,
-    evidence: [`${list(peers.map((peer) => peer.id))} ${peers.length === 1 ? 'is' : 'are'} connected to it at ${from}.`],
+    evidence: [
+      `${list(peers.map((peer) => peer.id))} ${peers.length === 1 ? 'is' : 'are'} connected to it at ${from}.`,
+    ],
     remedy: isLocal(cluster) ? [runCommand('restart', id)] : [finish, cancel],
   };
 }

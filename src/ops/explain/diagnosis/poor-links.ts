@@ -1,4 +1,7 @@
-/** Finds links that work at this moment, but keep breaking or are slow. Neither fact tells whether the network or an end is at fault. */
+/**
+ * Finds links that work at this moment, but keep breaking or are slow. Neither fact tells whether
+ * the network or an end is at fault.
+ */
 import { joinWithConjunction as list } from '../../../base/text/wording.ts';
 import type { MemberStatus, PeerConnectionStatus } from '../../../store/replica/status.ts';
 import type { ClusterStatus } from '../../cluster/driver.ts';
@@ -14,8 +17,15 @@ const RECENT_MS = 120_000;
 interface Symptom {
   readonly verb: string;
   readonly advice: string;
-  /** Null if the link does not have the symptom. `stalledMs` is the longest recent stall of either end. */
-  readonly describe: (link: PeerConnectionStatus, status: MemberStatus, stalledMs: number) => string | null;
+  /**
+   * Null if the link does not have the symptom. `stalledMs` is the longest recent stall of either
+   * end.
+   */
+  readonly describe: (
+    link: PeerConnectionStatus,
+    status: MemberStatus,
+    stalledMs: number,
+  ) => string | null;
 }
 
 const SYMPTOMS: readonly Symptom[] = [
@@ -24,11 +34,14 @@ const SYMPTOMS: readonly Symptom[] = [
     advice:
       'unless a node stalls, check what lies between them: timeouts of proxies, firewalls and NAT, lost packets, and the MTU',
     describe: ({ breaks }) =>
-      breaks !== undefined && breaks.count >= MIN_BREAKS && breaks.last.agoMs < RECENT_MS ? describeBreaks(breaks) : null,
+      breaks !== undefined && breaks.count >= MIN_BREAKS && breaks.last.agoMs < RECENT_MS
+        ? describeBreaks(breaks)
+        : null,
   },
   {
     verb: 'are slow',
-    advice: 'unless a node stalls, check the latency and the bandwidth between them; if that delay is normal, raise electionMs',
+    advice:
+      'unless a node stalls, check the latency and the bandwidth between them; if that delay is normal, raise electionMs',
     describe: ({ rttMs }, status, stalledMs) =>
       rttMs !== null && rttMs > Math.max(stalledMs, electionTimeoutMsOf(status) / 2)
         ? `has a round trip of ${Math.round(rttMs)} ms, at an election timeout of ${Math.round(electionTimeoutMsOf(status))} ms`
@@ -44,10 +57,19 @@ export function findPoorLinks(cluster: ClusterStatus): readonly Finding[] {
     const links = nodes.flatMap(({ id, status }) =>
       status.links.flatMap((link) => {
         const ends = nodes.filter((node) => node.id === id || node.id === link.peer);
-        const text = describe(link, status, Math.max(...ends.map((node) => node.status.loopDelay.maxMs)));
+        const text = describe(
+          link,
+          status,
+          Math.max(...ends.map((node) => node.status.loopDelay.maxMs)),
+        );
         return text === null
           ? []
-          : [{ ends: [id, link.peer] as const, text: `The connection from ${id} to ${link.peer} ${text}.` }];
+          : [
+              {
+                ends: [id, link.peer] as const,
+                text: `The connection from ${id} to ${link.peer} ${text}.`,
+              },
+            ];
       }),
     );
     return blameNodes(
@@ -56,10 +78,17 @@ export function findPoorLinks(cluster: ClusterStatus): readonly Finding[] {
       [cluster.leader],
     ).map((blamed): Finding => {
       const ids = blamed.peers.length === 1 ? [...blamed.nodes, ...blamed.peers] : blamed.nodes;
-      const between = blamed.peers.length > 1 ? `of ${list(ids)} with ${list(blamed.peers)}` : `between ${list(ids)}`;
+      const between =
+        blamed.peers.length > 1
+          ? `of ${list(ids)} with ${list(blamed.peers)}`
+          : `between ${list(ids)}`;
       const evidence = [
-        ...links.filter(({ ends }) => ends.some((id) => blamed.nodes.includes(id))).map(({ text }) => text),
-        ...nodes.filter(({ id }) => ids.includes(id)).map(({ id, status }) => `On ${id}, ${describeTiming(status)}.`),
+        ...links
+          .filter(({ ends }) => ends.some((id) => blamed.nodes.includes(id)))
+          .map(({ text }) => text),
+        ...nodes
+          .filter(({ id }) => ids.includes(id))
+          .map(({ id, status }) => `On ${id}, ${describeTiming(status)}.`),
       ];
       return {
         kind: 'poor-link',

@@ -24,20 +24,31 @@ function urlOf({ nodes }: ClusterStatus, id: string): URL | null {
 }
 
 /** Work on the machines of some nodes, which the step names unless the cluster runs on this one. */
-export function onMachines(cluster: ClusterStatus, ids: readonly string[], text: string): RemedyStep {
+export function onMachines(
+  cluster: ClusterStatus,
+  ids: readonly string[],
+  text: string,
+): RemedyStep {
   if (isLocal(cluster)) return byHand(text);
   const hosts = new Set(ids.map((id) => urlOf(cluster, id)?.hostname || `the machine of ${id}`));
   return { type: 'manual', text, machine: joinWithConjunction([...hosts]) };
 }
 
 /** Work for the supervisor of some nodes. Containers are controlled from the operator's machine. */
-export function onPlatform(cluster: ClusterStatus, ids: readonly string[], text: string): RemedyStep {
+export function onPlatform(
+  cluster: ClusterStatus,
+  ids: readonly string[],
+  text: string,
+): RemedyStep {
   const platform = cluster.deployment?.platform;
   if (platform === 'compose') return byHand(`in the folder of compose.yaml: ${text}`);
   return platform === 'kubernetes' ? byHand(text) : onMachines(cluster, ids, text);
 }
 
-/** The commands that show the logs of nodes, in brackets after a space; empty if the platform is unknown. */
+/**
+ * The commands that show the logs of nodes, in brackets after a space; empty if the platform is
+ * unknown.
+ */
 export function formatLogCommands({ deployment }: ClusterStatus, ids: readonly string[]): string {
   return deployment === undefined ? '' : ` (${platformCommands(deployment).logs(ids)})`;
 }
@@ -48,11 +59,14 @@ export function startNodes(cluster: ClusterStatus, ids: readonly string[]): Reme
   const { deployment } = cluster;
   const names = joinWithConjunction(ids);
   if (foreignEngineOf(cluster) !== null) return onMachines(cluster, ids, `start ${names}`);
-  if (deployment === undefined) return onMachines(cluster, ids, `start ${names}; if a node does not stay up, its log says why`);
+  if (deployment === undefined)
+    return onMachines(cluster, ids, `start ${names}; if a node does not stay up, its log says why`);
   const repair = `read the log of ${names}${formatLogCommands(cluster, ids)} and fix any error there`;
   const start = platformCommands(deployment).start(ids);
   if (deployment.platform === 'kubernetes')
-    return byHand(`${repair}; Kubernetes restarts pods by itself, and says why one does not start (${start})`);
+    return byHand(
+      `${repair}; Kubernetes restarts pods by itself, and says why one does not start (${start})`,
+    );
   return onPlatform(cluster, ids, `${repair}, then start ${names} (${start})`);
 }
 
@@ -64,16 +78,21 @@ export function refillNodes(cluster: ClusterStatus, ids: readonly string[]): rea
       deployment?.platform === 'kubernetes'
         ? `delete the volume of ${id} with its pod`
         : `stop ${id}, move its data folder aside, and start it again`;
-    return onPlatform(cluster, [id], deployment === undefined ? text : `${text} (${platformCommands(deployment).refill(id)})`);
+    return onPlatform(
+      cluster,
+      [id],
+      deployment === undefined ? text : `${text} (${platformCommands(deployment).refill(id)})`,
+    );
   };
   return ids.map((id) => (isLocal(cluster) ? runCommand('refill', id, '--yes') : byHandFor(id)));
 }
 
-export const RELOAD_NOTE = 'nodes load such files by themselves, but release 0.4.0 or older needs SIGHUP';
+export const RELOAD_NOTE =
+  'nodes load such files by themselves, but release 0.4.0 or older needs SIGHUP';
 
 /**
- * Gives running nodes the files of the operator's folder. Another authority or node.json needs a restart, which is a `repair` if
- * the nodes do not serve without those files.
+ * Gives running nodes the files of the operator's folder. Another authority or node.json needs a
+ * restart, which is a `repair` if the nodes do not serve without those files.
  */
 export function replaceFiles(
   cluster: ClusterStatus,
@@ -90,14 +109,22 @@ export function replaceFiles(
   );
 }
 
-/** Says how to restart nodes that serve, without costing the quorum. On a local cluster, the command `restart` checks that itself. */
+/**
+ * Says how to restart nodes that serve, without costing the quorum. On a local cluster, the command
+ * `restart` checks that itself.
+ */
 export function describePlannedRestart(cluster: ClusterStatus, ids: readonly string[]): string {
   const restart = describeRestart(cluster, ids);
   if (isLocal(cluster) || cluster.leader === null) return restart;
   const voters: readonly string[] = listVoters(cluster);
-  if (voters.length <= 2 && ids.some((id) => voters.includes(id))) return `${restart}; writes stop while a voter is down`;
+  if (voters.length <= 2 && ids.some((id) => voters.includes(id)))
+    return `${restart}; writes stop while a voter is down`;
   // `can-stop` counts no such node, so it would refuse the very restarts that end the shortage.
-  if (cluster.nodes.some(({ status }) => status?.shortage?.kind === 'memory' && status.shortage.refusesWrites))
+  if (
+    cluster.nodes.some(
+      ({ status }) => status?.shortage?.kind === 'memory' && status.shortage.refusesWrites,
+    )
+  )
     return `${restart}, but only while status shows all other nodes up`;
   const id = nameOrPlaceholder(ids);
   const commands = cluster.deployment === undefined ? null : platformCommands(cluster.deployment);
@@ -105,28 +132,43 @@ export function describePlannedRestart(cluster: ClusterStatus, ids: readonly str
   return `restart ${joinWithConjunction(ids)}${ids.length === 1 ? '' : ' one at a time, each'} only after can-stop ${id} succeeds${line}`;
 }
 
-const nameOrPlaceholder = (ids: readonly string[]): string => (ids.length === 1 ? ids.join() : 'NODE');
+const nameOrPlaceholder = (ids: readonly string[]): string =>
+  ids.length === 1 ? ids.join() : 'NODE';
 
 function describeRestart({ deployment }: ClusterStatus, ids: readonly string[]): string {
-  const line = deployment === undefined ? '' : ` (${platformCommands(deployment).restart(nameOrPlaceholder(ids))})`;
+  const line =
+    deployment === undefined
+      ? ''
+      : ` (${platformCommands(deployment).restart(nameOrPlaceholder(ids))})`;
   return `restart ${joinWithConjunction(ids)}${ids.length === 1 ? '' : ', one at a time'}${line}`;
 }
 
-function describeDelivery({ deployment, operatorDir }: ClusterStatus, ids: readonly string[], files: readonly string[]): string {
+function describeDelivery(
+  { deployment, operatorDir }: ClusterStatus,
+  ids: readonly string[],
+  files: readonly string[],
+): string {
   const names = joinWithConjunction(files);
   const source =
-    operatorDir === undefined ? "the operator's folder" : joinWithConjunction(ids.map((id) => `${operatorDir}/${id}`));
+    operatorDir === undefined
+      ? "the operator's folder"
+      : joinWithConjunction(ids.map((id) => `${operatorDir}/${id}`));
   if (deployment?.platform === 'compose')
     return `check ${names} in ${source}, which the containers read in place (sync writes the tokens, and renew the certificates)`;
   if (deployment?.platform === 'kubernetes')
     return `run kubectl apply -k ${quoteForUserShell(operatorDir ?? '.')} to deliver ${names}`;
   const replace = `replace ${names} of ${joinWithConjunction(ids)} with the ${files.length === 1 ? 'one' : 'ones'} in ${source}`;
-  return deployment === undefined ? replace : `${replace}, by copying the node's folder there and running its install.sh`;
+  return deployment === undefined
+    ? replace
+    : `${replace}, by copying the node's folder there and running its install.sh`;
 }
 
 export const CERTIFICATE_FILES = ['ca.crt', 'node.crt', 'node.key'];
 
-export function renewCertificates(cluster: ClusterStatus, ids: readonly string[]): readonly RemedyStep[] {
+export function renewCertificates(
+  cluster: ClusterStatus,
+  ids: readonly string[],
+): readonly RemedyStep[] {
   const engine = foreignEngineOf(cluster);
   if (engine !== null) return [onMachines(cluster, ids, engine.renewCertificates)];
   const renew =
@@ -134,20 +176,28 @@ export function renewCertificates(cluster: ClusterStatus, ids: readonly string[]
       ? byHand("run raftkv-tui renew with the operator's folder as --cluster")
       : runCommand('renew');
   // The containers of Compose read the renewed files in place.
-  return cluster.deployment?.platform === 'compose' ? [renew] : [renew, replaceFiles(cluster, ids, CERTIFICATE_FILES)];
+  return cluster.deployment?.platform === 'compose'
+    ? [renew]
+    : [renew, replaceFiles(cluster, ids, CERTIFICATE_FILES)];
 }
 
 /** Whether the nodes know `restore --live` and `recover --live`, which came with release 0.6.0. */
 export function canRecoverLive(cluster: ClusterStatus): boolean {
   const versions = cluster.nodes.filter(isReporting).map(({ status }) => status.version ?? '0.1.0');
-  return !isLocal(cluster) && versions.length > 0 && !versions.some((version) => /^0\.[0-5]\./.test(version));
+  return (
+    !isLocal(cluster) &&
+    versions.length > 0 &&
+    !versions.some((version) => /^0\.[0-5]\./.test(version))
+  );
 }
 
 export const restoreLive = (): RemedyStep => runCommand('restore', 'FILE', '--live');
 
 /** Only the operator knows whether a silent member is destroyed, so no printed command says so. */
 export function reachAllMembers(cluster: ClusterStatus): readonly RemedyStep[] {
-  const silent = cluster.nodes.filter((node) => !isReporting(node) && !isInOldCluster(node)).map(({ id }) => id);
+  const silent = cluster.nodes
+    .filter((node) => !isReporting(node) && !isInOldCluster(node))
+    .map(({ id }) => id);
   const text = `start ${joinWithConjunction(silent)}, even with an empty disk; name a member whose machine is gone for good with --destroyed in the next step`;
   return silent.length === 0 ? [] : [byHand(text)];
 }
@@ -160,11 +210,15 @@ function recoverOnMachines(cluster: ClusterStatus): readonly RemedyStep[] {
     return [hasData ? runCommand('recover', '--live') : restoreLive()];
   }
 
-  // A start cuts a log at its damage. The entries after it are only in the folder, and an intact log can fill the hole before them.
+  // A start cuts a log at its damage. The entries after it are only in the folder, and an intact
+  // log can fill the hole before them.
   const withLogs = reporting.filter(
     ({ status }) => status.halted === undefined && (hasDamagedLog(status) || status.lastIndex > 0),
   );
-  return [...withLogs.map(({ id }) => copyDataFolder(cluster, id)), runCommand('recover', COPIES_FOLDER, '--live')];
+  return [
+    ...withLogs.map(({ id }) => copyDataFolder(cluster, id)),
+    runCommand('recover', COPIES_FOLDER, '--live'),
+  ];
 }
 
 function copyDataFolder(cluster: ClusterStatus, id: string): RemedyStep {
@@ -176,11 +230,15 @@ function copyDataFolder(cluster: ClusterStatus, id: string): RemedyStep {
   return byHand(`${text} (${platformCommands(deployment).copyData(id, { host, operatorDir })})`);
 }
 
-/** The last resort when a majority of the logs is lost: `recover` continues from the best data that remain. */
+/**
+ * The last resort when a majority of the logs is lost: `recover` continues from the best data that
+ * remain.
+ */
 export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedyStep[] {
   const engine = foreignEngineOf(cluster);
   if (engine !== null) return [byHand(engine.restore)];
-  if (isLocal(cluster)) return [runCommand('stop'), runCommand('recover'), runCommand('start', '--detach')];
+  if (isLocal(cluster))
+    return [runCommand('stop'), runCommand('recover'), runCommand('start', '--detach')];
   if (canRecoverLive(cluster)) return [...reachAllMembers(cluster), ...recoverOnMachines(cluster)];
   // An old disk may have reached a higher term than the intact one.
   const refusals = ({ id, status }: ReportingNode): number =>
@@ -188,12 +246,17 @@ export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedySte
   const [best] = cluster.nodes
     .filter(isReporting)
     .sort(
-      (a, b) => refusals(a) - refusals(b) || b.status.lastTerm - a.status.lastTerm || b.status.lastIndex - a.status.lastIndex,
+      (a, b) =>
+        refusals(a) - refusals(b) ||
+        b.status.lastTerm - a.status.lastTerm ||
+        b.status.lastIndex - a.status.lastIndex,
     );
   if (best === undefined) return [];
   if (best.status.lastIndex === 0)
     return [
-      byHand('no running node has data: run raftkv-tui recover with the folder of a stopped node that has, or restore a backup'),
+      byHand(
+        'no running node has data: run raftkv-tui recover with the folder of a stopped node that has, or restore a backup',
+      ),
     ];
   const { id } = best;
   return [
@@ -212,9 +275,14 @@ export function recoverFromLostDisks(cluster: ClusterStatus): readonly RemedySte
   ];
 }
 
-/** In release 0.5.0 a verdict ends with the peer that gave it, so a majority of old disks would serve once that peer has stopped. */
+/**
+ * In release 0.5.0 a verdict ends with the peer that gave it, so a majority of old disks would
+ * serve once that peer has stopped.
+ */
 function stopRefusedNodes(cluster: ClusterStatus): readonly RemedyStep[] {
-  const ids = cluster.nodes.filter(({ status }) => isVerdict(status?.halted?.cause)).map(({ id }) => id);
+  const ids = cluster.nodes
+    .filter(({ status }) => isVerdict(status?.halted?.cause))
+    .map(({ id }) => id);
   const text = `stop ${joinWithConjunction(ids)} first, because in release 0.5.0 old disks begin to serve when no running node refuses them`;
   return ids.length === 0 ? [] : [onMachines(cluster, ids, text)];
 }
@@ -224,17 +292,21 @@ export function mountMissingVolumes(cluster: ClusterStatus): readonly RemedyStep
   const ids = cluster.nodes.filter(({ status }) => status?.lastIndex === 0).map(({ id }) => id);
   if (ids.length === 0 || isLocal(cluster)) return [];
   const when = `if the volume of ${joinWithConjunction(ids, 'or')} is missing`;
-  return [{ ...onPlatform(cluster, ids, `${describeRemount(cluster)}, then skip the next steps`), when }];
+  return [
+    { ...onPlatform(cluster, ids, `${describeRemount(cluster)}, then skip the next steps`), when },
+  ];
 }
 
 export function describeRemount({ deployment }: ClusterStatus): string {
-  if (deployment?.platform === 'compose') return 'start the project under the name that its volumes have (docker volume ls)';
+  if (deployment?.platform === 'compose')
+    return 'start the project under the name that its volumes have (docker volume ls)';
   if (deployment?.platform === 'kubernetes')
     return `bind the pod's claim to its old volume (kubectl -n ${deployment.namespace} get pvc,pv)`;
   return 'stop the node, mount its data volume, and start it again';
 }
 
-export const backUp = (id: string): RemedyStep => runCommand('backup', `${id}.backup`, '--from', id);
+export const backUp = (id: string): RemedyStep =>
+  runCommand('backup', `${id}.backup`, '--from', id);
 
 export function describeCheck({ deployment, dir }: ClusterStatus, id: string): string {
   const file = dir === null ? 'node.json' : quoteForUserShell(`${dir}/${id}/node.json`);

@@ -3,7 +3,11 @@
 import { majority } from '../../../base/majority.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { citeManualPage } from '../../../base/text/package-paths.ts';
-import { formatCountWithNoun, formatWithCommas, joinWithConjunction as list } from '../../../base/text/wording.ts';
+import {
+  formatCountWithNoun,
+  formatWithCommas,
+  joinWithConjunction as list,
+} from '../../../base/text/wording.ts';
 import { describeCatchUp, MAX_LAG_MS } from '../../../store/replica/lag-timer.ts';
 import { isFork } from '../../../store/replica/state-comparison.ts';
 import { hasDamagedLog } from '../../../store/replica/status.ts';
@@ -13,10 +17,22 @@ import type { ClusterStatus } from '../../cluster/driver.ts';
 import { isDetached, isUp, listVoters } from '../connectivity.ts';
 import { describeFillProgress } from '../fill-progress.ts';
 import { byHand, type Finding, type RemedyStep, runCommand } from '../finding.ts';
-import { countLaggingEntries, findLeaderNode, findLogDivergence, lacksSnapshot } from '../log-cells.ts';
+import {
+  countLaggingEntries,
+  findLeaderNode,
+  findLogDivergence,
+  lacksSnapshot,
+} from '../log-cells.ts';
 import { isOfNewerRelease, listAwaited } from '../node-texts.ts';
 import { describePlannedRestart, onMachines, onPlatform, startNodes } from './remedies.ts';
-import { electionTimeoutMsOf, isDiskStalled, isReporting, MAX_WAIT_MS, needsStart, type ReportingNode } from './reports.ts';
+import {
+  electionTimeoutMsOf,
+  isDiskStalled,
+  isReporting,
+  MAX_WAIT_MS,
+  needsStart,
+  type ReportingNode,
+} from './reports.ts';
 import { findShortage } from './shortage.ts';
 
 /** The duration of an fsync above which etcd's guide calls a disk too slow for the log. */
@@ -49,16 +65,28 @@ export function findStorageProblems(cluster: ClusterStatus): readonly Finding[] 
   ];
 }
 
-function findDivergence(cluster: ClusterStatus, { id, status: { divergence } }: ReportingNode): Finding | null {
+function findDivergence(
+  cluster: ClusterStatus,
+  { id, status: { divergence } }: ReportingNode,
+): Finding | null {
   if (divergence === undefined) return null;
   const finding = { kind: 'diverged', severity: 'error', nodes: [id] } as const;
   const others = divergence.from.length === 0 ? 'the others' : list(divergence.from);
   if (isFork(divergence)) {
     const evidence = [`It was started as the only voter, but ${others} knows of more members.`];
     const remedy = [
-      onMachines(cluster, [id], `stop ${id}, move its folder aside, and copy its current one from the operator's folder`),
+      onMachines(
+        cluster,
+        [id],
+        `stop ${id}, move its folder aside, and copy its current one from the operator's folder`,
+      ),
     ];
-    return { ...finding, text: `${id} runs from an outdated folder and does not serve.`, evidence, remedy };
+    return {
+      ...finding,
+      text: `${id} runs from an outdated folder and does not serve.`,
+      evidence,
+      remedy,
+    };
   }
   const text = divergence.stopped
     ? `${id} does not serve: its data differ from the majority's.`
@@ -67,22 +95,36 @@ function findDivergence(cluster: ClusterStatus, { id, status: { divergence } }: 
   return { ...finding, text, evidence, remedy: [runCommand('refill', id)] };
 }
 
-function findFullDisk(cluster: ClusterStatus, { id, status: { fullDisk, space } }: ReportingNode): Finding | null {
+function findFullDisk(
+  cluster: ClusterStatus,
+  { id, status: { fullDisk, space } }: ReportingNode,
+): Finding | null {
   if (fullDisk === undefined) return null;
   const lacksInodes = space?.freeInodes === 0;
-  const hasRoom = !lacksInodes && cluster.faults.length === 0 && (space?.freeBytes ?? 0) > AMPLE_BYTES;
-  const lacksBytes = hasRoom ? `takes no more data, although ${formatByteSize(space?.freeBytes ?? 0)} are free` : 'is full';
+  const hasRoom =
+    !lacksInodes && cluster.faults.length === 0 && (space?.freeBytes ?? 0) > AMPLE_BYTES;
+  const lacksBytes = hasRoom
+    ? `takes no more data, although ${formatByteSize(space?.freeBytes ?? 0)} are free`
+    : 'is full';
   const isFull = lacksInodes ? 'is full: it has no free inodes' : lacksBytes;
   const voters = listVoters(cluster);
-  const withRoom = cluster.nodes.filter((node) => voters.includes(node.id) && isUp(node) && node.status?.fullDisk === undefined);
-  const isNeeded = cluster.leader !== null && voters.includes(id) && withRoom.length < majority(voters.length);
+  const withRoom = cluster.nodes.filter(
+    (node) => voters.includes(node.id) && isUp(node) && node.status?.fullDisk === undefined,
+  );
+  const isNeeded =
+    cluster.leader !== null && voters.includes(id) && withRoom.length < majority(voters.length);
   const refusesWrites = id === cluster.leader || isNeeded;
   const text = refusesWrites
     ? `Writes are refused: the disk of ${id} ${isFull} (${fullDisk.dir}).`
     : `The disk of ${id} ${isFull} (${fullDisk.dir}): it cannot store new writes.`;
   const isStuck = (findLeaderNode(cluster)?.status?.commitWaitMs ?? 0) >= MAX_WAIT_MS;
-  const continues = refusesWrites ? 'Reads and deletes continue.' : 'Writes continue on the other nodes.';
-  const evidence = cluster.leader === null ? [] : [isStuck ? 'Deletes also wait until there is free space.' : continues];
+  const continues = refusesWrites
+    ? 'Reads and deletes continue.'
+    : 'Writes continue on the other nodes.';
+  const evidence =
+    cluster.leader === null
+      ? []
+      : [isStuck ? 'Deletes also wait until there is free space.' : continues];
   const remedy = [
     onMachines(
       cluster,
@@ -99,8 +141,16 @@ function findStalledDisk(cluster: ClusterStatus, node: ReportingNode): Finding |
   // A write that waits for room says nothing about the speed of the disk.
   if (!isDiskStalled(node) || node.status.fullDisk !== undefined) return null;
   const { id, status } = node;
-  const evidence = [`A write to its log has waited ${Math.floor((status.diskWaitMs ?? 0) / 1_000)} s.`];
-  const remedy = [onMachines(cluster, [id], `find out what blocks the disk of ${id}; the node continues when the disk responds`)];
+  const evidence = [
+    `A write to its log has waited ${Math.floor((status.diskWaitMs ?? 0) / 1_000)} s.`,
+  ];
+  const remedy = [
+    onMachines(
+      cluster,
+      [id],
+      `find out what blocks the disk of ${id}; the node continues when the disk responds`,
+    ),
+  ];
   return {
     kind: 'disk-stalled',
     severity: 'warn',
@@ -118,9 +168,24 @@ function findStuckNode(cluster: ClusterStatus, { id, status }: ReportingNode): F
     'It is not ready and ends its watches, so that clients move to other nodes. Its stale reads return old data.',
   ];
   if (status.etcdApi !== undefined)
-    evidence.push("On etcd's port, it also refuses writes, linearizable reads and locks. It still forwards renewals of leases.");
-  const remedy = [onMachines(cluster, [id], `check the disk of ${id} and its link to the leader; it catches up once both work`)];
-  return { kind: 'stuck', severity: 'warn', nodes: [id], text: `${describeStuck(id)}.`, evidence, remedy };
+    evidence.push(
+      "On etcd's port, it also refuses writes, linearizable reads and locks. It still forwards renewals of leases.",
+    );
+  const remedy = [
+    onMachines(
+      cluster,
+      [id],
+      `check the disk of ${id} and its link to the leader; it catches up once both work`,
+    ),
+  ];
+  return {
+    kind: 'stuck',
+    severity: 'warn',
+    nodes: [id],
+    text: `${describeStuck(id)}.`,
+    evidence,
+    remedy,
+  };
 }
 
 export const findUnreadyFollowers = (cluster: ClusterStatus): readonly Finding[] =>
@@ -131,11 +196,21 @@ function findCatchUp(cluster: ClusterStatus, node: ReportingNode): Finding | nul
   // Every node catches up for a moment after its start.
   if (status.isCatchingUp !== true || status.uptimeMs < MAX_LAG_MS) return null;
   // These states have findings of their own.
-  if (status.repairing || status.waitsFor !== undefined || status.fullDisk !== undefined || isDetached(node)) return null;
+  if (
+    status.repairing ||
+    status.waitsFor !== undefined ||
+    status.fullDisk !== undefined ||
+    isDetached(node)
+  )
+    return null;
   const evidence = ['It fails /readyz until it has caught up.'];
   if (status.etcdApi !== undefined)
-    evidence.push(`While it is ${MAX_LAG_MS / 1_000} s behind, it refuses new writes and linearizable reads on etcd's port.`);
-  const remedy = [onMachines(cluster, [id], `if this lasts, check the disk of ${id} and its link to the leader`)];
+    evidence.push(
+      `While it is ${MAX_LAG_MS / 1_000} s behind, it refuses new writes and linearizable reads on etcd's port.`,
+    );
+  const remedy = [
+    onMachines(cluster, [id], `if this lasts, check the disk of ${id} and its link to the leader`),
+  ];
   return {
     kind: 'catching-up',
     severity: 'warn',
@@ -146,7 +221,10 @@ function findCatchUp(cluster: ClusterStatus, node: ReportingNode): Finding | nul
   };
 }
 
-function findSnapshotFailure(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {
+function findSnapshotFailure(
+  cluster: ClusterStatus,
+  { id, status }: ReportingNode,
+): Finding | null {
   if (status.snapshotFailure === undefined) return null;
   const { count } = status.snapshotFailure;
   const error = withoutLossAdvice(status.snapshotFailure.error);
@@ -155,12 +233,27 @@ function findSnapshotFailure(cluster: ClusterStatus, { id, status }: ReportingNo
   const evidence = [
     `${formatCountWithNoun(count, 'attempt')} failed. Its log has ${logSize} and grows until a snapshot succeeds.`,
   ];
-  const remedy = [onMachines(cluster, [id], `remove the cause of that error of ${id}; the next snapshot clears this`)];
-  return { kind: 'snapshot', severity: 'warn', nodes: [id], text: `Snapshots of ${id} fail: ${error}.`, evidence, remedy };
+  const remedy = [
+    onMachines(
+      cluster,
+      [id],
+      `remove the cause of that error of ${id}; the next snapshot clears this`,
+    ),
+  ];
+  return {
+    kind: 'snapshot',
+    severity: 'warn',
+    nodes: [id],
+    text: `Snapshots of ${id} fail: ${error}.`,
+    evidence,
+    remedy,
+  };
 }
 
 function describeOldRelease(cluster: ClusterStatus, id: string, error: string): Finding {
-  const goBack = byHand(`follow "Go back with a backup" in ${citeManualPage('docs/reference/old-releases.md')}`);
+  const goBack = byHand(
+    `follow "Go back with a backup" in ${citeManualPage('docs/reference/old-releases.md')}`,
+  );
   return {
     kind: 'snapshot',
     severity: 'warn',
@@ -177,10 +270,14 @@ function describeOldRelease(cluster: ClusterStatus, id: string, error: string): 
   };
 }
 
-function findOverdueSnapshot(cluster: ClusterStatus, { id, status }: ReportingNode): Finding | null {
+function findOverdueSnapshot(
+  cluster: ClusterStatus,
+  { id, status }: ReportingNode,
+): Finding | null {
   const { isSnapshotOverdue, snapshotFailure, repairing, halted } = status;
   // These causes have findings of their own.
-  if (!isSnapshotOverdue || snapshotFailure !== undefined || repairing || halted !== undefined) return null;
+  if (!isSnapshotOverdue || snapshotFailure !== undefined || repairing || halted !== undefined)
+    return null;
   const logSize = formatCountWithNoun(status.lastIndex - status.compactedIndex, 'entry', 'entries');
   const evidence = [
     `Its log has ${logSize} and grows until it takes one.`,
@@ -192,12 +289,24 @@ function findOverdueSnapshot(cluster: ClusterStatus, { id, status }: ReportingNo
       ? onMachines(cluster, [id], describePlannedRestart(cluster, [id]))
       : runCommand('transfer', successor),
   ];
-  return { kind: 'snapshot', severity: 'warn', nodes: [id], text: `A snapshot of ${id} is overdue.`, evidence, remedy };
+  return {
+    kind: 'snapshot',
+    severity: 'warn',
+    nodes: [id],
+    text: `A snapshot of ${id} is overdue.`,
+    evidence,
+    remedy,
+  };
 }
 
 /** One slow disk beside fast ones delays no write until another node fails. */
-function findSlowDisks(cluster: ClusterStatus, nodes: readonly ReportingNode[]): readonly Finding[] {
-  const measured = nodes.filter(({ status }) => status.sync.count >= MIN_SYNCS && status.fullDisk === undefined);
+function findSlowDisks(
+  cluster: ClusterStatus,
+  nodes: readonly ReportingNode[],
+): readonly Finding[] {
+  const measured = nodes.filter(
+    ({ status }) => status.sync.count >= MIN_SYNCS && status.fullDisk === undefined,
+  );
   const quickest = Math.min(...measured.map(({ status }) => status.sync.p99Ms));
   return measured.flatMap(({ id, status }) => {
     const { election, sync } = status;
@@ -210,7 +319,9 @@ function findSlowDisks(cluster: ClusterStatus, nodes: readonly ReportingNode[]):
     const beside = times >= 4 ? `, ${times} times as long as on the fastest node` : '';
     const text = `A sync of the log takes ${sync.p99Ms.toFixed(1)} ms on ${id} (p99)${beside}.`;
     const evidence = endangers
-      ? [`The election timeout is ${Math.round(timeoutMs)} ms: the leader may change without a failure.`]
+      ? [
+          `The election timeout is ${Math.round(timeoutMs)} ms: the leader may change without a failure.`,
+        ]
       : [];
     const move = `move the data of ${id} to a faster or dedicated disk`;
     const isTypical = sync.p50Ms > SLOW_SYNC_MS;
@@ -234,18 +345,26 @@ function findRepairs(cluster: ClusterStatus, all: readonly ReportingNode[]): rea
   // Without a leader, the outage says what a node with an empty disk waits for.
   const waiting = nodes
     .filter(({ status }) => status.waitsFor !== undefined && leader !== null)
-    .map((node) => ({ ...finding, nodes: [node.id], text: `${node.status.waitsFor}.`, remedy: reachAwaited(cluster, node) }));
+    .map((node) => ({
+      ...finding,
+      nodes: [node.id],
+      text: `${node.status.waitsFor}.`,
+      remedy: reachAwaited(cluster, node),
+    }));
   const repairing = nodes.filter(({ status }) => hasDamagedLog(status));
   if (repairing.length === 0) return waiting;
   const ids = repairing.map(({ id }) => id);
-  const logs = ids.length === 1 ? 'is repairing its log: no vote' : 'are repairing their logs: no votes';
+  const logs =
+    ids.length === 1 ? 'is repairing its log: no vote' : 'are repairing their logs: no votes';
   const text = `${list(ids)} ${logs} until ${leader ?? 'a leader'} has restored the lost entries.`;
   const progress = ids.flatMap((id) => describeProgress(cluster, id));
   return [...waiting, { ...finding, nodes: ids, text: [text, ...progress].join(' ') }];
 }
 
 function reachAwaited(cluster: ClusterStatus, node: ReportingNode): readonly RemedyStep[] {
-  const down = cluster.nodes.filter((peer) => needsStart(peer) && listAwaited(node.status).includes(peer.id)).map(({ id }) => id);
+  const down = cluster.nodes
+    .filter((peer) => needsStart(peer) && listAwaited(node.status).includes(peer.id))
+    .map(({ id }) => id);
   return down.flatMap((id) => [
     startNodes(cluster, [id]),
     { ...runCommand('member', 'remove', id), when: `if ${id} is gone for good` },
@@ -259,7 +378,8 @@ function describeProgress(cluster: ClusterStatus, id: string): readonly string[]
 
 function findLag(cluster: ClusterStatus, node: ReportingNode): Finding | null {
   const leader = findLeaderNode(cluster)?.status;
-  if (leader == null || leader.id === node.id || isDetached(node) || node.status.repairing) return null;
+  if (leader == null || leader.id === node.id || isDetached(node) || node.status.repairing)
+    return null;
   const { id } = node;
   const lag = countLaggingEntries(node, cluster);
   const isFilling = leader.peers.some((peer) => peer.id === id && peer.snapshot !== undefined);
@@ -274,7 +394,11 @@ function findLag(cluster: ClusterStatus, node: ReportingNode): Finding | null {
     evidence: [],
   } as const;
   if (lag < MAX_LAG_ENTRIES && !isFilling) return { ...finding, severity: 'info', remedy: [] };
-  return { ...finding, severity: 'warn', remedy: [byHand('do not stop another node until it has caught up')] };
+  return {
+    ...finding,
+    severity: 'warn',
+    remedy: [byHand('do not stop another node until it has caught up')],
+  };
 }
 
 function findUncommittedEntries(cluster: ClusterStatus, node: ReportingNode): Finding | null {
@@ -282,5 +406,12 @@ function findUncommittedEntries(cluster: ClusterStatus, node: ReportingNode): Fi
   if (gone === null) return null;
   const entries = `${formatCountWithNoun(gone.count, 'entry', 'entries')} of ${list(gone.terms.map((term) => `T${term}`))}`;
   const text = `${node.id} holds ${entries} that will be deleted once ${cluster.leader ?? 'a leader'} reaches it.`;
-  return { kind: 'uncommitted', severity: 'info', nodes: [node.id], text, evidence: [], remedy: [] };
+  return {
+    kind: 'uncommitted',
+    severity: 'info',
+    nodes: [node.id],
+    text,
+    evidence: [],
+    remedy: [],
+  };
 }

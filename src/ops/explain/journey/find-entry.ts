@@ -1,4 +1,7 @@
-/** Finds the entry of an acknowledged write in the leader's log. Of all responses, only that of a put names its entry. */
+/**
+ * Finds the entry of an acknowledged write in the leader's log. Of all responses, only that of a
+ * put names its entry.
+ */
 
 import type { LogRow, MemberStatus } from '../../../store/replica/status.ts';
 import type { EntryId } from '../log-cells.ts';
@@ -12,11 +15,19 @@ export interface WriteIdentity {
   readonly key: string | null;
 }
 
-/** `leader` is a status from before the write, and `rows` are all entries that were appended since. */
-export function findEntry(write: WriteIdentity, leader: MemberStatus, rows: readonly LogRow[]): FollowedEntry | null {
+/**
+ * `leader` is a status from before the write, and `rows` are all entries that were appended since.
+ */
+export function findEntry(
+  write: WriteIdentity,
+  leader: MemberStatus,
+  rows: readonly LogRow[],
+): FollowedEntry | null {
   const found = write.entry ?? findRow(write, rows);
   if (found === undefined) return null;
-  const changes = rows.flatMap(({ index, members }) => (members === undefined ? [] : { index, members }));
+  const changes = rows.flatMap(({ index, members }) =>
+    members === undefined ? [] : { index, members },
+  );
   return {
     index: found.index,
     term: found.term,
@@ -32,8 +43,14 @@ function findRow({ request, key }: WriteIdentity, rows: readonly LogRow[]): LogR
   return candidates.length === 1 ? candidates[0] : undefined;
 }
 
-function hasRequest({ request, sequences }: LogRow, wanted: NonNullable<LogRow['request']>): boolean {
-  return request?.session === wanted.session && (sequences ?? [request.sequence]).includes(wanted.sequence);
+function hasRequest(
+  { request, sequences }: LogRow,
+  wanted: NonNullable<LogRow['request']>,
+): boolean {
+  return (
+    request?.session === wanted.session &&
+    (sequences ?? [request.sequence]).includes(wanted.sequence)
+  );
 }
 
 function mayBeSessionlessWrite({ kind, request, commands }: LogRow, key: string | null): boolean {

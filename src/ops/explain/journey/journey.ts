@@ -1,6 +1,7 @@
 /**
- * The journey of a write: how its entry reached each node, and was committed. It comes from the leader's trace alone, so all times
- * are by one clock. They are milliseconds since the leader first sent the entry, and null where the trace has none.
+ * The journey of a write: how its entry reached each node, and was committed. It comes from the
+ * leader's trace alone, so all times are by one clock. They are milliseconds since the leader first
+ * sent the entry, and null where the trace has none.
  */
 
 import type { NodeId } from '../../../base/brand.ts';
@@ -22,7 +23,10 @@ export interface Leg {
 }
 
 export interface Commit {
-  /** What completed the majority. With `answer-or-disk`, the trace does not show which of the two came last. */
+  /**
+   * What completed the majority. With `answer-or-disk`, the trace does not show which of the two
+   * came last.
+   */
   readonly cause: 'answer' | 'own-disk' | 'answer-or-disk';
   /** The follower that gave that answer, or the leader for `own-disk`. */
   readonly node: NodeId;
@@ -42,7 +46,10 @@ export interface Journey extends EntryId {
   readonly commit: Commit;
   /** The trace is complete up to this time. */
   readonly endMs: number;
-  /** Whether it ends there because of a gap or a change of leader. A missing answer then says nothing about its node. */
+  /**
+   * Whether it ends there because of a gap or a change of leader. A missing answer then says
+   * nothing about its node.
+   */
   readonly isCut: boolean;
 }
 
@@ -66,4 +73,5 @@ export type NoJourney =
   | 'start-not-traced'
   | 'commit-not-traced';
 
-export const isJourney = (found: Journey | NoJourney): found is Journey => typeof found !== 'string';
+export const isJourney = (found: Journey | NoJourney): found is Journey =>
+  typeof found !== 'string';

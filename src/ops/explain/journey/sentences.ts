@@ -16,7 +16,8 @@ export const NO_JOURNEY_TEXTS: Readonly<Record<NoJourney, string>> = {
   'old-release': "No journey: the leader's trace needs release 0.3.0 or later.",
   disconnected: "No journey: the console lost its connection to the leader's trace.",
   refused: 'No journey: the last write was refused.',
-  'unknown-outcome': 'No journey: the last write was not acknowledged. Log shows entries that wait.',
+  'unknown-outcome':
+    'No journey: the last write was not acknowledged. Log shows entries that wait.',
   'no-entry': 'No journey: the last command added no entry to the log.',
   'several-entries': 'No journey: the last command sent several writes, and a journey follows one.',
   'entry-not-found': "No journey: the console could not identify the write in the leader's log.",
@@ -24,7 +25,8 @@ export const NO_JOURNEY_TEXTS: Readonly<Record<NoJourney, string>> = {
   'leader-changed': 'No journey: the leader changed around the time of the write. Try another one.',
   'members-changed': 'No journey: the members changed during the write. Try another one.',
   gap: 'No journey: the leader was too busy to trace all messages of the write.',
-  'start-not-traced': 'No journey: the trace does not show the start of the write. Try another one.',
+  'start-not-traced':
+    'No journey: the trace does not show the start of the write. Try another one.',
   'commit-not-traced': 'No journey: the trace ended before the write was committed.',
 };
 
@@ -71,16 +73,24 @@ function describeMajority({ members: { voters, outgoing }, commit }: Journey): s
 }
 
 function describeResponse({ leader, legs, commit }: Journey): string {
-  const others = legs.filter(({ node, isVoter }) => isVoter && !commit.copies.includes(node)).map(({ node }) => node);
+  const others = legs
+    .filter(({ node, isVoter }) => isVoter && !commit.copies.includes(node))
+    .map(({ node }) => node);
   const unneeded = commit.isBeforeOwnDisk ? [...others, 'its own disk'] : others;
   if (unneeded.length === 0) return `${leader} answers the client.`;
   return `${leader} answers the client, and need not wait for ${joinWithConjunction(unneeded, 'or')}.`;
 }
 
-/** The leader's trace shows that a message was sent, and not that it arrived. Silent followers are therefore left out. */
+/**
+ * The leader's trace shows that a message was sent, and not that it arrived. Silent followers are
+ * therefore left out.
+ */
 function describeNotices({ leader, legs }: Journey): string {
-  const notified = legs.filter(({ answeredMs, notifiedMs }) => answeredMs !== null && notifiedMs !== null);
-  if (notified.length === 0) return `${leader} tells the followers of the commit with its next messages.`;
+  const notified = legs.filter(
+    ({ answeredMs, notifiedMs }) => answeredMs !== null && notifiedMs !== null,
+  );
+  if (notified.length === 0)
+    return `${leader} tells the followers of the commit with its next messages.`;
   const time = formatPreciseTime(Math.max(...notified.map(({ notifiedMs }) => notifiedMs ?? 0)));
   const isAll = notified.length === legs.length && legs.length > 2;
   const nodes = isAll ? 'all followers' : joinWithConjunction(notified.map(({ node }) => node));

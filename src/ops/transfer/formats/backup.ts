@@ -1,6 +1,12 @@
-/** Reads the keys of a backup. The file is held in memory, so that it is verified before the first key is written. */
+/**
+ * Reads the keys of a backup. The file is held in memory, so that it is verified before the first
+ * key is written.
+ */
 import { errorMessageOf } from '../../../base/cluster-error.ts';
-import { decodeSnapshotChunk, type SnapshotRecordVisitor } from '../../../store/kv/snapshot-records.ts';
+import {
+  decodeSnapshotChunk,
+  type SnapshotRecordVisitor,
+} from '../../../store/kv/snapshot-records.ts';
 import { BackupVerifier } from '../../../store/storage/snapshots/backup-format.ts';
 import { fatal, type Item, record } from './items.ts';
 import { remarkIf } from './remarks.ts';
@@ -19,7 +25,9 @@ const IGNORE: SnapshotRecordVisitor = {
 };
 
 /** The line of a record is its number. */
-export async function* readBackup(source: AsyncIterable<Uint8Array>): AsyncGenerator<readonly Item[]> {
+export async function* readBackup(
+  source: AsyncIterable<Uint8Array>,
+): AsyncGenerator<readonly Item[]> {
   const chunks: Buffer[] = [];
   const verifier = new BackupVerifier((chunk) => chunks.push(Buffer.from(chunk)));
   try {
@@ -29,7 +37,8 @@ export async function* readBackup(source: AsyncIterable<Uint8Array>): AsyncGener
     return yield [{ ...fatal(`not a valid backup: ${errorMessageOf(error)}`), line: 1, end: 0 }];
   }
   const ttlsMs = new Map<number, number>();
-  for (const chunk of chunks) decodeSnapshotChunk(chunk, { ...IGNORE, lease: (id, ttlMs) => ttlsMs.set(id, ttlMs) });
+  for (const chunk of chunks)
+    decodeSnapshotChunk(chunk, { ...IGNORE, lease: (id, ttlMs) => ttlsMs.set(id, ttlMs) });
   let line = 0;
   for (const chunk of chunks) {
     const items: Item[] = [];

@@ -29,7 +29,8 @@ export const COMPRESSION_HEAD_BYTES = 10;
 const SIGNATURES: readonly (readonly [number, string, Refusal])[] = [
   [0, 'PK\x03\x04', ['a zip archive or a spreadsheet', AS_CSV]],
   ...COMPRESSIONS.map(
-    ([at, bytes, { name, reader }]) => [at, bytes, [`compressed with ${name}`, { converter: `${reader} FILE` }]] as const,
+    ([at, bytes, { name, reader }]) =>
+      [at, bytes, [`compressed with ${name}`, { converter: `${reader} FILE` }]] as const,
   ),
   [0, '\xd0\xcf\x11\xe0', ['an Excel or Office file', AS_CSV]],
   [0, '\xff\xfe\0\0', UTF32],
@@ -42,7 +43,14 @@ const SIGNATURES: readonly (readonly [number, string, Refusal])[] = [
       'restore it with etcdutl snapshot restore, then: etcdctl get --prefix "" -w json | raftkv-tui import - FLAGS',
     ],
   ],
-  [0, 'SQLite format 3\0', ['an SQLite database', { converter: 'sqlite3 -csv -header FILE "select key, value from TABLE"' }]],
+  [
+    0,
+    'SQLite format 3\0',
+    [
+      'an SQLite database',
+      { converter: 'sqlite3 -csv -header FILE "select key, value from TABLE"' },
+    ],
+  ],
   [0, 'REDIS00', ['a Redis dump', 'write its keys as NDJSON or CSV']],
   [0, 'PAR1', ['a Parquet file', AS_CSV]],
   [257, 'ustar', ['a tar archive', 'unpack it: tar -xf FILE']],
@@ -54,13 +62,24 @@ export function isBackup(head: Buffer): boolean {
   return head.toString('latin1', 0, 4) === '3RSN' && head.subarray(8, 12).includes(0);
 }
 
-function findSignature<T>(head: Buffer, signatures: readonly (readonly [number, string, T])[]): T | null {
-  return signatures.find(([at, bytes]) => head.toString('latin1', at, at + bytes.length) === bytes)?.[2] ?? null;
+function findSignature<T>(
+  head: Buffer,
+  signatures: readonly (readonly [number, string, T])[],
+): T | null {
+  return (
+    signatures.find(
+      ([at, bytes]) => head.toString('latin1', at, at + bytes.length) === bytes,
+    )?.[2] ?? null
+  );
 }
 
-export const identifyCompression = (head: Buffer): Compression | null => findSignature(head, COMPRESSIONS);
+export const identifyCompression = (head: Buffer): Compression | null =>
+  findSignature(head, COMPRESSIONS);
 
-/** Null if the file may be text. A key may begin like a signature or hold zero bytes, so neither decides alone. */
+/**
+ * Null if the file may be text. A key may begin like a signature or hold zero bytes, so neither
+ * decides alone.
+ */
 export function identifyBinary(head: Buffer, encoding: string): Refusal | null {
   const probe = head.subarray(0, PROBE_BYTES);
   // The probe may end inside a character.
@@ -69,5 +88,8 @@ export function identifyBinary(head: Buffer, encoding: string): Refusal | null {
   const known = findSignature(probe, SIGNATURES);
   if (known !== null) return known;
   if (isValid || !probe.includes(0) || encoding.startsWith('utf-16')) return null;
-  return ['binary', 'store it as one value with: put KEY - < FILE; for UTF-16 text, add --encoding utf-16le'];
+  return [
+    'binary',
+    'store it as one value with: put KEY - < FILE; for UTF-16 text, add --encoding utf-16le',
+  ];
 }

@@ -2,7 +2,15 @@
 import { type CsvError, type Options, parse } from 'csv-parse';
 import { parse as parseWhole } from 'csv-parse/sync';
 import { countLineEnds } from './decode.ts';
-import { type Cells, isComment, isHeader, parseHeader, type Row, type TableOptions, type TableSample } from './header.ts';
+import {
+  type Cells,
+  isComment,
+  isHeader,
+  parseHeader,
+  type Row,
+  type TableOptions,
+  type TableSample,
+} from './header.ts';
 import { fatal, type Item, MAX_RECORD_LENGTH, type Sample } from './items.ts';
 import { isEmptyRow, MAX_CELLS, Table } from './table.ts';
 
@@ -15,7 +23,10 @@ export interface CsvSample extends TableSample {
 }
 
 const SEPARATORS = [',', ';', '\t', '|'] as const;
-/** Separators tried for a CSV file without a header. `|` is not among them: it is more often part of a text. */
+/**
+ * Separators tried for a CSV file without a header. `|` is not among them: it is more often part of
+ * a text.
+ */
 const SEPARATORS_OF_DATA: readonly string[] = [',', ';', '\t'];
 const SAMPLE_UNITS = 65_536;
 const LEADING_COMMENTS = /^(?:(?:(?:[#!;%]|\/\/|--|sep=)[^\r\n]*)?[\r\n])*/i;
@@ -25,13 +36,16 @@ const OPTIONS: Options = {
   relax_column_count: true,
   skip_empty_lines: true,
   max_record_size: MAX_RECORD_LENGTH,
-  // The size of a record does not count separators. Beyond this many cells they are text, which it counts.
+  // The size of a record does not count separators. Beyond this many cells they are text, which it
+  // counts.
   ignore_last_delimiters: MAX_CELLS + 1,
 };
 
 const MESSAGES: Readonly<Record<string, string>> = {
-  INVALID_OPENING_QUOTE: 'a cell contains a quote: put the whole cell in quotes, and double the quotes inside it',
-  CSV_INVALID_CLOSING_QUOTE: 'text follows the closing quote of a cell: double the quotes inside a cell',
+  INVALID_OPENING_QUOTE:
+    'a cell contains a quote: put the whole cell in quotes, and double the quotes inside it',
+  CSV_INVALID_CLOSING_QUOTE:
+    'text follows the closing quote of a cell: double the quotes inside a cell',
   CSV_QUOTE_NOT_CLOSED: 'a quoted cell never ends',
   CSV_MAX_RECORD_SIZE: 'the row is too long',
 };
@@ -50,26 +64,37 @@ export async function* readCsv(
       unread = Math.max(0, unread - text.length);
     }
   } catch (error) {
-    // The parser looks ahead before it ends a row. Spaces release the last complete row, and complete no other.
+    // The parser looks ahead before it ends a row. Spaces release the last complete row, and
+    // complete no other.
     yield await reader.push(' '.repeat(8));
     throw error;
   }
   yield await reader.end();
 }
 
-/** Splits the first rows by the given separator or by the one that fits. Returns a message if several fit. */
-export function sampleCsv(sample: Sample, separator: string | null, { columns, headerRows }: TableOptions): CsvSample | string {
-  const names = (row?: Row): boolean => row !== undefined && isHeader(parseHeader(row.cells, columns));
+/**
+ * Splits the first rows by the given separator or by the one that fits. Returns a message if
+ * several fit.
+ */
+export function sampleCsv(
+  sample: Sample,
+  separator: string | null,
+  { columns, headerRows }: TableOptions,
+): CsvSample | string {
+  const names = (row?: Row): boolean =>
+    row !== undefined && isHeader(parseHeader(row.cells, columns));
   const declared = /^sep=(.)[\r\n]/i.exec(sample.text)?.[1];
   if (declared !== undefined && (separator ?? declared) === declared) {
     const found = split(sample, declared);
     const rows = found.rows.slice(1);
     if (headerRows !== null || rows.some(names)) return { ...found, rows, hasDeclaration: true };
-    if (separator === null) return `no header with the columns key and value follows "sep=${declared}": add --header-rows`;
+    if (separator === null)
+      return `no header with the columns key and value follows "sep=${declared}": add --header-rows`;
   }
   if (separator !== null) return split(sample, separator);
   const samples = SEPARATORS.map((each) => split(sample, each));
-  const withHeader = samples.find(({ rows }) => names(rows[0])) ?? samples.find(({ rows }) => rows.some(names));
+  const withHeader =
+    samples.find(({ rows }) => names(rows[0])) ?? samples.find(({ rows }) => rows.some(names));
   return (
     withHeader ??
     byPairs(
@@ -82,7 +107,9 @@ export function sampleCsv(sample: Sample, separator: string | null, { columns, h
 function byPairs(samples: readonly CsvSample[], top: number): CsvSample | string {
   const width = ({ rows }: CsvSample): number => rows[top]?.cells.length ?? 0;
   const pairs = samples.filter((each) => width(each) === 2);
-  const throughout = pairs.filter(({ rows }) => rows.slice(top).every(({ cells }) => cells.length === 2));
+  const throughout = pairs.filter(({ rows }) =>
+    rows.slice(top).every(({ cells }) => cells.length === 2),
+  );
   const [first, second] = throughout.length > 0 ? throughout : pairs;
   if (first !== undefined && second !== undefined) {
     return `cells may be separated by ${nameOf(first)} or ${nameOf(second)}: say which with --separator`;
@@ -93,7 +120,10 @@ function byPairs(samples: readonly CsvSample[], top: number): CsvSample | string
 
 const nameOf = ({ separator }: CsvSample): string => (separator === '\t' ? 'tabs' : separator);
 
-/** A quote in a comment above the table counts as text, but only if the comment cannot be read as CSV. */
+/**
+ * A quote in a comment above the table counts as text, but only if the comment cannot be read as
+ * CSV.
+ */
 function split({ text, isComplete }: Sample, separator: string): CsvSample {
   const beginning = text.slice(0, SAMPLE_UNITS);
   const isCut = !isComplete || text.length > SAMPLE_UNITS;
@@ -107,7 +137,9 @@ function split({ text, isComplete }: Sample, separator: string): CsvSample {
 
 /** Turns each comment that has a quote into one cell. */
 const quoteComments = (lines: string): string =>
-  lines.replace(/[^\r\n]+/g, (line) => (isComment(line) && line.includes('"') ? `"${line.replaceAll('"', '""')}"` : line));
+  lines.replace(/[^\r\n]+/g, (line) =>
+    isComment(line) && line.includes('"') ? `"${line.replaceAll('"', '""')}"` : line,
+  );
 
 function parseRows(
   text: string,
@@ -124,7 +156,8 @@ function parseRows(
     if (isCut && rows.length > 1 && !text.endsWith('\n')) rows.pop();
     return { rows, isInvalid: false };
   } catch (error) {
-    // The rows before a syntax error are enough; the import reports it in its place. A cut cell may end after the sample.
+    // The rows before a syntax error are enough; the import reports it in its place. A cut cell may
+    // end after the sample.
     return { rows, isInvalid: !isCut || Object(error).code !== 'CSV_QUOTE_NOT_CLOSED' };
   }
 }
@@ -141,7 +174,10 @@ class RowReader {
   constructor({ separator, hasDeclaration }: CsvSample, table: Table) {
     this.#table = table;
     this.#skipsRow = hasDeclaration;
-    const on_record = (row: string[], { empty_lines: emptyLines }: { readonly empty_lines: number }): null => {
+    const on_record = (
+      row: string[],
+      { empty_lines: emptyLines }: { readonly empty_lines: number },
+    ): null => {
       this.#take(row, emptyLines);
       return null;
     };
@@ -150,12 +186,14 @@ class RowReader {
   }
 
   async push(text: string): Promise<readonly Item[]> {
-    if (!this.#failed) await new Promise<void>((resolve) => this.#parser.write(text, () => resolve()));
+    if (!this.#failed)
+      await new Promise<void>((resolve) => this.#parser.write(text, () => resolve()));
     return this.#takeItems();
   }
 
   async end(): Promise<readonly Item[]> {
-    if (!this.#failed) await new Promise<void>((resolve) => this.#parser.once('close', resolve).end());
+    if (!this.#failed)
+      await new Promise<void>((resolve) => this.#parser.once('close', resolve).end());
     return this.#takeItems();
   }
 

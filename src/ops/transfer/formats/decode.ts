@@ -1,4 +1,7 @@
-/** Decodes an import file strictly: an invalid byte is an error with a line, never a replacement character. */
+/**
+ * Decodes an import file strictly: an invalid byte is an error with a line, never a replacement
+ * character.
+ */
 import { isUtf8 } from 'node:buffer';
 import { detectEncoding } from '../../../base/text/edited-text.ts';
 import { excerpt, type ImportWarning, UnreadableError } from './items.ts';
@@ -6,11 +9,20 @@ import { excerpt, type ImportWarning, UnreadableError } from './items.ts';
 const LF = 0x0a;
 const CR = 0x0d;
 const COMMON_ENCODINGS = ['utf-8', 'gbk', 'big5', 'shift_jis', 'windows-1252'];
-/** A preview shows this many bytes before the first one that is not ASCII, and this many from there on. */
+/**
+ * A preview shows this many bytes before the first one that is not ASCII, and this many from there
+ * on.
+ */
 const PREVIEW_BYTES = { before: 24, after: 12 };
 
-/** Yields text that never splits a character. Before it throws an UnreadableError, it yields the lines that were valid. */
-export async function* decode(source: AsyncIterable<Uint8Array>, encoding: string): AsyncGenerator<string> {
+/**
+ * Yields text that never splits a character. Before it throws an UnreadableError, it yields the
+ * lines that were valid.
+ */
+export async function* decode(
+  source: AsyncIterable<Uint8Array>,
+  encoding: string,
+): AsyncGenerator<string> {
   const decoder = new TextDecoder(encoding, { fatal: true, ignoreBOM: true });
   let line = 1;
   let endedInCr = false;
@@ -33,7 +45,10 @@ export async function* decode(source: AsyncIterable<Uint8Array>, encoding: strin
   try {
     decoder.decode();
   } catch {
-    throw new UnreadableError('the file ends inside a character: it is cut off, or needs --encoding', line);
+    throw new UnreadableError(
+      'the file ends inside a character: it is cut off, or needs --encoding',
+      line,
+    );
   }
 }
 
@@ -53,14 +68,22 @@ export function countLineEnds(text: string): number {
   return count;
 }
 
-/** Finds the first line that is not UTF-8. Earlier lines may be misread too: some Chinese words in GBK are valid UTF-8. */
+/**
+ * Finds the first line that is not UTF-8. Earlier lines may be misread too: some Chinese words in
+ * GBK are valid UTF-8.
+ */
 export function findInvalidUtf8(head: Buffer, isComplete: boolean): ImportWarning | null {
-  const complete = isComplete ? head : head.subarray(0, head.findLastIndex((byte) => byte < 0x80) + 1);
+  const complete = isComplete
+    ? head
+    : head.subarray(0, head.findLastIndex((byte) => byte < 0x80) + 1);
   if (isUtf8(complete)) return null;
   let at = 0;
   for (const bytes of cutAfterLines(complete)) {
     if (!isUtf8(bytes))
-      return { message: describeInvalid(bytes, 'utf-8'), line: 1 + countLineEnds(head.toString('latin1', 0, at)) };
+      return {
+        message: describeInvalid(bytes, 'utf-8'),
+        line: 1 + countLineEnds(head.toString('latin1', 0, at)),
+      };
     at += bytes.length;
   }
   return null;
@@ -72,7 +95,10 @@ export function describeInvalid(line: Uint8Array, encoding: string): string {
     0,
     line.findIndex((byte) => byte >= 0x80),
   );
-  const preview = line.subarray(Math.max(0, first - PREVIEW_BYTES.before), first + PREVIEW_BYTES.after);
+  const preview = line.subarray(
+    Math.max(0, first - PREVIEW_BYTES.before),
+    first + PREVIEW_BYTES.after,
+  );
   const readings = COMMON_ENCODINGS.filter((name) => name !== encoding).flatMap((name) => {
     try {
       const text = new TextDecoder(name, { fatal: true }).decode(preview, { stream: true });
@@ -82,11 +108,15 @@ export function describeInvalid(line: Uint8Array, encoding: string): string {
       return [];
     }
   });
-  const hint = readings.length === 0 || encoding.startsWith('utf-16') ? '' : ` (${readings.join(', ')})`;
+  const hint =
+    readings.length === 0 || encoding.startsWith('utf-16') ? '' : ` (${readings.join(', ')})`;
   return `the line is not ${encoding.toUpperCase()}: name the file's encoding with --encoding${hint}`;
 }
 
-/** A byte-order mark if exported text needs one: without it, an import would read UTF-16 or drop the first character. */
+/**
+ * A byte-order mark if exported text needs one: without it, an import would read UTF-16 or drop the
+ * first character.
+ */
 export function byteOrderMarkIfNeeded(beginning: string): string {
   const { encoding, markBytes } = detectEncoding(Buffer.from(beginning));
   return encoding === 'utf-8' && markBytes === 0 ? '' : '\ufeff';

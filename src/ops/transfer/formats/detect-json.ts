@@ -1,8 +1,17 @@
-/** Distinguishes the JSON formats by the members of their first records, in any order and with any whitespace. */
+/**
+ * Distinguishes the JSON formats by the members of their first records, in any order and with any
+ * whitespace.
+ */
 import { isUtf8 } from 'node:buffer';
 import { fromBase64, type ImportFormat, type Sample } from './items.ts';
 import { ETCD_MEMBERS, type JsonObject, parseObject, parseRecord } from './json.ts';
-import { guessKey, JsonSplitter, type Part, type SplitOptions, splitMember } from './json-splitter.ts';
+import {
+  guessKey,
+  JsonSplitter,
+  type Part,
+  type SplitOptions,
+  splitMember,
+} from './json-splitter.ts';
 
 const SAMPLE_PARTS = 1_000;
 const CHUNK_UNITS = 4_096;
@@ -34,7 +43,10 @@ export function detectJson(sample: Sample, isNamedNdjson: boolean): Detection {
   return plain === 'json' && isRecord && found === 'consul' ? [found, plain] : found;
 }
 
-/** A first line that is damaged or too large is still NDJSON, not a map with the keys `key` and `value`. */
+/**
+ * A first line that is damaged or too large is still NDJSON, not a map with the keys `key` and
+ * `value`.
+ */
 function beginsLikeRecord(sample: Sample): boolean {
   if ((guessKey(sample.text.trimStart().split(/[\r\n]/, 1)[0] ?? '') ?? '') === '') return false;
   const names = firstParts(sample).map(({ text, key }) => key ?? splitMember(text)?.name);
@@ -57,16 +69,21 @@ function isEtcdRecord(each: JsonObject): boolean {
 function byRecords(texts: readonly string[], plain: ImportFormat): Detection {
   const votes = new Set(texts.map((text) => voteOf(objectOf(text))));
   const dump = (['etcd', 'consul'] as const).find((format) => votes.has(format));
-  if (dump === undefined) return votes.has('empty') && !votes.has('plain') && !votes.has('word') ? 'consul' : plain;
+  if (dump === undefined)
+    return votes.has('empty') && !votes.has('plain') && !votes.has('word') ? 'consul' : plain;
   return votes.has('plain') ? [dump, plain] : dump;
 }
 
-/** `empty` and `word`: the members of a Consul record, with a value that does not show whether values are encoded. */
+/**
+ * `empty` and `word`: the members of a Consul record, with a value that does not show whether
+ * values are encoded.
+ */
 function voteOf(each: JsonObject): 'etcd' | 'consul' | 'plain' | 'empty' | 'word' | null {
   const { key, flags, value } = each;
   if (isEtcdRecord(each)) return 'etcd';
   if (typeof key !== 'string' || value === undefined) return null;
-  if (typeof flags !== 'number' && !(typeof flags === 'string' && /^\d+$/.test(flags))) return 'plain';
+  if (typeof flags !== 'number' && !(typeof flags === 'string' && /^\d+$/.test(flags)))
+    return 'plain';
   const bytes = fromBase64(value ?? '');
   if (bytes === null) return 'plain';
   if (!isUtf8(bytes) && WORD_OR_NUMBER.test(String(value))) return 'word';
@@ -76,7 +93,9 @@ function voteOf(each: JsonObject): 'etcd' | 'consul' | 'plain' | 'empty' | 'word
 /** Null unless the object may be a dump of etcd. */
 function byMembers(sample: Sample): Detection | null {
   const parts = firstParts(sample, { inner: 'kvs' });
-  const members = parts.flatMap(({ type, text }) => (type === 'member' ? (splitMember(text) ?? []) : []));
+  const members = parts.flatMap(({ type, text }) =>
+    type === 'member' ? (splitMember(text) ?? []) : [],
+  );
   const header = objectOf(members.find(({ name }) => name === 'header')?.source);
   const isOfEtcd = 'cluster_id' in header || 'raft_term' in header;
   const kv = objectOf(parts.find(({ type }) => type === 'element')?.text);
@@ -87,17 +106,22 @@ function byMembers(sample: Sample): Detection | null {
   return isOfEtcd && members.every(({ name }) => ETCD_MEMBERS.includes(name)) ? 'etcd' : null;
 }
 
-/** Whether the records of a dump follow each other without a document around them, as `jq '.[]'` prints them. */
+/**
+ * Whether the records of a dump follow each other without a document around them, as `jq '.[]'`
+ * prints them.
+ */
 export function isSequence(sample: Sample): boolean {
   return /^\s*\{/.test(sample.text) && 'key' in objectOf(elements(sample, true)[0]);
 }
 
 export function mayBeJson(sample: Sample, firstLine: string): boolean {
-  if (firstParts({ text: firstLine, isComplete: false }).some(({ type }) => type === 'problem')) return false;
+  if (firstParts({ text: firstLine, isComplete: false }).some(({ type }) => type === 'problem'))
+    return false;
   const [first] = firstParts(sample);
   if (first === undefined) return true;
   return (
     first.type !== 'problem' &&
-    typeof parseObject(first.type === 'member' ? `{${first.text}}` : `{"":${first.text}}`) !== 'string'
+    typeof parseObject(first.type === 'member' ? `{${first.text}}` : `{"":${first.text}}`) !==
+      'string'
   );
 }

@@ -1,6 +1,7 @@
 /**
- * Reads .env files. Node's `parseEnv` decodes quoted values. It gets one at a time, because in a whole file it skips bad lines,
- * merges duplicates and cuts `pass#word` and `"a\"b"` short without an error.
+ * Reads .env files. Node's `parseEnv` decodes quoted values. It gets one at a time, because in a
+ * whole file it skips bad lines, merges duplicates and cuts `pass#word` and `"a\"b"` short without
+ * an error.
  */
 import { parseEnv } from 'node:util';
 import { fatal, type Parsed, problem, record } from './items.ts';
@@ -25,7 +26,8 @@ export function envParser(raw: boolean): LineParser {
     parse: (text) => {
       if (NO_VALUE.test(text)) return null;
       const [, name, value] = ASSIGNMENT.exec(text) ?? [];
-      if (name === undefined || value === undefined) return problem('not NAME=value', text.split('=', 1)[0]?.trim());
+      if (name === undefined || value === undefined)
+        return problem('not NAME=value', text.split('=', 1)[0]?.trim());
       if (raw) return record(name, value, remarkIf(/^\s*["']/.test(value), 'raw-quotes', name));
       if (quote !== undefined) return parseQuoted(name, value.trim(), quote);
       return parsePlain(name, value, /^\s*export\s/.test(text));
@@ -36,7 +38,10 @@ export function envParser(raw: boolean): LineParser {
 function parsePlain(name: string, source: string, isExported: boolean): Parsed {
   const [value = '', comment] = source.split(/\s#/, 2);
   if (/[\s,:]\\$/.test(value) && !/^\s*[a-z]:\\$/i.test(value)) {
-    return fatal('the backslash continues the line only in a shell: join the lines, or put the value in quotes', name);
+    return fatal(
+      'the backslash continues the line only in a shell: join the lines, or put the value in quotes',
+      name,
+    );
   }
   if (/;\s*export\s/.test(value) || (isExported && /\s\w+=/.test(value.trim()))) {
     return problem('a line holds one assignment: split the line, or put the value in quotes', name);
@@ -52,8 +57,15 @@ function parseQuoted(name: string, source: string, quote: string): Parsed {
   if (end === 0) return fatal(`the quote ${quote} is never closed`, name);
   if (!/^(?:$|\s+#)/.test(source.slice(end))) {
     // The lines in between may be records of their own, which --skip-bad would lose.
-    if (source.includes('\n')) return fatal(`the quote ${quote} is not closed on this line, and text follows the next one`, name);
-    return problem('text follows the closing quote: use a kind of quote that the value does not contain, or --raw', name);
+    if (source.includes('\n'))
+      return fatal(
+        `the quote ${quote} is not closed on this line, and text follows the next one`,
+        name,
+      );
+    return problem(
+      'text follows the closing quote: use a kind of quote that the value does not contain, or --raw',
+      name,
+    );
   }
   const typed = record(name, source.slice(1, end - 1));
   if (typed.type === 'problem') return typed;

@@ -1,4 +1,7 @@
-/** Reads a JSON object with --flatten. Like json.ts, it keeps every value but a string exactly as it is written. */
+/**
+ * Reads a JSON object with --flatten. Like json.ts, it keeps every value but a string exactly as it
+ * is written.
+ */
 import { findJsonComplexityProblem } from '../../../store/wire/scan.ts';
 import { countLineEnds } from './decode.ts';
 import { excerpt, type Item, UnreadableError } from './items.ts';
@@ -18,12 +21,15 @@ import { PLACEHOLDER, type Remark, remarkIf } from './remarks.ts';
 
 const OBJECT_WITH_MEMBERS = /^\{(?!\s*\}$)/;
 
-export async function* readFlatJson(source: AsyncIterable<string>): AsyncGenerator<readonly Item[]> {
+export async function* readFlatJson(
+  source: AsyncIterable<string>,
+): AsyncGenerator<readonly Item[]> {
   yield* batchLeaves(flattenJson(await readWhole(source)));
 }
 
 function flattenJson(text: string): readonly Leaf[] {
-  if (/^\s*\[/.test(text)) throw new UnreadableError('--flatten needs an object, but the file is an array', 1);
+  if (/^\s*\[/.test(text))
+    throw new UnreadableError('--flatten needs an object, but the file is an array', 1);
   const excess = findJsonComplexityProblem(text, NESTED_LIMITS);
   if (excess === 'too-deep') throw new UnreadableError(TOO_DEEP, 1);
   if (excess === 'too-many-tokens') throw new UnreadableError(describeExcess('tokens'), 1);

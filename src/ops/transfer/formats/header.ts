@@ -40,11 +40,14 @@ export interface TableSample {
 
 const KEY_LABEL =
   /^(?:keys?|key[ _-]?name|name|id|setting|property|parameter|option|variable|field|schlüssel|clé|clave|ключ|键|键名|鍵|名称|配置项|参数|キー)$/i;
-const VALUE_LABEL = /^(?:values?|val|description|wert|valeur|valor|значение|值|键值|数值|配置值|参数值|内容|値)$/i;
+const VALUE_LABEL =
+  /^(?:values?|val|description|wert|valeur|valor|значение|值|键值|数值|配置值|参数值|内容|値)$/i;
 /** As in `config_key` and `Default Value`. Not any word: `my_key,my_value` is a record. */
-const QUALIFIER = /^(?:config|setting|property|param|parameter|option|variable|field|meta|default)[ _-]?(?=(?:key|name|value)$)/i;
+const QUALIFIER =
+  /^(?:config|setting|property|param|parameter|option|variable|field|meta|default)[ _-]?(?=(?:key|name|value)$)/i;
 const CAPITALISED = /^\p{Lu}[\p{L} _]+$/u;
-const TYPE_OR_UNIT = /^(?:string|str|text|varchar|int|integer|number|float|required|optional|[-=]{2,}|\(\D{1,20}\))$/i;
+const TYPE_OR_UNIT =
+  /^(?:string|str|text|varchar|int|integer|number|float|required|optional|[-=]{2,}|\(\D{1,20}\))$/i;
 /** How far down a header is looked for. */
 export const TOP_ROWS = 30;
 const MAX_LISTED = 20;
@@ -53,26 +56,35 @@ export const hasNames = ({ key, value }: ColumnNames): boolean => key !== null |
 
 export const isComment = (cell: string): boolean => /^(?:(?:#+|!|\/\/)\s|#\p{L}+ )/u.test(cell);
 
-/** A block of comments also has lines such as `#` and `#-----`. Alone, such a line with two cells may be a record: `#fff,white`. */
+/**
+ * A block of comments also has lines such as `#` and `#-----`. Alone, such a line with two cells
+ * may be a record: `#fff,white`.
+ */
 export function countComments(rows: readonly Row[]): number {
   const isMarked = ({ cells: [first = ''] }: Row): boolean => /^(?:[#!;%]|\/\/|--)/.test(first);
-  const isCertain = (row: Row): boolean => isComment(row.cells[0] ?? '') || (isMarked(row) && row.cells.slice(1).join('') === '');
+  const isCertain = (row: Row): boolean =>
+    isComment(row.cells[0] ?? '') || (isMarked(row) && row.cells.slice(1).join('') === '');
   const end = rows.findIndex((row) => !isMarked(row));
   const block = end < 0 ? rows : rows.slice(0, end);
   const isRecord = ({ cells }: Row): boolean => cells.length === 2 && !isComment(cells[0] ?? '');
-  // Records such as `#fff,` and `--verbose,` have an empty value, so one line must be a comment beyond doubt.
+  // Records such as `#fff,` and `--verbose,` have an empty value, so one line must be a comment
+  // beyond doubt.
   return block.every(isRecord) ? 0 : block.findLastIndex(isCertain) + 1;
 }
 
-const isLabel = (label: RegExp, cell = ''): boolean => label.test(cell.trim().replace(QUALIFIER, ''));
+const isLabel = (label: RegExp, cell = ''): boolean =>
+  label.test(cell.trim().replace(QUALIFIER, ''));
 
 /** `Parameter,Default` is a header, but `name,default` is a record. */
 const hasLabels = ([key = '', value]: Cells): boolean =>
-  isLabel(KEY_LABEL, key) && (isLabel(VALUE_LABEL, value) || (value === 'Default' && CAPITALISED.test(key)));
+  isLabel(KEY_LABEL, key) &&
+  (isLabel(VALUE_LABEL, value) || (value === 'Default' && CAPITALISED.test(key)));
 
 /** Weaker than `looksLikeHeader`: enough for a remark, not for a refusal. */
 export const hintsAtHeader = (key: string, value: string): boolean =>
-  isLabel(KEY_LABEL, key) || isLabel(VALUE_LABEL, value) || (CAPITALISED.test(key) && CAPITALISED.test(value));
+  isLabel(KEY_LABEL, key) ||
+  isLabel(VALUE_LABEL, value) ||
+  (CAPITALISED.test(key) && CAPITALISED.test(value));
 
 export function looksLikeHeader(key = '', value = ''): boolean {
   const left = key.trim();
@@ -82,7 +94,9 @@ export function looksLikeHeader(key = '', value = ''): boolean {
   return hasLabels([left, right]) || (TYPE_OR_UNIT.test(left) && TYPE_OR_UNIT.test(right));
 }
 
-/** `key` or `name`, then `value`: a first row like this is a header without any option, also in TSV. */
+/**
+ * `key` or `name`, then `value`: a first row like this is a header without any option, also in TSV.
+ */
 export const isPlainHeader = ([key = '', value = '']: Cells = []): boolean =>
   /^(?:key|name)$/i.test(key.trim()) && /^value$/i.test(value.trim());
 
@@ -93,14 +107,17 @@ export function mayHaveHeader({ format, rows }: TableSample): boolean {
   return format === 'csv' || isPlainHeader(first) || (first.length > 2 && namesColumns(first));
 }
 
-const namesColumns = (row: Cells): boolean => isHeader(parseHeader(row, { key: null, value: null }));
+const namesColumns = (row: Cells): boolean =>
+  isHeader(parseHeader(row, { key: null, value: null }));
 
 /** Null if the row is not a header; a message if the wanted columns are missing or ambiguous. */
 export function parseHeader(row: Cells, wanted: ColumnNames): Header | string | null {
   const names = row.map((name) => name.trim().toLowerCase());
   const find = (name: string): readonly number[] => {
     const exact = row.flatMap((cell, i) => (cell.trim() === name ? [i] : []));
-    return exact.length > 0 ? exact : names.flatMap((cell, i) => (cell === name.toLowerCase() ? [i] : []));
+    return exact.length > 0
+      ? exact
+      : names.flatMap((cell, i) => (cell === name.toLowerCase() ? [i] : []));
   };
   const isNamed = !hasNames(wanted) && isPlainHeader(row) && !names.includes('key');
   const [key, secondKey] = isNamed ? [0] : find(wanted.key ?? 'key');
@@ -115,23 +132,32 @@ export function parseHeader(row: Cells, wanted: ColumnNames): Header | string | 
   return { key, value, marks: names.indexOf(MARK_COLUMN), names: row };
 }
 
-export const isHeader = (found: Header | string | null): found is Header => found !== null && typeof found === 'object';
+export const isHeader = (found: Header | string | null): found is Header =>
+  found !== null && typeof found === 'object';
 
-const list = (row: Cells): string => `${row.slice(0, MAX_LISTED).map(excerpt).join(', ')}${row.length > MAX_LISTED ? ', …' : ''}`;
+const list = (row: Cells): string =>
+  `${row.slice(0, MAX_LISTED).map(excerpt).join(', ')}${row.length > MAX_LISTED ? ', …' : ''}`;
 
 /** Files that were joined repeat their header, perhaps after a byte-order mark. */
 export const repeats = (row: Cells, { names }: Header): boolean =>
   names.every((name, i) => row[i] === name || row[i] === `\ufeff${name}`);
 
-export const REPEATED_HEADER = 'the header occurs again: --skip-bad leaves it out, --header-rows 1 stores it';
+export const REPEATED_HEADER =
+  'the header occurs again: --skip-bad leaves it out, --header-rows 1 stores it';
 
-/** Whether `export` may have written the table. Then `key,value` below the header is a record like any other. */
+/**
+ * Whether `export` may have written the table. Then `key,value` below the header is a record like
+ * any other.
+ */
 export function mayBeExport(sample: TableSample): boolean {
   const { format, rows } = sample;
   if (format === 'csv' && rows[0]?.cells.join() !== 'key,value') return false;
   return rows
     .slice(mayHaveHeader(sample) ? 1 : 0)
-    .every(({ cells }, i, data) => cells.length === 2 && compareKeys(data[i - 1]?.cells[0] ?? '', cells[0] ?? '') < 0);
+    .every(
+      ({ cells }, i, data) =>
+        cells.length === 2 && compareKeys(data[i - 1]?.cells[0] ?? '', cells[0] ?? '') < 0,
+    );
 }
 
 /** Null if it is clear where the data begin. */
@@ -148,13 +174,17 @@ export function findWarning(sample: TableSample, options: TableOptions): ImportW
 /** One filled cell and an empty row, above rows without gaps. */
 function hasTitle([first, second, third]: readonly Row[]): boolean {
   if (first?.cells.length !== 2 || first.cells[1] !== '' || second === undefined) return false;
-  return second.line > first.line + 1 + countLineEnds(second.cells.join()) && third?.line === second.line + 1;
+  return (
+    second.line > first.line + 1 + countLineEnds(second.cells.join()) &&
+    third?.line === second.line + 1
+  );
 }
 
 function checkTop(rows: readonly Row[], { columns, skipBad }: TableOptions): ImportWarning | null {
   const comments = countComments(rows);
   const named = rows.findIndex(({ cells }) => isHeader(parseHeader(cells, columns)));
-  if (hasNames(columns)) return warn(rows, named < 0 && comments > 0 ? comments : named, 'a header', null);
+  if (hasNames(columns))
+    return warn(rows, named < 0 && comments > 0 ? comments : named, 'a header', null);
   // Further down, a pair of types is a record.
   const isLabelled = ({ cells }: Row, i: number): boolean =>
     cells.length === 2 && (i < comments + 2 ? looksLikeHeader(...cells) : hasLabels(cells));
@@ -163,25 +193,41 @@ function checkTop(rows: readonly Row[], { columns, skipBad }: TableOptions): Imp
   if (skipBad && rows.slice(0, comments).every(({ cells }) => cells.length !== 2)) return null;
   const below = comments === 0 ? [] : (rows[comments]?.cells ?? []);
   // A table with more than two columns cannot be read without its header.
-  if (below.length > 2) return warn(rows, comments, 'a header', null, ' with --key-column and --value-column');
-  if (hintsAtHeader(below[0] ?? '', below[1] ?? '')) return warn(rows, comments, 'a header', comments);
+  if (below.length > 2)
+    return warn(rows, comments, 'a header', null, ' with --key-column and --value-column');
+  if (hintsAtHeader(below[0] ?? '', below[1] ?? ''))
+    return warn(rows, comments, 'a header', comments);
   return warn(rows, comments - 1, 'a comment', 0);
 }
 
-function checkBelow(header: Header, sample: TableSample, { skipBad }: TableOptions): ImportWarning | null {
+function checkBelow(
+  header: Header,
+  sample: TableSample,
+  { skipBad }: TableOptions,
+): ImportWarning | null {
   const { rows } = sample;
   const second = rows[1]?.cells;
   if (second === undefined) return null;
   const again = rows.find(({ cells }, i) => i > 0 && repeats(cells, header));
   if (again !== undefined && !skipBad && !mayBeExport(sample)) {
-    return again === rows[1] ? warn(rows, 1, 'a second header', 1) : { message: REPEATED_HEADER, line: again.line };
+    return again === rows[1]
+      ? warn(rows, 1, 'a second header', 1)
+      : { message: REPEATED_HEADER, line: again.line };
   }
   if (again === rows[1] || header.marks >= 0 || mayBeExport(sample)) return null;
   if (second[header.key] === '' && !skipBad) return warn(rows, 1, 'a second header', null);
-  return looksLikeHeader(second[header.key], second[header.value]) ? warn(rows, 1, 'a second header', 1) : null;
+  return looksLikeHeader(second[header.key], second[header.value])
+    ? warn(rows, 1, 'a second header', 1)
+    : null;
 }
 
-function warn(rows: readonly Row[], index: number, what: string, asData: number | null, flags = ''): ImportWarning | null {
+function warn(
+  rows: readonly Row[],
+  index: number,
+  what: string,
+  asData: number | null,
+  flags = '',
+): ImportWarning | null {
   const row = rows[index];
   if (row === undefined) return null;
   const otherwise = asData === null ? '' : `, or --header-rows ${asData} if it is a record`;

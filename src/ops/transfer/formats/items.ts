@@ -1,4 +1,7 @@
-/** The items that the readers of all formats yield: records, problems and notes, each with its position in the file. */
+/**
+ * The items that the readers of all formats yield: records, problems and notes, each with its
+ * position in the file.
+ */
 import { isUtf8 } from 'node:buffer';
 import { bytesToText, isByteText } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -63,7 +66,10 @@ export class UnreadableError extends Error {
   }
 }
 
-/** The next step for a file that is refused, with FILE and FLAGS to fill in. A `converter` prints the file in a readable form. */
+/**
+ * The next step for a file that is refused, with FILE and FLAGS to fill in. A `converter` prints
+ * the file in a readable form.
+ */
 export type Advice = string | { readonly converter: string };
 
 /** The beginning of a file, from which its format and layout are detected. */
@@ -83,7 +89,11 @@ export const shorten = (text: string): string =>
 export const excerpt = (text: string): string => quoteConsoleShellWord(shorten(text));
 
 export function problem(message: string, key?: unknown): Problem {
-  return { type: 'problem', message, ...(typeof key === 'string' && key !== '' && { key: shorten(key) }) };
+  return {
+    type: 'problem',
+    message,
+    ...(typeof key === 'string' && key !== '' && { key: shorten(key) }),
+  };
 }
 
 export function fatal(message: string, key?: string): Problem {
@@ -98,10 +108,20 @@ export function record(
   lease?: ImportRecord['lease'],
 ): Parsed {
   const text = typeof value === 'string' ? value : bytesToText(value);
-  const parsed: ImportRecord = { type: 'record', key, value: text, remarks, ...(lease !== undefined && { lease }) };
+  const parsed: ImportRecord = {
+    type: 'record',
+    key,
+    value: text,
+    remarks,
+    ...(lease !== undefined && { lease }),
+  };
   const isBytes = typeof value !== 'string' && !isUtf8(value);
-  const tooLarge = isBytes && value.length > LIMITS.valueBytes ? `a value has at most ${LIMITS.valueBytes} bytes` : undefined;
-  const refusal = findKeyProblem(key)?.detail ?? (isBytes ? tooLarge : findValueProblem(text)?.detail);
+  const tooLarge =
+    isBytes && value.length > LIMITS.valueBytes
+      ? `a value has at most ${LIMITS.valueBytes} bytes`
+      : undefined;
+  const refusal =
+    findKeyProblem(key)?.detail ?? (isBytes ? tooLarge : findValueProblem(text)?.detail);
   if (refusal === undefined) return parsed;
   const fitsEtcd = key !== '' && isByteText(key) && (isBytes || text.isWellFormed());
   return { ...problem(refusal, key), ...(fitsEtcd && { forEtcd: parsed }) };
@@ -109,13 +129,19 @@ export function record(
 
 /** Null for anything but base64. */
 export function fromBase64(text: unknown): Buffer | null {
-  if (typeof text !== 'string' || !/^[A-Za-z0-9+/]*={0,2}$/.test(text) || text.length % 4 !== 0) return null;
+  if (typeof text !== 'string' || !/^[A-Za-z0-9+/]*={0,2}$/.test(text) || text.length % 4 !== 0)
+    return null;
   return Buffer.from(text, 'base64');
 }
 
-/** Decoding allocates for each backslash escape, so text with more of them than a record has bytes is refused first. */
+/**
+ * Decoding allocates for each backslash escape, so text with more of them than a record has bytes
+ * is refused first.
+ */
 export function findEscapeProblem(text: string): Problem | null {
   let count = 0;
   for (let at = text.indexOf('\\'); at >= 0; at = text.indexOf('\\', at + 2)) count += 1;
-  return count > LIMITS.keyBytes + LIMITS.valueBytes ? problem('the record is too long', text.split(/[\t=]/, 1)[0]) : null;
+  return count > LIMITS.keyBytes + LIMITS.valueBytes
+    ? problem('the record is too long', text.split(/[\t=]/, 1)[0])
+    : null;
 }

@@ -1,7 +1,9 @@
 import { MAX_RECORD_LENGTH } from './items.ts';
 
 /** The name of an object's member, and the JSON text of its value. */
-export function splitMember(text: string): { readonly name: string; readonly source: string } | null {
+export function splitMember(
+  text: string,
+): { readonly name: string; readonly source: string } | null {
   const start = text.indexOf('"');
   if (start < 0 || text.slice(0, start).trim() !== '') return null;
   let end = start + 1;
@@ -9,13 +11,19 @@ export function splitMember(text: string): { readonly name: string; readonly sou
   const colon = text.indexOf(':', end);
   if (colon < 0 || text.slice(end + 1, colon).trim() !== '') return null;
   try {
-    return { name: String(JSON.parse(text.slice(start, end + 1))), source: text.slice(colon + 1).trim() };
+    return {
+      name: String(JSON.parse(text.slice(start, end + 1))),
+      source: text.slice(colon + 1).trim(),
+    };
   } catch {
     return null;
   }
 }
 
-/** A `member` of an object, an `element` of an array, or a `problem`, after which nothing is returned. */
+/**
+ * A `member` of an object, an `element` of an array, or a `problem`, after which nothing is
+ * returned.
+ */
 export interface Part {
   readonly type: 'member' | 'element' | 'problem';
   readonly text: string;
@@ -33,7 +41,8 @@ export interface SplitOptions {
 }
 
 /** The key of a record that cannot be parsed, for messages. */
-export const guessKey = (text: string): string | undefined => /"key"\s*:\s*"([^"]*)"/.exec(text.slice(0, MAX_NAME_LENGTH))?.[1];
+export const guessKey = (text: string): string | undefined =>
+  /"key"\s*:\s*"([^"]*)"/.exec(text.slice(0, MAX_NAME_LENGTH))?.[1];
 
 const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
@@ -41,14 +50,20 @@ const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
 const MAX_NAME_LENGTH = 2_048;
 
-/** Splits a document into the members of its outer object or array without parsing them, so it may have any size. */
+/**
+ * Splits a document into the members of its outer object or array without parsing them, so it may
+ * have any size.
+ */
 export class JsonSplitter {
   readonly #inner: string | null;
   readonly #isSequence: boolean;
   readonly #maxPartLength: number;
   #previous = 0;
   #line = 1;
-  /** The objects and arrays around the current position, from the outermost to the one that is being split. */
+  /**
+   * The objects and arrays around the current position, from the outermost to the one that is being
+   * split.
+   */
   #containers: ('{' | '[')[] = [];
   #closed = false;
   #failed = false;
@@ -56,10 +71,17 @@ export class JsonSplitter {
   #inString = false;
   #escaped = false;
   #text = '';
-  /** Line number at which the current member of the JSON document starts; null before its first character. */
+  /**
+   * Line number at which the current member of the JSON document starts; null before its first
+   * character.
+   */
   #startedAt: number | null = null;
 
-  constructor({ inner = null, isSequence = false, maxPartLength = MAX_RECORD_LENGTH }: SplitOptions = {}) {
+  constructor({
+    inner = null,
+    isSequence = false,
+    maxPartLength = MAX_RECORD_LENGTH,
+  }: SplitOptions = {}) {
     this.#inner = inner;
     this.#isSequence = isSequence;
     this.#maxPartLength = maxPartLength;
@@ -73,7 +95,8 @@ export class JsonSplitter {
       const code = text.charCodeAt(at);
       if (this.#inString) this.#stepString(code, members);
       else if (this.#stepOutside(text.charAt(at), members, text, from, at)) from = at + 1;
-      if (code === CARRIAGE_RETURN || (code === LINE_FEED && this.#previous !== CARRIAGE_RETURN)) this.#line += 1;
+      if (code === CARRIAGE_RETURN || (code === LINE_FEED && this.#previous !== CARRIAGE_RETURN))
+        this.#line += 1;
       this.#previous = code;
     }
     if (!this.#failed) this.#append(text.slice(from), members);
@@ -83,7 +106,11 @@ export class JsonSplitter {
   end(): readonly Part[] {
     if (this.#failed || this.#closed || (this.#isSequence && this.#startedAt === null)) return [];
     return [
-      this.#problem(this.#containers.length === 0 ? 'the file is empty' : 'the file ends in the middle of a JSON document'),
+      this.#problem(
+        this.#containers.length === 0
+          ? 'the file is empty'
+          : 'the file ends in the middle of a JSON document',
+      ),
     ];
   }
 
@@ -95,14 +122,24 @@ export class JsonSplitter {
       this.#fail('a JSON string does not end on its line: a quote is missing', members);
   }
 
-  /** Processes a character of the JSON document outside of strings. True if the character ends the text collected so far. */
-  #stepOutside(character: string, members: Part[], text: string, from: number, at: number): boolean {
+  /**
+   * Processes a character of the JSON document outside of strings. True if the character ends the
+   * text collected so far.
+   */
+  #stepOutside(
+    character: string,
+    members: Part[],
+    text: string,
+    from: number,
+    at: number,
+  ): boolean {
     if (this.#containers.length === 0 || this.#closed) return this.#stepAround(character, members);
     if (this.#startedAt === null && character > ' ') this.#startedAt = this.#line;
     if (character === '"') this.#inString = true;
     const opens = character === '{' || character === '[';
     const closes = character === '}' || character === ']';
-    if (character === '[' && this.#depth === 1 && this.#opensInner(text.slice(from, at))) return true;
+    if (character === '[' && this.#depth === 1 && this.#opensInner(text.slice(from, at)))
+      return true;
     if (opens) this.#depth += 1;
     if (closes) this.#depth -= 1;
     return (closes || character === ',') && this.#stepEnd(character, members, text.slice(from, at));
@@ -117,7 +154,8 @@ export class JsonSplitter {
       return true;
     }
     const base = this.#containers.length;
-    if (!(character === ',' && this.#depth === base) && !(closes && this.#depth < base)) return false;
+    if (!(character === ',' && this.#depth === base) && !(closes && this.#depth < base))
+      return false;
     const container = this.#containers.at(-1);
     if (closes && (character === ']') !== (container === '[')) {
       this.#fail(`${container} is closed by ${character}`, members);
@@ -147,7 +185,12 @@ export class JsonSplitter {
       this.#depth = 1;
       return true;
     }
-    this.#fail(this.#closed ? 'something follows the end of the JSON document' : 'neither an object nor an array', members);
+    this.#fail(
+      this.#closed
+        ? 'something follows the end of the JSON document'
+        : 'neither an object nor an array',
+      members,
+    );
     return true;
   }
 
@@ -171,7 +214,8 @@ export class JsonSplitter {
   }
 
   #problem(text: string): Part {
-    const key = this.#containers.at(-1) === '{' ? splitMember(this.#text)?.name : guessKey(this.#text);
+    const key =
+      this.#containers.at(-1) === '{' ? splitMember(this.#text)?.name : guessKey(this.#text);
     return { type: 'problem', text, line: this.#line, key };
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Reads JSON part by part: an object of keys and values, an array of records, and the dumps of etcdctl and consul. A value that
- * is not a string is kept as its JSON text.
+ * Reads JSON part by part: an object of keys and values, an array of records, and the dumps of
+ * etcdctl and consul. A value that is not a string is kept as its JSON text.
  */
 
 import { isUtf8 } from 'node:buffer';
@@ -9,7 +9,16 @@ import { LIMITS } from '../../../base/limits.ts';
 import { findJsonComplexityProblem } from '../../../store/wire/scan.ts';
 import { recordWithFields } from './encoded-value.ts';
 import { FAILED_EXPORT, marksFailedExport } from './failed-export.ts';
-import { fatal, fromBase64, type Item, type Note, type Parsed, type Problem, problem, record } from './items.ts';
+import {
+  fatal,
+  fromBase64,
+  type Item,
+  type Note,
+  type Parsed,
+  type Problem,
+  problem,
+  record,
+} from './items.ts';
 import { guessKey, JsonSplitter, type Part, splitMember } from './json-splitter.ts';
 import { dropped, type Remark, remarkIf } from './remarks.ts';
 
@@ -52,14 +61,19 @@ function plainDialect(): Dialect {
     parse: ({ type, text }) => {
       const parsed = type === 'element' ? parseRecord(text) : parseMember(text);
       if (parsed?.type !== 'record') return parsed;
-      if (type === 'member' && (parsed.key === 'key' || parsed.key === 'value')) recordNames.add(parsed.key);
+      if (type === 'member' && (parsed.key === 'key' || parsed.key === 'value'))
+        recordNames.add(parsed.key);
       const bytes = areAllBase64 && type === 'element' ? fromBase64(parsed.value) : null;
       areAllBase64 = bytes !== null;
       // `true` and `8080` are valid base64 too, but neither padded nor the encoding of text.
-      isLikelyBase64 ||= bytes !== null && bytes.length > 0 && (parsed.value.endsWith('=') || isUtf8(bytes));
+      isLikelyBase64 ||=
+        bytes !== null && bytes.length > 0 && (parsed.value.endsWith('=') || isUtf8(bytes));
       return parsed;
     },
-    end: () => [...remarkIf(areAllBase64 && isLikelyBase64, 'base64'), ...remarkIf(recordNames.size === 2, 'one-record')],
+    end: () => [
+      ...remarkIf(areAllBase64 && isLikelyBase64, 'base64'),
+      ...remarkIf(recordNames.size === 2, 'one-record'),
+    ],
   };
 }
 
@@ -75,7 +89,9 @@ function etcdDialect(): Dialect {
       const member = splitMember(text);
       if (member?.name === 'count') missing += Number(member.source.replaceAll('"', ''));
       hasMore ||= member?.name === 'more' && member.source === 'true';
-      return member === null || ETCD_MEMBERS.includes(member.name) ? null : { type: 'note', remarks: dropped([member.name]) };
+      return member === null || ETCD_MEMBERS.includes(member.name)
+        ? null
+        : { type: 'note', remarks: dropped([member.name]) };
     },
     end: () => remarkIf(hasMore || missing > 0, 'partial'),
   };
@@ -84,7 +100,9 @@ function etcdDialect(): Dialect {
 function consulDialect(): Dialect {
   return {
     parse: ({ type, text }) =>
-      type === 'element' ? parseConsulRecord(text) : problem('not an array of records, as consul writes it'),
+      type === 'element'
+        ? parseConsulRecord(text)
+        : problem('not an array of records, as consul writes it'),
     end: () => [],
   };
 }
@@ -98,8 +116,10 @@ export function parseRecord(text: string): Parsed | null {
   if (typeof parsed === 'string') return problem(parsed, guessKey(text));
   const { base64, key: shown, keyBase64, value } = parsed;
   // For a value that is not UTF-8, `get --json` writes an empty `value` and the bytes in `base64`.
-  const hasBytes = base64 !== undefined && typeof base64 !== 'boolean' && (value === undefined || value === '');
-  if (shown === undefined || !(hasBytes || value !== undefined)) return problem('not an object with "key" and "value"', shown);
+  const hasBytes =
+    base64 !== undefined && typeof base64 !== 'boolean' && (value === undefined || value === '');
+  if (shown === undefined || !(hasBytes || value !== undefined))
+    return problem('not an object with "key" and "value"', shown);
   if (typeof shown !== 'string') return problem('"key" is not a string');
   const key = typeof keyBase64 === 'string' ? readBinaryKey(shown, keyBase64) : shown;
   if (typeof key !== 'string') return key;
@@ -116,7 +136,10 @@ export function parseRecord(text: string): Parsed | null {
     : record(key, bytes, unknownFields(parsed, [...known, 'base64']));
 }
 
-/** JSON tools turn each byte of `key` that is not UTF-8 into one or more replacement characters. Any other difference is an edit. */
+/**
+ * JSON tools turn each byte of `key` that is not UTF-8 into one or more replacement characters. Any
+ * other difference is an edit.
+ */
 function readBinaryKey(shown: string, keyBase64: string): string | Problem {
   const bytes = fromBase64(keyBase64);
   if (bytes === null) return problem('"keyBase64" is not base64', shown);
@@ -124,7 +147,10 @@ function readBinaryKey(shown: string, keyBase64: string): string | Problem {
   const blur = (text: string): string => text.toWellFormed().replace(/\ufffd+/g, '\ufffd');
   return blur(key) === blur(shown)
     ? key
-    : problem('"key" and "keyBase64" name different keys: change both, or remove "keyBase64"', shown);
+    : problem(
+        '"key" and "keyBase64" name different keys: change both, or remove "keyBase64"',
+        shown,
+      );
 }
 
 function parseMember(text: string): Parsed {
@@ -149,7 +175,8 @@ function parseEtcdRecord(text: string): Parsed {
   const key = fromBase64(parsed['key']);
   const value = fromBase64(parsed['value'] ?? '');
   if (key === null) return problem('the key is not in base64, as etcdctl writes it', parsed['key']);
-  if (value === null) return problem('the value is not in base64, as etcdctl writes it', key.toString());
+  if (value === null)
+    return problem('the value is not in base64, as etcdctl writes it', key.toString());
   return record(bytesToText(key), value, [
     ...remarkIf(isSet(parsed['lease']), 'lease'),
     ...remarkIf(parsed['value'] === undefined, 'no-value'),
@@ -178,17 +205,25 @@ const unknownFields = (object: JsonObject, known: readonly string[]): Remark[] =
 /** Returns a message for anything but an object. */
 export function parseObject(text: string): JsonObject | string {
   const shape = text.length > BOUNDS.depth ? findJsonComplexityProblem(text, BOUNDS) : null;
-  if (shape !== null) return shape === 'unbalanced' ? 'not JSON' : `a value has at most ${LIMITS.valueBytes} bytes`;
+  if (shape !== null)
+    return shape === 'unbalanced' ? 'not JSON' : `a value has at most ${LIMITS.valueBytes} bytes`;
   try {
     const parsed: unknown = JSON.parse(text);
-    return typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed) ? (parsed as JsonObject) : 'not a JSON object';
+    return typeof parsed === 'object' && parsed !== null && !Array.isArray(parsed)
+      ? (parsed as JsonObject)
+      : 'not a JSON object';
   } catch {
     return 'not JSON';
   }
 }
 
-/** The JSON text of a member of a valid object. Of duplicate names the last one counts, as in JSON.parse. */
+/**
+ * The JSON text of a member of a valid object. Of duplicate names the last one counts, as in
+ * JSON.parse.
+ */
 function sourceOf(object: string, name: string): string {
-  const found = new JsonSplitter().push(object).findLast(({ text }) => splitMember(text)?.name === name);
+  const found = new JsonSplitter()
+    .push(object)
+    .findLast(({ text }) => splitMember(text)?.name === name);
   return splitMember(found?.text ?? '')?.source ?? '';
 }

@@ -1,4 +1,7 @@
-/** Reads the formats that consist of lines. An endless line is reported as a problem and does not fill the memory. */
+/**
+ * Reads the formats that consist of lines. An endless line is reported as a problem and does not
+ * fill the memory.
+ */
 
 import { LIMITS } from '../../../base/limits.ts';
 import { describeInvalid } from './decode.ts';
@@ -79,7 +82,8 @@ class LineSplitter {
 
   #take(): RawLine {
     let bytes: RawLine['bytes'] = null;
-    if (!this.#tooLong) bytes = this.#parts.length === 1 ? (this.#parts[0] ?? null) : Buffer.concat(this.#parts);
+    if (!this.#tooLong)
+      bytes = this.#parts.length === 1 ? (this.#parts[0] ?? null) : Buffer.concat(this.#parts);
     this.#parts = [];
     this.#buffered = 0;
     this.#tooLong = false;
@@ -115,7 +119,9 @@ class LineJoiner {
     }
     this.#lines.push(text);
     this.#length += text.length;
-    return this.#parser.continues?.(text, this.#lines.length === 1) === true ? [] : this.finish(end);
+    return this.#parser.continues?.(text, this.#lines.length === 1) === true
+      ? []
+      : this.finish(end);
   }
 
   finish(end: number): readonly Item[] {

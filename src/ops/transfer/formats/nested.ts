@@ -1,6 +1,6 @@
 /**
- * What YAML and flattened JSON share. Such a file is read whole before its first record is written, because its last line can
- * still refuse it. The limits bound the memory that this takes.
+ * What YAML and flattened JSON share. Such a file is read whole before its first record is written,
+ * because its last line can still refuse it. The limits bound the memory that this takes.
  */
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { formatWithCommas } from '../../../base/text/wording.ts';
@@ -27,7 +27,10 @@ export function describeExcess(limit: 'tokens' | 'values' | 'characters'): strin
 }
 
 export function duplicateError(key: string, line: number, firstLine: number): UnreadableError {
-  return new UnreadableError(`the key ${excerpt(key)} is already given on line ${formatWithCommas(firstLine)}`, line);
+  return new UnreadableError(
+    `the key ${excerpt(key)} is already given on line ${formatWithCommas(firstLine)}`,
+    line,
+  );
 }
 
 export interface Leaf {
@@ -46,8 +49,10 @@ export function collectLeaves(visit: (add: AddLeaf) => void): readonly Leaf[] {
   visit((leaf) => {
     const { key, value, line } = leaf;
     characters += key.length + value.length;
-    if (characters > NESTED_LIMITS.characters) throw new UnreadableError(describeExcess('characters'), line);
-    if (byKey.size === NESTED_LIMITS.values) throw new UnreadableError(describeExcess('values'), line);
+    if (characters > NESTED_LIMITS.characters)
+      throw new UnreadableError(describeExcess('characters'), line);
+    if (byKey.size === NESTED_LIMITS.values)
+      throw new UnreadableError(describeExcess('values'), line);
     const first = byKey.get(key);
     if (first !== undefined) throw duplicateError(key, line, first.line);
     byKey.set(key, leaf);
@@ -56,10 +61,15 @@ export function collectLeaves(visit: (add: AddLeaf) => void): readonly Leaf[] {
 }
 
 export function* batchLeaves(leaves: readonly Leaf[]): Generator<readonly Item[]> {
-  for (let at = 0; at < leaves.length; at += BATCH_RECORDS) yield leaves.slice(at, at + BATCH_RECORDS).map(toItem);
+  for (let at = 0; at < leaves.length; at += BATCH_RECORDS)
+    yield leaves.slice(at, at + BATCH_RECORDS).map(toItem);
 }
 
-const toItem = ({ key, value, line, remarks }: Leaf): Item => ({ line, end: 0, ...record(key, value, remarks) });
+const toItem = ({ key, value, line, remarks }: Leaf): Item => ({
+  line,
+  end: 0,
+  ...record(key, value, remarks),
+});
 
 export async function readWhole(source: AsyncIterable<string>): Promise<string> {
   const pieces: string[] = [];
@@ -68,7 +78,10 @@ export async function readWhole(source: AsyncIterable<string>): Promise<string> 
     bytes += Buffer.byteLength(piece);
     if (bytes > NESTED_LIMITS.fileBytes) {
       const limit = formatByteSize(NESTED_LIMITS.fileBytes);
-      throw new UnreadableError(`the file exceeds ${limit}, the limit for YAML and --flatten; split it into several files`, 1);
+      throw new UnreadableError(
+        `the file exceeds ${limit}, the limit for YAML and --flatten; split it into several files`,
+        1,
+      );
     }
     pieces.push(piece);
   }

@@ -1,11 +1,16 @@
-/** What the summary says about data that are left out, or stored in a way that may surprise. The kinds appear in --json. */
+/**
+ * What the summary says about data that are left out, or stored in a way that may surprise. The
+ * kinds appear in --json.
+ */
 export const REMARKS = {
-  escape: 'backslash escapes were read as tabs, line ends and backslashes; --raw reads them literally',
+  escape:
+    'backslash escapes were read as tabs, line ends and backslashes; --raw reads them literally',
   backslash: 'backslashes were read as escapes, as Java reads them; write \\\\ for a backslash',
   quotes: 'quotes around a cell are read as text; --format csv removes them',
   'quoted-value': 'quotes are part of the value, as in Java; --format env removes them',
   'raw-quotes': '--raw stores quotes as part of the value',
-  apostrophe: 'a leading apostrophe is stored; an export for spreadsheets needs its column "apostrophe" to remove it',
+  apostrophe:
+    'a leading apostrophe is stored; an export for spreadsheets needs its column "apostrophe" to remove it',
   newline: '\\n in double quotes was read as a line end; single quotes keep it',
   variable: 'variables and commands are stored as written, not expanded',
   spaces: 'spaces around a key or value are read as text',
@@ -13,7 +18,8 @@ export const REMARKS = {
   'no-value': 'no value was given, and an empty one is stored',
   null: 'a null is stored as text, just as it is written; for an empty value, write ""',
   lease: 'the key had a lease, and is imported without one: it does not expire',
-  'new-lease': 'the key gets a new lease with the same time to live: it expires unless its owner writes it again',
+  'new-lease':
+    'the key gets a new lease with the same time to live: it expires unless its owner writes it again',
   duplicate: 'a duplicate key: its last value is kept',
   dropped: 'extra fields or columns are ignored',
   partial: 'the dump says that it is partial; run etcdctl get without --limit and --count-only',
@@ -21,7 +27,8 @@ export const REMARKS = {
   decoded: 'the value was decoded, as a field or column beside it says',
   'not-decoded':
     'the value is stored as written, since an encoding may belong to other data; to decode a column NAME, call its marker NAME_encoding',
-  nested: 'an object or array is stored as one value, in JSON; with --flatten, each member of an object becomes a key',
+  nested:
+    'an object or array is stored as one value, in JSON; with --flatten, each member of an object becomes a key',
   list: 'a list is stored as one value, in JSON',
   'one-record': '"key" and "value" are stored as two keys; if they are one record, put it in [ ]',
   'first-row': 'the first row is read as a record; if it is a header, add --header-rows 1',
@@ -43,6 +50,8 @@ export const TEMPLATE = /\{[{%]|<%/;
 /** A template's placeholder, or a variable as Spring and Compose write it. */
 export const PLACEHOLDER = new RegExp(`\\$\\{|${TEMPLATE.source}`);
 
-export const remarkIf = (holds: boolean, kind: RemarkKind, ...names: string[]): Remark[] => (holds ? [{ kind, names }] : []);
+export const remarkIf = (holds: boolean, kind: RemarkKind, ...names: string[]): Remark[] =>
+  holds ? [{ kind, names }] : [];
 
-export const dropped = (names: readonly string[]): Remark[] => (names.length > 0 ? [{ kind: 'dropped', names }] : []);
+export const dropped = (names: readonly string[]): Remark[] =>
+  names.length > 0 ? [{ kind: 'dropped', names }] : [];

@@ -23,7 +23,10 @@ import { fatal, type Parsed, type Problem, problem } from './items.ts';
 import { type Remark, remarkIf } from './remarks.ts';
 import { looksProtected, MARK_COLUMN, unprotect } from './spreadsheet.ts';
 
-/** Readers stop splitting a row after this many cells, since even empty ones take memory. Spreadsheets have 16,384. */
+/**
+ * Readers stop splitting a row after this many cells, since even empty ones take memory.
+ * Spreadsheets have 16,384.
+ */
 export const MAX_CELLS = 100_000;
 
 const NO_HEADER: Header = { key: 0, value: 1, marks: -1, names: ['key', 'value'] };
@@ -52,7 +55,8 @@ export class Table {
 
   /** Null for a row that holds no record. */
   read(row: Cells, remarks: readonly Remark[] = []): Parsed | null {
-    if (row.length > MAX_CELLS) return problem(`the row has more than ${MAX_CELLS} cells`, row[this.#header?.key ?? 0]);
+    if (row.length > MAX_CELLS)
+      return problem(`the row has more than ${MAX_CELLS} cells`, row[this.#header?.key ?? 0]);
     if (isEmptyRow(row)) return null;
     if (row.length === 1 && marksFailedExport(row[0])) return FAILED_EXPORT;
     this.#rows += 1;
@@ -72,26 +76,47 @@ export class Table {
     const header = this.#header;
     const { key, value, names } = header ?? NO_HEADER;
     if (header === null && this.#format === 'tsv' && row.length !== 2) {
-      const more = row.length > 2 ? `, but ${cells(row)}: --key-column and --value-column name two of them` : '';
+      const more =
+        row.length > 2
+          ? `, but ${cells(row)}: --key-column and --value-column name two of them`
+          : '';
       return problem(`not a key, a tab and a value${more}`, row[key]);
     }
-    if (row.length <= Math.max(key, value)) return problem(`the row has ${cells(row)}; a key and a value are needed`, row[key]);
+    if (row.length <= Math.max(key, value))
+      return problem(`the row has ${cells(row)}; a key and a value are needed`, row[key]);
     if (row.slice(names.length).some((cell) => cell !== '')) {
-      const expected = header === null ? 'a key and a value without a header' : `a header of ${names.length}`;
-      const advice = this.#format === 'tsv' ? 'write \\t for a tab in a value' : 'put text with separators in quotes';
+      const expected =
+        header === null ? 'a key and a value without a header' : `a header of ${names.length}`;
+      const advice =
+        this.#format === 'tsv'
+          ? 'write \\t for a tab in a value'
+          : 'put text with separators in quotes';
       return problem(`the row has ${cells(row)}, for ${expected}; ${advice}`, row[key]);
     }
     this.#mayBeExport &&= compareKeys(this.#lastKey, row[key] ?? '') < 0;
     this.#lastKey = row[key] ?? '';
-    const isRepeated = header !== null && this.#options.headerRows === null && !this.#mayBeExport && repeats(row, header);
+    const isRepeated =
+      header !== null &&
+      this.#options.headerRows === null &&
+      !this.#mayBeExport &&
+      repeats(row, header);
     return isRepeated ? problem(REPEATED_HEADER) : null;
   }
 
-  /** Whether the header above this row may be the first record of a TSV export of release 0.3.0 or older. */
+  /**
+   * Whether the header above this row may be the first record of a TSV export of release 0.3.0 or
+   * older.
+   */
   #mayFollowRecord(key: string): boolean {
     const { columns, headerRows } = this.#options;
-    const isGuessed = this.#format === 'tsv' && this.#top === 1 && headerRows === null && !hasNames(columns);
-    return isGuessed && this.#rows === 2 && this.#mayBeExport && compareKeys(this.#header?.names[0] ?? '', key) < 0;
+    const isGuessed =
+      this.#format === 'tsv' && this.#top === 1 && headerRows === null && !hasNames(columns);
+    return (
+      isGuessed &&
+      this.#rows === 2 &&
+      this.#mayBeExport &&
+      compareKeys(this.#header?.names[0] ?? '', key) < 0
+    );
   }
 
   #record(row: Cells, remarks: readonly Remark[]): Parsed {
@@ -99,9 +124,11 @@ export class Table {
     const marks = row[header.marks]?.split(' ', 4) ?? [];
     const key = unprotect('key', row[header.key] ?? '', marks);
     const value = unprotect('value', row[header.value] ?? '', marks);
-    if (key === null || value === null) return problem(`the column "${MARK_COLUMN}" marks a cell that is not a JSON string`, key);
+    if (key === null || value === null)
+      return problem(`the column "${MARK_COLUMN}" marks a cell that is not a JSON string`, key);
     const used = [header.key, header.value, header.marks];
-    const isOdd = looksLikeHeader(key, value) || isComment(key) || TOTAL.test(key) || repeats(row, header);
+    const isOdd =
+      looksLikeHeader(key, value) || isComment(key) || TOTAL.test(key) || repeats(row, header);
     const mayBeHeader =
       this.#rows === 1 &&
       this.#options.headerRows === null &&
@@ -112,7 +139,11 @@ export class Table {
     return recordWithFields(key, value, header.names[header.value] ?? null, fields, [
       ...remarks,
       ...remarkIf(key.trim() !== key || value.startsWith(' ') || value.endsWith(' '), 'spaces'),
-      ...remarkIf(this.#format === 'csv' && header.marks < 0 && [key, value].some(looksProtected), 'apostrophe', key),
+      ...remarkIf(
+        this.#format === 'csv' && header.marks < 0 && [key, value].some(looksProtected),
+        'apostrophe',
+        key,
+      ),
       ...remarkIf(this.#mayFollowRecord(key), 'header'),
       ...remarkIf(mayBeHeader || isOdd, mayBeHeader ? 'first-row' : 'odd-row', key),
     ]);

@@ -1,5 +1,11 @@
 import { parseTsvRow } from '../../../base/text/tsv.ts';
-import { type Cells, countComments, type TableOptions, type TableSample, TOP_ROWS } from './header.ts';
+import {
+  type Cells,
+  countComments,
+  type TableOptions,
+  type TableSample,
+  TOP_ROWS,
+} from './header.ts';
 import { findEscapeProblem, type Sample } from './items.ts';
 import { firstLines, type LineParser } from './lines.ts';
 import { remarkIf } from './remarks.ts';
@@ -30,7 +36,10 @@ export function tsvParser(sample: TableSample, options: TableOptions, raw: boole
       if (refusal !== null) return refusal;
       const row = split(line, raw);
       const hasQuotes = row.some((cell) => cell.startsWith('"') && cell.endsWith('"'));
-      return table.read(row, [...remarkIf(!raw && /\\[tnr\\]/.test(line), 'escape'), ...remarkIf(hasQuotes, 'quotes')]);
+      return table.read(row, [
+        ...remarkIf(!raw && /\\[tnr\\]/.test(line), 'escape'),
+        ...remarkIf(hasQuotes, 'quotes'),
+      ]);
     },
   };
 }

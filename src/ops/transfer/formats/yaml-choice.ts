@@ -1,4 +1,7 @@
-/** Chooses one document of a YAML file. Documents are never merged, since a profile's settings would then apply everywhere. */
+/**
+ * Chooses one document of a YAML file. Documents are never merged, since a profile's settings would
+ * then apply everywhere.
+ */
 import { isMap, isScalar, isSeq, type ParsedNode } from 'yaml';
 import { formatCountWithNoun, formatWithCommas } from '../../../base/text/wording.ts';
 import { excerpt, UnreadableError } from './items.ts';
@@ -7,12 +10,18 @@ import type { YamlDocument } from './yaml-document.ts';
 const MAX_LISTED = 50;
 
 /** `number` counts from 1. Returns null for a file without documents, unless a number is given. */
-export function chooseDocument(documents: readonly YamlDocument[], number: number | null): YamlDocument | null {
+export function chooseDocument(
+  documents: readonly YamlDocument[],
+  number: number | null,
+): YamlDocument | null {
   const [first = null, second] = documents;
   const count = `the file has ${formatCountWithNoun(documents.length, 'YAML document')}`;
   if (number === null) {
     if (second === undefined) return first;
-    throw new UnreadableError(`${count}, so choose one with --document N: ${listDocuments(documents)}`, second.startLine);
+    throw new UnreadableError(
+      `${count}, so choose one with --document N: ${listDocuments(documents)}`,
+      second.startLine,
+    );
   }
 
   const chosen = documents[number - 1];

@@ -1,4 +1,12 @@
-import { type Alias, isAlias, isMap, isScalar, type ParsedNode, type Scalar, type YAMLMap } from 'yaml';
+import {
+  type Alias,
+  isAlias,
+  isMap,
+  isScalar,
+  type ParsedNode,
+  type Scalar,
+  type YAMLMap,
+} from 'yaml';
 import { excerpt, UnreadableError } from './items.ts';
 import { describeExcess, duplicateError, NESTED_LIMITS } from './nested.ts';
 import { LITERAL_TAGS, type LineFinder, MERGE_TAG, UNQUOTED_TEMPLATE } from './yaml-document.ts';
@@ -10,7 +18,9 @@ export interface YamlEntry {
 
 export type YamlEntries = ReadonlyMap<string, YamlEntry>;
 
-/** Quotes or a tag make a scalar a `string`. A `plain` one may also be a number, a boolean or null. */
+/**
+ * Quotes or a tag make a scalar a `string`. A `plain` one may also be a number, a boolean or null.
+ */
 export type YamlValue =
   | { readonly type: 'plain' | 'string'; readonly text: string }
   | { readonly type: 'list'; readonly items: readonly YamlValue[] }
@@ -27,8 +37,9 @@ interface Anchor {
 const EMPTY: YamlValue = { type: 'plain', text: '' };
 
 /**
- * Resolves the aliases and merge keys of a document, in a call of `resolve` with its root. An alias shares the value of its
- * anchor, but counts like a copy. A file that would expand beyond the limits is therefore refused before it expands.
+ * Resolves the aliases and merge keys of a document, in a call of `resolve` with its root. An alias
+ * shares the value of its anchor, but counts like a copy. A file that would expand beyond the
+ * limits is therefore refused before it expands.
  */
 export class YamlResolver {
   readonly #lineAt: LineFinder;
@@ -58,8 +69,12 @@ export class YamlResolver {
     const anchor = this.#anchors.get(alias.source);
     const name = excerpt(`*${alias.source}`);
     if (anchor === undefined)
-      throw this.#error(`the alias ${name} has no anchor above it; if it is text, put it in quotes`, alias);
-    if (anchor.value === null) throw this.#error(`the alias ${name} is inside its own anchor`, alias);
+      throw this.#error(
+        `the alias ${name} has no anchor above it; if it is text, put it in quotes`,
+        alias,
+      );
+    if (anchor.value === null)
+      throw this.#error(`the alias ${name} is inside its own anchor`, alias);
     this.#count(alias, anchor.values, anchor.characters);
     return anchor.value;
   }
@@ -80,7 +95,8 @@ export class YamlResolver {
     let merged: YamlEntries | null = null;
     for (const { key, value } of mapping.items) {
       if (isMergeKey(key)) {
-        if (merged !== null) throw this.#error('the mapping has a second merge key: write <<: [*first, *second]', key);
+        if (merged !== null)
+          throw this.#error('the mapping has a second merge key: write <<: [*first, *second]', key);
         merged = this.#merge(key, this.resolve(value));
         continue;
       }
@@ -97,7 +113,8 @@ export class YamlResolver {
     // YAML reads {{ name }} as a mapping whose key is a mapping.
     if (isMap(key) && key.flow === true) throw this.#error(UNQUOTED_TEMPLATE, key);
     const name = this.resolve(key);
-    if (name.type === 'list' || name.type === 'mapping') throw this.#error(`a ${name.type} cannot be a key`, key);
+    if (name.type === 'list' || name.type === 'mapping')
+      throw this.#error(`a ${name.type} cannot be a key`, key);
     return name.text;
   }
 
@@ -105,7 +122,8 @@ export class YamlResolver {
   #merge(key: ParsedNode, sources: YamlValue): YamlEntries {
     const entries = new Map<string, YamlEntry>();
     for (const source of sources.type === 'list' ? sources.items : [sources]) {
-      if (source.type !== 'mapping') throw this.#error('the merge key << needs a mapping, or a list of mappings', key);
+      if (source.type !== 'mapping')
+        throw this.#error('the merge key << needs a mapping, or a list of mappings', key);
       for (const [name, entry] of source.entries) if (!entries.has(name)) entries.set(name, entry);
     }
     return entries;
@@ -115,7 +133,8 @@ export class YamlResolver {
     this.#values += values;
     this.#characters += characters;
     if (this.#values > NESTED_LIMITS.values) throw this.#error(describeExcess('values'), node);
-    if (this.#characters > NESTED_LIMITS.characters) throw this.#error(describeExcess('characters'), node);
+    if (this.#characters > NESTED_LIMITS.characters)
+      throw this.#error(describeExcess('characters'), node);
   }
 
   #error(message: string, node: ParsedNode): UnreadableError {

@@ -1,6 +1,7 @@
 /**
- * Decides where YAML is parsed. The syntax tree takes about a hundred times the memory of its text, so a large file gets a thread,
- * whose heap is bounded, and is freed before the import begins. The package yaml is loaded only from here.
+ * Decides where YAML is parsed. The syntax tree takes about a hundred times the memory of its text,
+ * so a large file gets a thread, whose heap is bounded, and is freed before the import begins. The
+ * package yaml is loaded only from here.
  */
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
@@ -26,9 +27,11 @@ export async function* readYaml(
 }
 
 async function parse(text: string, options: YamlOptions): Promise<YamlContents> {
-  if (text.length < MIN_THREAD_CHARACTERS) return (await import('./yaml.ts')).parseYaml(text, options);
+  if (text.length < MIN_THREAD_CHARACTERS)
+    return (await import('./yaml.ts')).parseYaml(text, options);
   const response = await parseInThread({ text, options });
-  if ('refusal' in response) throw new UnreadableError(response.refusal.message, response.refusal.line);
+  if ('refusal' in response)
+    throw new UnreadableError(response.refusal.message, response.refusal.line);
   return response;
 }
 

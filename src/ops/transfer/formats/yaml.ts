@@ -33,7 +33,11 @@ export function parseYaml(text: string, { flatten, document, prunes }: YamlOptio
 }
 
 /** The documents share the limits of one. A document that could not be imported has no keys. */
-function collectKeys(documents: readonly YamlDocument[], resolver: YamlResolver, flatten: boolean): readonly string[] {
+function collectKeys(
+  documents: readonly YamlDocument[],
+  resolver: YamlResolver,
+  flatten: boolean,
+): readonly string[] {
   const keys: string[] = [];
   let characters = 0;
   for (const document of documents) {
@@ -50,11 +54,16 @@ function collectKeys(documents: readonly YamlDocument[], resolver: YamlResolver,
   return keys;
 }
 
-function readLeaves(document: YamlDocument, resolver: YamlResolver, flatten: boolean): readonly Leaf[] {
+function readLeaves(
+  document: YamlDocument,
+  resolver: YamlResolver,
+  flatten: boolean,
+): readonly Leaf[] {
   const addEntries = (entries: YamlEntries, folder: string, add: AddLeaf): void => {
     for (const [name, { value, line }] of entries) {
       const key = folder + name;
-      if (flatten && value.type === 'mapping' && value.entries.size > 0) addEntries(value.entries, `${key}/`, add);
+      if (flatten && value.type === 'mapping' && value.entries.size > 0)
+        addEntries(value.entries, `${key}/`, add);
       else add(toLeaf(key, value, line));
     }
   };
@@ -63,7 +72,12 @@ function readLeaves(document: YamlDocument, resolver: YamlResolver, flatten: boo
 
 function toLeaf(key: string, value: YamlValue, line: number): Leaf {
   const text = 'text' in value ? value.text : toJson(value);
-  return { key, value: text, line, remarks: [...remarksOn(key, value), ...remarkIf(PLACEHOLDER.test(text), 'variable', key)] };
+  return {
+    key,
+    value: text,
+    line,
+    remarks: [...remarksOn(key, value), ...remarkIf(PLACEHOLDER.test(text), 'variable', key)],
+  };
 }
 
 function readTopLevel({ root, lineAt }: YamlDocument, resolver: YamlResolver): YamlEntries {
@@ -84,22 +98,30 @@ function readTopLevel({ root, lineAt }: YamlDocument, resolver: YamlResolver): Y
 
 function isDeeperThan(value: YamlValue, levels: number): boolean {
   if ('text' in value) return false;
-  const children = value.type === 'list' ? value.items : [...value.entries.values()].map((entry) => entry.value);
+  const children =
+    value.type === 'list' ? value.items : [...value.entries.values()].map((entry) => entry.value);
   return levels === 0 || children.some((child) => isDeeperThan(child, levels - 1));
 }
 
 function toJson(value: YamlValue): string {
   if (value.type === 'list') return `[${value.items.map(toJson).join(',')}]`;
   if (value.type === 'mapping') {
-    const members = [...value.entries].map(([name, entry]) => `${JSON.stringify(name)}:${toJson(entry.value)}`);
+    const members = [...value.entries].map(
+      ([name, entry]) => `${JSON.stringify(name)}:${toJson(entry.value)}`,
+    );
     return `{${members.join(',')}}`;
   }
-  return value.type === 'plain' && JSON_LITERAL.test(value.text) ? value.text : JSON.stringify(value.text);
+  return value.type === 'plain' && JSON_LITERAL.test(value.text)
+    ? value.text
+    : JSON.stringify(value.text);
 }
 
 function remarksOn(key: string, value: YamlValue): readonly Remark[] {
   if (value.type === 'list') return [{ kind: 'list', names: [key] }];
   if (value.type === 'mapping') return remarkIf(value.entries.size > 0, 'nested', key);
   if (value.type === 'string') return [];
-  return [...remarkIf(value.text === '', 'no-value', key), ...remarkIf(NULL.test(value.text), 'null', key)];
+  return [
+    ...remarkIf(value.text === '', 'no-value', key),
+    ...remarkIf(NULL.test(value.text), 'null', key),
+  ];
 }

@@ -1,4 +1,7 @@
-/** Finds the runs of zero bytes that a crash or an unfinished download leaves in a file, where they hide its records. */
+/**
+ * Finds the runs of zero bytes that a crash or an unfinished download leaves in a file, where they
+ * hide its records.
+ */
 import { countLineEnds } from './decode.ts';
 import { type ImportFormat, UnreadableError } from './items.ts';
 
@@ -9,8 +12,9 @@ export const ZERO_RUN = '\0\0';
 export type ZeroCheck = 'anywhere' | 'at-end';
 
 /**
- * The parsers of JSON and backups refuse zeros themselves. Other formats of lines are checked only for --prune, so that a plain
- * import can still save what is left of a file. A table may have zeros in its cells, but an export ends with a line end.
+ * The parsers of JSON and backups refuse zeros themselves. Other formats of lines are checked only
+ * for --prune, so that a plain import can still save what is left of a file. A table may have zeros
+ * in its cells, but an export ends with a line end.
  */
 export function chooseZeroCheck(format: ImportFormat, prunes: boolean): ZeroCheck | null {
   if (format === 'yaml') return 'anywhere';
@@ -22,7 +26,10 @@ export function chooseZeroCheck(format: ImportFormat, prunes: boolean): ZeroChec
 export const isTable = (format: ImportFormat): boolean => format === 'csv' || format === 'tsv';
 
 /** Passes the text on, and throws an UnreadableError if it is damaged. */
-export async function* refuseZeros(pieces: AsyncIterable<string>, check: ZeroCheck): AsyncGenerator<string> {
+export async function* refuseZeros(
+  pieces: AsyncIterable<string>,
+  check: ZeroCheck,
+): AsyncGenerator<string> {
   let line = 1;
   let tail = '';
   for await (const piece of pieces) {

@@ -1,18 +1,26 @@
 /**
- * Allocates blocks of memory for values outside of V8's heap, so the garbage collector does not visit them. Each block size has a
- * row of pages of its own. Rows have no holes: when a block is removed, the last block of its row moves there, and `onMove` is
- * called. So the allocated memory is what is in use, rounded up by at most 1/32, and a page or two for each size. Whole pages are
- * SharedArrayBuffers, though only one thread uses them: V8 does not start a garbage collection because of those.
+ * Allocates blocks of memory for values outside of V8's heap, so the garbage collector does not
+ * visit them. Each block size has a row of pages of its own. Rows have no holes: when a block is
+ * removed, the last block of its row moves there, and `onMove` is called. So the allocated memory
+ * is what is in use, rounded up by at most 1/32, and a page or two for each size. Whole pages are
+ * SharedArrayBuffers, though only one thread uses them: V8 does not start a garbage collection
+ * because of those.
  */
 import { assert } from '../../../base/assert.ts';
 
 /** A page holds a number of blocks that is a power of two. A larger block has a page to itself. */
 const PAGE_BYTES = 128 * 1_024;
 const SHARED_BYTES = PAGE_BYTES / 2;
-/** Size in bytes of the owner number at the start of each block of off-heap memory. It identifies the owner of a moved block. */
+/**
+ * Size in bytes of the owner number at the start of each block of off-heap memory. It identifies
+ * the owner of a moved block.
+ */
 export const MEMORY_BLOCK_OWNER_ID_BYTES = 4;
 const STEP_BYTES = 8;
-/** Block sizes up to this are multiples of STEP_BYTES. Above, there are 32 sizes from one power of two to the next. */
+/**
+ * Block sizes up to this are multiples of STEP_BYTES. Above, there are 32 sizes from one power of
+ * two to the next.
+ */
 const FINE_BYTES = 256;
 const FINE_SIZES = FINE_BYTES / STEP_BYTES;
 
@@ -54,10 +62,16 @@ export class BlockAllocator {
   }
 
   get pageBytes(): number {
-    return this.#rows.reduce((sum, row) => sum + (row?.pages.reduce((bytes, page) => bytes + page.bytes.length, 0) ?? 0), 0);
+    return this.#rows.reduce(
+      (sum, row) => sum + (row?.pages.reduce((bytes, page) => bytes + page.bytes.length, 0) ?? 0),
+      0,
+    );
   }
 
-  /** Allocates a block at the end of a row and returns its index. Only the owner number is written to it. */
+  /**
+   * Allocates a block at the end of a row and returns its index. Only the owner number is written
+   * to it.
+   */
   add(row: number, owner: number): number {
     const found = this.#rows[row] ?? emptyRow(row);
     this.#rows[row] = found;
@@ -68,7 +82,10 @@ export class BlockAllocator {
     return place;
   }
 
-  /** Runs `change`, and frees the blocks that it removes at the end, from the last one on. So only blocks that stay are moved. */
+  /**
+   * Runs `change`, and frees the blocks that it removes at the end, from the last one on. So only
+   * blocks that stay are moved.
+   */
   inBulk<Result>(change: () => Result): Result {
     assert(this.#holes === null, 'bulk changes are not nested');
     const holes = new Map<number, number[]>();
@@ -77,7 +94,8 @@ export class BlockAllocator {
       return change();
     } finally {
       this.#holes = null;
-      for (const [row, places] of holes) for (const place of Int32Array.from(places).sort().reverse()) this.#free(row, place);
+      for (const [row, places] of holes)
+        for (const place of Int32Array.from(places).sort().reverse()) this.#free(row, place);
     }
   }
 
@@ -95,13 +113,20 @@ export class BlockAllocator {
     if (place !== last) {
       const from = this.page(row, last);
       const at = this.offset(row, last);
-      from.bytes.copy(this.page(row, place).bytes, this.offset(row, place), at, at + found.blockBytes);
+      from.bytes.copy(
+        this.page(row, place).bytes,
+        this.offset(row, place),
+        at,
+        at + found.blockBytes,
+      );
       this.#onMove(from.view.getUint32(at, true), place);
     }
     found.count = last;
     const pages = Math.ceil(last / (1 << found.shift));
-    // A row of memory blocks keeps one free page, so that adding and removing a single block does not allocate a page each time.
-    if (found.pages.length > pages + 1 || last === 0) found.pages.length = last === 0 ? 0 : pages + 1;
+    // A row of memory blocks keeps one free page, so that adding and removing a single block does
+    // not allocate a page each time.
+    if (found.pages.length > pages + 1 || last === 0)
+      found.pages.length = last === 0 ? 0 : pages + 1;
   }
 
   page(row: number, place: number): OffHeapMemoryPage {
@@ -129,7 +154,10 @@ function emptyRow(row: number): Row {
   return { blockBytes, shift, pages: [], count: 0 };
 }
 
-/** The first page starts small and doubles, because most stores have many block sizes with few blocks each. */
+/**
+ * The first page starts small and doubles, because most stores have many block sizes with few
+ * blocks each.
+ */
 function makeRoom({ pages, blockBytes, shift }: Row, place: number): void {
   const whole = blockBytes * (1 << shift);
   const at = place >>> shift;
@@ -145,7 +173,9 @@ function makeRoom({ pages, blockBytes, shift }: Row, place: number): void {
 
 function newPage(bytes: number): OffHeapMemoryPage {
   return createMemoryPageFromBuffer(
-    bytes < SHARED_BYTES ? Buffer.allocUnsafeSlow(bytes) : Buffer.from(new SharedArrayBuffer(bytes)),
+    bytes < SHARED_BYTES
+      ? Buffer.allocUnsafeSlow(bytes)
+      : Buffer.from(new SharedArrayBuffer(bytes)),
   );
 }
 

@@ -1,7 +1,10 @@
 /** Stores the payloads of a skip list. */
 import { assert } from '../../../base/assert.ts';
 
-/** Stores the payloads of a skip list's keys by slot. Each key keeps its slot as long as it is in the list. */
+/**
+ * Stores the payloads of a skip list's keys by slot. Each key keeps its slot as long as it is in
+ * the list.
+ */
 export interface SkipListPayloadStore<T extends object> {
   /** Returns the payload of the key in a slot, which must have one. */
   get(slot: number, key: string): T;

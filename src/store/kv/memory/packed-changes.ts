@@ -1,17 +1,19 @@
 /**
- * Stores the older key changes of the store's history as bytes outside of V8's heap, in the order of their revisions, so the
- * garbage collector does not visit them. A change is read as it was added. Numbers are little-endian; -1 means null. Each
- * field has this byte offset:
+ * Stores the older key changes of the store's history as bytes outside of V8's heap, in the order
+ * of their revisions, so the garbage collector does not visit them. A change is read as it was
+ * added. Numbers are little-endian; -1 means null. Each field has this byte offset:
  *
  *     0 index   8 time   16 session   24 deleted at   32 created   40 version, f64 each
  *     48 previous version: created, or -1 if there was none   56 changed   64 version, f64 each
  *     72 units   76 size of key   80 of value   84 of previous value, u32 each
  *     88 kind u8   89 key, value, previous value
  *
- * If the written or the previous version has a lease, `kind` has a flag for it, and the ids of both leases follow the texts, f64
- * each; 0 means none. Large and binary values are not copied into the record: `#values` refers to them.
+ * If the written or the previous version has a lease, `kind` has a flag for it, and the ids of both
+ * leases follow the texts, f64 each; 0 means none. Large and binary values are not copied into the
+ * record: `#values` refers to them.
  *
- * History files store these records as they are (../history-records.ts), so a change of the layout is a new stored format.
+ * History files store these records as they are (../history-records.ts), so a change of the layout
+ * is a new stored format.
  */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, asRevision, asWallClockTime, type Revision } from '../../../base/brand.ts';
@@ -78,7 +80,11 @@ export class PackedChanges {
     const formerSize = packTextSizeAndEncoding(former);
     const lease = kv?.lease ?? 0;
     const formerLease = previous?.lease ?? 0;
-    const leasesAt = TEXTS_AT + packedByteLength(keySize) + packedByteLength(valueSize) + packedByteLength(formerSize);
+    const leasesAt =
+      TEXTS_AT +
+      packedByteLength(keySize) +
+      packedByteLength(valueSize) +
+      packedByteLength(formerSize);
     const isLeased = lease !== 0 || formerLease !== 0;
     const spot = this.#rows.push(leasesAt + (isLeased ? LEASES_BYTES : 0));
     const { view, at } = spot;
@@ -118,18 +124,31 @@ export class PackedChanges {
   packedAt(place: number): PackedChange {
     const spot = this.#rows.spot(place);
     const end = leasesAtOf(spot) + (hasLeases(spot) ? LEASES_BYTES : 0);
-    return { record: spot.bytes.subarray(spot.at, end), values: this.#values.get(this.#dropped + place) };
+    return {
+      record: spot.bytes.subarray(spot.at, end),
+      values: this.#values.get(this.#dropped + place),
+    };
   }
 
-  /** Returns the key's change at index `place`, which belongs to revision `at`. With `keysOnly` its values are empty. */
+  /**
+   * Returns the key's change at index `place`, which belongs to revision `at`. With `keysOnly` its
+   * values are empty.
+   */
   get(place: number, at: Revision, keysOnly = false): KeyChange {
     const spot = this.#rows.spot(place);
     const { view, at: from } = spot;
     const number = (offset: number): number => view.getFloat64(from + offset, true);
-    const orNull = (offset: number): number | null => (number(offset) === NULL ? null : number(offset));
-    const origin = { index: asLogIndex(number(0)), time: asWallClockTime(number(TIME_AT)), session: orNull(SESSION_AT) };
+    const orNull = (offset: number): number | null =>
+      number(offset) === NULL ? null : number(offset);
+    const origin = {
+      index: asLogIndex(number(0)),
+      time: asWallClockTime(number(TIME_AT)),
+      session: orNull(SESSION_AT),
+    };
     const key = keyOf(spot);
-    const [value, former] = keysOnly ? ['', ''] : (this.#values.get(this.#dropped + place) ?? [readValue(spot), formerOf(spot)]);
+    const [value, former] = keysOnly
+      ? ['', '']
+      : (this.#values.get(this.#dropped + place) ?? [readValue(spot), formerOf(spot)]);
     const previous = previousOf(spot, key, former);
     if (isDeletion(spot)) {
       assert(previous !== null, 'what was deleted was there', () => at);
@@ -187,14 +206,21 @@ export class PackedChanges {
 }
 
 export function keyOfRecord(record: Buffer): string {
-  return keyOf({ bytes: record, view: new DataView(record.buffer, record.byteOffset, record.length), at: 0 });
+  return keyOf({
+    bytes: record,
+    view: new DataView(record.buffer, record.byteOffset, record.length),
+    at: 0,
+  });
 }
 
 function isDeletion({ view, at }: PackedRecordLocation): boolean {
   return (view.getUint8(at + KIND_AT) & DELETE) !== 0;
 }
 
-/** The lease of the written version if `which` is 0, of the previous one if it is 1. The result is 0 for none. */
+/**
+ * The lease of the written version if `which` is 0, of the previous one if it is 1. The result is 0
+ * for none.
+ */
 function leaseIn(spot: PackedRecordLocation, which: number): number {
   return hasLeases(spot) ? spot.view.getFloat64(leasesAtOf(spot) + 8 * which, true) : 0;
 }
@@ -210,27 +236,51 @@ function leasesAtOf({ view, at }: PackedRecordLocation): number {
 }
 
 function keyOf(spot: PackedRecordLocation): string {
-  return readPackedRecordText(spot, spot.at + TEXTS_AT, spot.view.getUint32(spot.at + KEY_SIZE_AT, true));
+  return readPackedRecordText(
+    spot,
+    spot.at + TEXTS_AT,
+    spot.view.getUint32(spot.at + KEY_SIZE_AT, true),
+  );
 }
 
 function readValue(spot: PackedRecordLocation): string {
   const { view, at } = spot;
   const keyBytes = packedByteLength(view.getUint32(at + KEY_SIZE_AT, true));
-  return readPackedRecordText(spot, at + TEXTS_AT + keyBytes, view.getUint32(at + VALUE_SIZE_AT, true));
+  return readPackedRecordText(
+    spot,
+    at + TEXTS_AT + keyBytes,
+    view.getUint32(at + VALUE_SIZE_AT, true),
+  );
 }
 
 function formerOf(spot: PackedRecordLocation): string {
   const { view, at } = spot;
   const before =
-    packedByteLength(view.getUint32(at + KEY_SIZE_AT, true)) + packedByteLength(view.getUint32(at + VALUE_SIZE_AT, true));
-  return readPackedRecordText(spot, at + TEXTS_AT + before, view.getUint32(at + FORMER_SIZE_AT, true));
+    packedByteLength(view.getUint32(at + KEY_SIZE_AT, true)) +
+    packedByteLength(view.getUint32(at + VALUE_SIZE_AT, true));
+  return readPackedRecordText(
+    spot,
+    at + TEXTS_AT + before,
+    view.getUint32(at + FORMER_SIZE_AT, true),
+  );
 }
 
-function previousOf(spot: PackedRecordLocation, key: string, value: StoredValue): StoredKeyValue | null {
+function previousOf(
+  spot: PackedRecordLocation,
+  key: string,
+  value: StoredValue,
+): StoredKeyValue | null {
   const { view, at } = spot;
   const createRevision = view.getFloat64(at + PREVIOUS_CREATED_AT, true);
   if (createRevision === NULL) return null;
   const modRevision = asRevision(view.getFloat64(at + PREVIOUS_CHANGED_AT, true));
   const version = view.getFloat64(at + PREVIOUS_VERSION_AT, true);
-  return createKeyValue(key, value, asRevision(createRevision), modRevision, version, leaseIn(spot, 1));
+  return createKeyValue(
+    key,
+    value,
+    asRevision(createRevision),
+    modRevision,
+    version,
+    leaseIn(spot, 1),
+  );
 }

@@ -1,7 +1,10 @@
 import type { StoredKeyValue } from '../commands.ts';
 import { bytesOf, isBinary } from './value-bytes.ts';
 
-/** Metadata of a key, and the offset and length of its value in a buffer, such as a snapshot's chunk. */
+/**
+ * Metadata of a key, and the offset and length of its value in a buffer, such as a snapshot's
+ * chunk.
+ */
 export interface PackedValueMetadata {
   readonly createRevision: number;
   readonly modRevision: number;

@@ -1,21 +1,31 @@
 /**
- * Stores the newest value of each key as bytes in blocks outside of V8's heap, so the garbage collector does not visit
- * them, and a snapshot copies the bytes. Each key has one block. Numbers are little-endian; each field has this byte
- * offset:
+ * Stores the newest value of each key as bytes in blocks outside of V8's heap, so the garbage
+ * collector does not visit them, and a snapshot copies the bytes. Each key has one block. Numbers
+ * are little-endian; each field has this byte offset:
  *
  *     0 slot u32   4 size of value u32   8 create   16 mod   24 version, f64 each
  *     32 checksum of the key's part of the state hash, two i32   40 value
  *
- * The two highest bits of the size are flags: one for a value that is not UTF-8, and one for a key with a lease, whose
- * id is before the value as f64. A value above MAX_COPIED_BYTES is not in its block, but in its own buffer.
+ * The two highest bits of the size are flags: one for a value that is not UTF-8, and one for a key
+ * with a lease, whose id is before the value as f64. A value above MAX_COPIED_BYTES is not in its
+ * block, but in its own buffer.
  */
 
 import { asRevision } from '../../../base/brand.ts';
 import { createKeyValue, type StoredKeyValue } from '../commands.ts';
 import type { SnapshotKeyRecord } from '../snapshot-records.ts';
 import type { StateHasher, StateHashSum } from '../state-hash.ts';
-import { type HashedKeyMetadata, hashKeyWithPackedValue, hashPackedKeyValue } from '../state-parts.ts';
-import { BlockAllocator, blockSizeClass, createMemoryPageFromBuffer, type OffHeapMemoryPage } from './block-allocator.ts';
+import {
+  type HashedKeyMetadata,
+  hashKeyWithPackedValue,
+  hashPackedKeyValue,
+} from '../state-parts.ts';
+import {
+  BlockAllocator,
+  blockSizeClass,
+  createMemoryPageFromBuffer,
+  type OffHeapMemoryPage,
+} from './block-allocator.ts';
 import { growArrayBuffer } from './growing.ts';
 import type { SkipListPayloadStore } from './heap-payloads.ts';
 import type { PackedKeyValue } from './packed-key-value.ts';
@@ -41,7 +51,10 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
   readonly #blocks = new BlockAllocator((slot, place) => {
     this.#where[2 * slot + 1] = place;
   });
-  /** For each slot, the row of its block and the index in that row: adjacent, so that one cache line has both. */
+  /**
+   * For each slot, the row of its block and the index in that row: adjacent, so that one cache line
+   * has both.
+   */
   #where: Int32Array = new Int32Array(2 * FIRST_SLOTS);
   readonly #sum: StateHashSum;
   readonly #shared = new Map<number, ValueBytes>();
@@ -118,7 +131,11 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
     const at = this.#offset(slot);
     const to = at + VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES);
     if (valueBytes <= MAX_COPIED_BYTES) chunk.bytes.copy(bytes, to, valueAt, valueAt + valueBytes);
-    else this.#shared.set(slot, new ValueBytes(Buffer.from(chunk.bytes.subarray(valueAt, valueAt + valueBytes)), isText));
+    else
+      this.#shared.set(
+        slot,
+        new ValueBytes(Buffer.from(chunk.bytes.subarray(valueAt, valueAt + valueBytes)), isText),
+      );
     const part =
       keyAt === null
         ? hashKeyWithPackedValue(key, chunk.view, valueAt, record)
@@ -126,7 +143,10 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
     this.#seal(view, at, record, isText, part);
   }
 
-  /** Returns a key's metadata and the buffer with its value, for a snapshot. The result is valid until the next change. */
+  /**
+   * Returns a key's metadata and the buffer with its value, for a snapshot. The result is valid
+   * until the next change.
+   */
   record(slot: number): Omit<PackedKeyValue, 'key'> {
     const { bytes, view } = this.#page(slot);
     const at = this.#offset(slot);
@@ -148,10 +168,15 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
     return (size & SIZE_BITS) > MAX_COPIED_BYTES ? this.#shared.get(slot) : undefined;
   }
 
-  /** Returns the page of a block for `slot` with space for `valueBytes`. The key's previous value is discarded. */
+  /**
+   * Returns the page of a block for `slot` with space for `valueBytes`. The key's previous value is
+   * discarded.
+   */
   #renew(slot: number, valueBytes: number, lease: number): OffHeapMemoryPage {
     if (2 * slot >= this.#where.length) this.#grow(slot);
-    const row = blockSizeClass(VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES) + (valueBytes > MAX_COPIED_BYTES ? 0 : valueBytes));
+    const row = blockSizeClass(
+      VALUE_AT + (lease === 0 ? 0 : LEASE_BYTES) + (valueBytes > MAX_COPIED_BYTES ? 0 : valueBytes),
+    );
     const before = this.#row(slot);
     if (before !== NO_ROW) this.#forget(slot);
     if (before !== row) {
@@ -169,7 +194,11 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
     isText: boolean,
     part: StateHasher,
   ): void {
-    view.setUint32(at + BYTES_AT, valueBytes + (isText ? 0 : IS_BINARY) + (lease === 0 ? 0 : HAS_LEASE), true);
+    view.setUint32(
+      at + BYTES_AT,
+      valueBytes + (isText ? 0 : IS_BINARY) + (lease === 0 ? 0 : HAS_LEASE),
+      true,
+    );
     if (lease !== 0) view.setFloat64(at + VALUE_AT, lease, true);
     this.#valueBytes += valueBytes;
     view.setFloat64(at + CREATE_AT, createRevision, true);
@@ -182,7 +211,10 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
     this.#sum.plus(low, high);
   }
 
-  /** Subtracts the size and the hash of a key's value from the totals, before the value is replaced or removed. */
+  /**
+   * Subtracts the size and the hash of a key's value from the totals, before the value is replaced
+   * or removed.
+   */
   #forget(slot: number): void {
     const { view } = this.#page(slot);
     const at = this.#offset(slot);
@@ -210,11 +242,18 @@ export class PackedValues implements SkipListPayloadStore<StoredKeyValue> {
 
   #grow(slot: number): void {
     const length = Math.max(2 * (slot + 1), 2 * this.#where.length);
-    this.#where = new Int32Array(growArrayBuffer(this.#where.buffer, 4 * length, 8 * MAX_SLOTS), 0, length);
+    this.#where = new Int32Array(
+      growArrayBuffer(this.#where.buffer, 4 * length, 8 * MAX_SLOTS),
+      0,
+      length,
+    );
   }
 }
 
-/** The offset of the value in the block at `at`. A flag in `size` says whether a lease id precedes the value. */
+/**
+ * The offset of the value in the block at `at`. A flag in `size` says whether a lease id precedes
+ * the value.
+ */
 function valueAfter(at: number, size: number): number {
   return at + VALUE_AT + ((size & HAS_LEASE) === 0 ? 0 : LEASE_BYTES);
 }

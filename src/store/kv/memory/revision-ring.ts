@@ -1,21 +1,33 @@
 /**
- * The key changes of consecutive revisions. The newest are objects ("loose"), and the older ones are packed into bytes outside of
- * V8's heap. A change is named by its revision `at` and its index `which` within that revision.
+ * The key changes of consecutive revisions. The newest are objects ("loose"), and the older ones
+ * are packed into bytes outside of V8's heap. A change is named by its revision `at` and its index
+ * `which` within that revision.
  *
- * `KvHistory` decides what is kept: it calls `push` or `pushPacked` at one end, and `dropOldest` at the other. All reads must name
- * a revision after `base` and up to `newest`.
+ * `KvHistory` decides what is kept: it calls `push` or `pushPacked` at one end, and `dropOldest` at
+ * the other. All reads must name a revision after `base` and up to `newest`.
  */
 import { assert } from '../../../base/assert.ts';
 import { asRevision, type Revision } from '../../../base/brand.ts';
-import { countKeyChangeUtf16Units, countSharedUnits, earlierRevisionOf, getChangedKey, type KeyChange } from '../change.ts';
+import {
+  countKeyChangeUtf16Units,
+  countSharedUnits,
+  earlierRevisionOf,
+  getChangedKey,
+  type KeyChange,
+} from '../change.ts';
 import type { StoredKeyValue } from '../commands.ts';
 import { MultiChangeRevisions } from './multi-change-revisions.ts';
 import { type PackedChange, PackedChanges } from './packed-changes.ts';
 
-/** One write packs at most this many times `loose` changes. Later writes pack the rest of a large revision. */
+/**
+ * One write packs at most this many times `loose` changes. Later writes pack the rest of a large
+ * revision.
+ */
 const PACKED_PER_LOOSE = 8;
 
-/** The key changes of one revision as objects: a single change, or an array if there are several. */
+/**
+ * The key changes of one revision as objects: a single change, or an array if there are several.
+ */
 type LooseRevision = KeyChange | readonly KeyChange[];
 
 const isSeveral = (loose: LooseRevision): loose is readonly KeyChange[] => Array.isArray(loose);
@@ -24,11 +36,17 @@ const isSeveral = (loose: LooseRevision): loose is readonly KeyChange[] => Array
 type OnDeletion = (key: string, revision: Revision) => void;
 
 export class RevisionRing {
-  /** The older changes, as bytes. `#loose` has the newer ones as objects, with one element for each revision. */
+  /**
+   * The older changes, as bytes. `#loose` has the newer ones as objects, with one element for each
+   * revision.
+   */
   readonly #packed = new PackedChanges();
   readonly #loose: LooseRevision[] = [];
   #looseChanges = 0;
-  /** Changes of the oldest loose revision that are at the end of `#packed` already. They are read from there once all are. */
+  /**
+   * Changes of the oldest loose revision that are at the end of `#packed` already. They are read
+   * from there once all are.
+   */
   #partlyPacked = 0;
   /** Those packed revisions of the history that have more than one key change. */
   readonly #packedMulti = new MultiChangeRevisions();
@@ -68,7 +86,8 @@ export class RevisionRing {
 
   /** Like `changeOf`, in packed form. The result is valid until the history changes. */
   packedChangeOf(at: number, which: number): PackedChange {
-    if (this.#looseAt(at) === undefined) return this.#packed.packedAt(this.#packedPlaceOf(at) + which);
+    if (this.#looseAt(at) === undefined)
+      return this.#packed.packedAt(this.#packedPlaceOf(at) + which);
     const packed = new PackedChanges();
     packed.push(this.changeOf(at, which));
     return packed.packedAt(0);
@@ -77,13 +96,17 @@ export class RevisionRing {
   /** Returns the key of a change without decoding the whole change. */
   keyOf(at: number, which: number): string {
     const isPacked = this.#looseAt(at) === undefined;
-    return isPacked ? this.#packed.keyAt(this.#packedPlaceOf(at) + which) : getChangedKey(this.changeOf(at, which));
+    return isPacked
+      ? this.#packed.keyAt(this.#packedPlaceOf(at) + which)
+      : getChangedKey(this.changeOf(at, which));
   }
 
   /** The revision of the same key's change before this one; null if none is known. */
   earlierOf(at: number, which: number): number | null {
     const isPacked = this.#looseAt(at) === undefined;
-    return isPacked ? this.#packed.earlierAt(this.#packedPlaceOf(at) + which) : earlierRevisionOf(this.changeOf(at, which));
+    return isPacked
+      ? this.#packed.earlierAt(this.#packedPlaceOf(at) + which)
+      : earlierRevisionOf(this.changeOf(at, which));
   }
 
   /** The size of all changes of revision `at`, in UTF-16 units. */
@@ -91,7 +114,10 @@ export class RevisionRing {
     const first = this.isLoose(at) ? null : this.#packedPlaceOf(at);
     let units = 0;
     for (let which = this.countOf(at) - 1; which >= 0; which -= 1)
-      units += first === null ? countKeyChangeUtf16Units(this.changeOf(at, which)) : this.#packed.unitsAt(first + which);
+      units +=
+        first === null
+          ? countKeyChangeUtf16Units(this.changeOf(at, which))
+          : this.#packed.unitsAt(first + which);
     return units;
   }
 
@@ -100,7 +126,10 @@ export class RevisionRing {
     const first = this.isLoose(at) ? null : this.#packedPlaceOf(at);
     let units = 0;
     for (let which = this.countOf(at) - 1; which >= 0; which -= 1)
-      units += first === null ? countSharedUnits(this.changeOf(at, which)) : this.#packed.sharedUnitsAt(first + which);
+      units +=
+        first === null
+          ? countSharedUnits(this.changeOf(at, which))
+          : this.#packed.sharedUnitsAt(first + which);
     return units;
   }
 
@@ -116,7 +145,10 @@ export class RevisionRing {
     return this.#packed.isCreate(position) ? 'created' : 'updated';
   }
 
-  /** The object that a recent change already has for this version, or else `kv`, to avoid a second copy. */
+  /**
+   * The object that a recent change already has for this version, or else `kv`, to avoid a second
+   * copy.
+   */
   shared(kv: StoredKeyValue): StoredKeyValue {
     const loose = this.#looseAt(kv.modRevision);
     return loose === undefined || isSeveral(loose) || loose.type !== 'put' ? kv : loose.kv;
@@ -125,14 +157,21 @@ export class RevisionRing {
   /** Adds the next revision. */
   push(changes: readonly KeyChange[]): void {
     const [first] = changes;
-    assert(first?.revision === this.#newest + 1, 'every revision has changes', () => [this.#newest, first?.revision]);
-    // A revision with a single key change is stored without an array: with the array, each put would take a twentieth more time.
+    assert(first?.revision === this.#newest + 1, 'every revision has changes', () => [
+      this.#newest,
+      first?.revision,
+    ]);
+    // A revision with a single key change is stored without an array: with the array, each put
+    // would take a twentieth more time.
     this.#loose.push(changes.length === 1 ? first : changes);
     this.#looseChanges += changes.length;
     this.#newest = first.revision;
   }
 
-  /** Adds one change of the next revision, which is complete unless `hasMore`. No revision may be loose. */
+  /**
+   * Adds one change of the next revision, which is complete unless `hasMore`. No revision may be
+   * loose.
+   */
   pushPacked(change: PackedChange, hasMore: boolean): void {
     this.#packed.pushPacked(change);
     this.#partlyPacked += 1;
@@ -153,7 +192,11 @@ export class RevisionRing {
     if (this.#looseChanges <= 2 * most) return;
     let revisions = 0;
     const end = this.#packed.length + PACKED_PER_LOOSE * Math.max(1, most);
-    for (let loose = this.#loose[0]; loose !== undefined && this.#looseChanges > most; loose = this.#loose[revisions]) {
+    for (
+      let loose = this.#loose[0];
+      loose !== undefined && this.#looseChanges > most;
+      loose = this.#loose[revisions]
+    ) {
       if (this.#packed.length === end) break;
       if (!isSeveral(loose)) this.#packed.push(loose);
       else if (!this.#packSome(loose, end - this.#packed.length)) break;
@@ -165,7 +208,10 @@ export class RevisionRing {
 
   dropOldest(onDeletion: OnDeletion): void {
     const oldest = asRevision(this.#base + 1);
-    assert(oldest <= this.#newest, 'the history has a revision to compact', () => [oldest, this.#newest]);
+    assert(oldest <= this.#newest, 'the history has a revision to compact', () => [
+      oldest,
+      this.#newest,
+    ]);
     if (this.#packed.length === this.#partlyPacked) this.#dropLoose(oldest, onDeletion);
     else this.#dropPacked(oldest, onDeletion);
     this.#base = oldest;
@@ -189,9 +235,13 @@ export class RevisionRing {
     this.#packedMulti.remove(oldest);
   }
 
-  /** Packs up to `most` further changes of the oldest loose revision. Returns whether it is complete. */
+  /**
+   * Packs up to `most` further changes of the oldest loose revision. Returns whether it is
+   * complete.
+   */
   #packSome(changes: readonly KeyChange[], most: number): boolean {
-    for (const change of changes.slice(this.#partlyPacked, this.#partlyPacked + most)) this.#packed.push(change);
+    for (const change of changes.slice(this.#partlyPacked, this.#partlyPacked + most))
+      this.#packed.push(change);
     this.#partlyPacked += most;
     if (this.#partlyPacked < changes.length) return false;
     this.#partlyPacked = 0;

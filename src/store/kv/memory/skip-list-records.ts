@@ -1,10 +1,12 @@
 /**
- * Stores the links of a skip list in one Int32Array, so that a million keys cause no work for the garbage collector.
+ * Stores the links of a skip list in one Int32Array, so that a million keys cause no work for the
+ * garbage collector.
  *
  *     record:  slot * 32 + height | previous | next[0] width[0] code[0] | next[1] width[1] code[1] | ...
  *
- * `width` is the number of keys that a link advances, including its target. `code` is that of the target's key relative to
- * this record's key (../key-code.ts). Neither has a meaning in the last link of a level.
+ * `width` is the number of keys that a link advances, including its target. `code` is that of the
+ * target's key relative to this record's key (../key-code.ts). Neither has a meaning in the last
+ * link of a level.
  */
 import { assert } from '../../../base/assert.ts';
 import { growArrayBuffer } from './growing.ts';
@@ -24,7 +26,10 @@ export class SkipListRecords {
   #words: Int32Array = new Int32Array(FIRST_WORDS);
   #usedWords = HEADER_WORDS + LINK_WORDS * MAX_SKIP_LIST_HEIGHT;
   #slots = 0;
-  /** Freed records of the skip list by number of levels, for reuse. They are chained through next[0]. */
+  /**
+   * Freed records of the skip list by number of levels, for reuse. They are chained through
+   * next[0].
+   */
   readonly #free = new Int32Array(MAX_SKIP_LIST_HEIGHT + 1);
 
   next(at: SkipListPosition, level: number): SkipListPosition {
@@ -43,7 +48,9 @@ export class SkipListRecords {
     return this.#words[at + 1] ?? 0;
   }
 
-  /** The number under which a record's key and payload are stored. A freed record keeps its slot. */
+  /**
+   * The number under which a record's key and payload are stored. A freed record keeps its slot.
+   */
   slot(at: SkipListPosition): number {
     return (this.#words[at] ?? 0) >>> 5;
   }
@@ -52,7 +59,13 @@ export class SkipListRecords {
     return (this.#words[at] ?? 0) & 31;
   }
 
-  setLink(at: SkipListPosition, level: number, next: SkipListPosition, width: number, code: number): void {
+  setLink(
+    at: SkipListPosition,
+    level: number,
+    next: SkipListPosition,
+    width: number,
+    code: number,
+  ): void {
     this.#words[at + HEADER_WORDS + LINK_WORDS * level] = next;
     this.#words[at + HEADER_WORDS + LINK_WORDS * level + 1] = width;
     this.#words[at + HEADER_WORDS + LINK_WORDS * level + 2] = code;
@@ -66,7 +79,9 @@ export class SkipListRecords {
     this.#words[at + 1] = previous;
   }
 
-  /** Returns a record of the skip list for a key with `height` levels. Its links are not yet set. */
+  /**
+   * Returns a record of the skip list for a key with `height` levels. Its links are not yet set.
+   */
   allocate(height: number): SkipListPosition {
     const freed = this.#free[height] ?? 0;
     if (freed !== 0) {
@@ -91,7 +106,11 @@ export class SkipListRecords {
   #grow(): void {
     const length = Math.min(2 * this.#words.length, MAX_BYTES / Int32Array.BYTES_PER_ELEMENT);
     assert(this.#usedWords <= length, 'the list has room for its links');
-    const memory = growArrayBuffer(this.#words.buffer, length * Int32Array.BYTES_PER_ELEMENT, MAX_BYTES);
+    const memory = growArrayBuffer(
+      this.#words.buffer,
+      length * Int32Array.BYTES_PER_ELEMENT,
+      MAX_BYTES,
+    );
     this.#words = new Int32Array(memory, 0, length);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Large and binary values stay bytes inside the store. Keys, history, snapshots and replies share one immutable copy. The APIs
- * convert a value when they build a response.
+ * Large and binary values stay bytes inside the store. Keys, history, snapshots and replies share
+ * one immutable copy. The APIs convert a value when they build a response.
  */
 import {
   type ByteTextSize,
@@ -11,7 +11,10 @@ import {
   textToBytes,
 } from '../../../base/byte-text.ts';
 
-/** A larger value is shared, a smaller one copied. So a revision copies at most `changesPerRevision` times this much. */
+/**
+ * A larger value is shared, a smaller one copied. So a revision copies at most `changesPerRevision`
+ * times this much.
+ */
 export const MAX_COPIED_BYTES = 2_048;
 
 /** `toString()` returns the text of either form. Do not compare stored values with `===`. */
@@ -79,7 +82,12 @@ export function unitsOf(value: StoredValue): number {
   return typeof value === 'string' ? value.length : value.units;
 }
 
-/** When one large value replaces another, each is in memory once, although two changes of the history count it. */
+/**
+ * When one large value replaces another, each is in memory once, although two changes of the
+ * history count it.
+ */
 export function sharedUnitsOf(value: StoredValue = '', former: StoredValue = ''): number {
-  return typeof value === 'string' || typeof former === 'string' ? 0 : Math.min(value.length, former.length);
+  return typeof value === 'string' || typeof former === 'string'
+    ? 0
+    : Math.min(value.length, former.length);
 }

@@ -4,7 +4,10 @@ import { isInRange, type KeyRangeBounds } from '../../kv/range.ts';
 
 export type Right = 'read' | 'write';
 
-/** `write` includes `read`, so a write may return the previous value. The empty prefix stands for all keys. */
+/**
+ * `write` includes `read`, so a write may return the previous value. The empty prefix stands for
+ * all keys.
+ */
 export interface KeyRule {
   readonly right: Right;
   readonly prefix: string;
@@ -15,7 +18,10 @@ export interface NamedRules {
   readonly rules: readonly KeyRule[];
 }
 
-export const prefixRange = (prefix: string): KeyRangeBounds => ({ start: prefix, end: prefixRangeEnd(prefix) });
+export const prefixRange = (prefix: string): KeyRangeBounds => ({
+  start: prefix,
+  end: prefixRangeEnd(prefix),
+});
 
 /** A token's fingerprint is derived from this text, so all releases must agree on it. */
 export const formatRules = (rules: readonly KeyRule[]): string =>
@@ -27,7 +33,9 @@ export const formatRulesForFile = (rules: readonly KeyRule[]): string =>
 
 /** For messages. */
 export const describeRules = (rules: readonly KeyRule[]): string =>
-  rules.map((rule) => (rule.prefix === '' ? `${rule.right} all keys` : formatRules([rule]))).join(', ');
+  rules
+    .map((rule) => (rule.prefix === '' ? `${rule.right} all keys` : formatRules([rule])))
+    .join(', ');
 
 /** The keys that a list of rules allows. Prefixes are compared as bytes. */
 export class KeyRights {
@@ -35,7 +43,10 @@ export class KeyRights {
   readonly ranges: Readonly<Record<Right, readonly KeyRangeBounds[]>>;
 
   constructor(rules: readonly KeyRule[]) {
-    this.ranges = { read: toRanges(rules), write: toRanges(rules.filter(({ right }) => right === 'write')) };
+    this.ranges = {
+      read: toRanges(rules),
+      write: toRanges(rules.filter(({ right }) => right === 'write')),
+    };
   }
 
   get readsAll(): boolean {
@@ -49,7 +60,9 @@ export class KeyRights {
   /** The range must lie within one prefix, whichever keys exist. */
   allowsRange(right: Right, { start, end }: KeyRangeBounds): boolean {
     return this.ranges[right].some(
-      (range) => isInRange(start, range) && (range.end === null || (end !== null && compareKeys(end, range.end) <= 0)),
+      (range) =>
+        isInRange(start, range) &&
+        (range.end === null || (end !== null && compareKeys(end, range.end) <= 0)),
     );
   }
 }

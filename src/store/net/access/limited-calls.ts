@@ -31,7 +31,11 @@ interface Params {
 
 type Run<M extends RpcMethodName> = (params: RpcMethodParams<M>) => Promise<RpcMethodResult<M>>;
 type Adapters = {
-  readonly [M in RpcMethodName]?: (params: RpcMethodParams<M>, run: Run<M>, context: RpcCallContext) => ReturnType<Run<M>>;
+  readonly [M in RpcMethodName]?: (
+    params: RpcMethodParams<M>,
+    run: Run<M>,
+    context: RpcCallContext,
+  ) => ReturnType<Run<M>>;
 };
 type Batch = RpcMethodParams<'kv.batch'>;
 type LogRow = RpcMethodResult<'node.log'>['rows'][number];
@@ -39,7 +43,10 @@ type LogRow = RpcMethodResult<'node.log'>['rows'][number];
 /** No lease gets this id. */
 const NO_LEASE = Number.MAX_SAFE_INTEGER;
 
-/** The RPC handlers for one limited token. Each checks its call, and passes it to the handler that full tokens call directly. */
+/**
+ * The RPC handlers for one limited token. Each checks its call, and passes it to the handler that
+ * full tokens call directly.
+ */
 export class LimitedCalls {
   readonly handlers: ReadonlyMap<string, RpcHandler>;
   readonly #limits: TokenLimits;
@@ -48,7 +55,12 @@ export class LimitedCalls {
   constructor(limits: TokenLimits, options: LimitedCallOptions) {
     this.#limits = limits;
     this.#options = options;
-    this.handlers = new Map([...options.handlers].map(([name, handler]) => [name, this.#guard(name as RpcMethodName, handler)]));
+    this.handlers = new Map(
+      [...options.handlers].map(([name, handler]) => [
+        name,
+        this.#guard(name as RpcMethodName, handler),
+      ]),
+    );
   }
 
   readonly #findLease = (id: number) => this.#options.service.peek().leaseIds.all.get(id);
@@ -57,29 +69,41 @@ export class LimitedCalls {
   readonly #adapters: Adapters = {
     'kv.batch': (params, run, context) => this.#runBatch(params, run, context),
     'kv.range': (params, run) => run(this.#redirectRevisionQuery(params)),
-    'session.open': async (params, run) => ({ session: this.#limits.sessions.encrypt((await run(params)).session) }),
+    'session.open': async (params, run) => ({
+      session: this.#limits.sessions.encrypt((await run(params)).session),
+    }),
     'lease.grant': async (params, run) => {
       if (params.alias !== undefined) throw this.#limits.refuse('choose the id of a lease');
-      const granted = await run({ ...params, alias: this.#limits.createLeaseId(this.#options.randomHex) });
-      // `alias` tells a client that another lease has this number in etcd's API. The client then takes no lock with it.
+      const granted = await run({
+        ...params,
+        alias: this.#limits.createLeaseId(this.#options.randomHex),
+      });
+      // `alias` tells a client that another lease has this number in etcd's API. The client then
+      // takes no lock with it.
       return this.#options.service.peek().leaseIds.find(String(granted.lease)) === null
         ? { ...granted, alias: undefined }
         : granted;
     },
     'lease.keepAlive': async (params, run) => ({
-      leases: (await run(params)).leases.map(({ lease, ttlMs }, at) => ({ lease: params.leases[at] ?? lease, ttlMs })),
+      leases: (await run(params)).leases.map(({ lease, ttlMs }, at) => ({
+        lease: params.leases[at] ?? lease,
+        ttlMs,
+      })),
     }),
     'lease.timeToLive': async (params, run) => {
       const lease = await run(params);
       return { ...lease, keys: lease.keys?.filter(this.#canRead) };
     },
     'view.read': async (params, run) => {
-      if (!isByteText(params.start)) throw new RpcError('INVALID_PARAMS', { detail: 'start: is not a key' });
+      if (!isByteText(params.start))
+        throw new RpcError('INVALID_PARAMS', { detail: 'start: is not a key' });
       const { kvs, next } = await run(params);
       return { kvs, next: next !== null && this.#canRead(next) ? next : null };
     },
     'node.log': async (params, run) =>
-      this.#limits.rights.readsAll ? run(params) : { rows: (await run(params)).rows.map(hideCommands) },
+      this.#limits.rights.readsAll
+        ? run(params)
+        : { rows: (await run(params)).rows.map(hideCommands) },
     'cluster.members': async (params, run) => ({
       ...(await run(params)),
       limitedToken: { name: this.#limits.name, rules: [...this.#limits.rules] },
@@ -92,17 +116,25 @@ export class LimitedCalls {
       const checked = (): unknown => handler(this.#check(method, params, needs), context);
       return this.#mustCatchUp(needs) ? this.#catchUp(params, context).then(checked) : checked();
     };
-    const adapt = this.#adapters[method] as ((params: Params, run: unknown, context: RpcCallContext) => unknown) | undefined;
+    const adapt = this.#adapters[method] as
+      | ((params: Params, run: unknown, context: RpcCallContext) => unknown)
+      | undefined;
     return (unparsed, context) => {
       if (RPC_NEEDS[method] === undefined) throw this.#limits.refuse(`call ${method}`);
       const params = parseRpcParams(method, unparsed) as Params;
-      return adapt === undefined ? run(params, context) : adapt(params, async (own: Params) => run(own, context), context);
+      return adapt === undefined
+        ? run(params, context)
+        : adapt(params, async (own: Params) => run(own, context), context);
     };
   }
 
-  /** Every watch needs the revision. An empty range within the token's own keys returns it, and counts no other key. */
+  /**
+   * Every watch needs the revision. An empty range within the token's own keys returns it, and
+   * counts no other key.
+   */
   #redirectRevisionQuery(query: RpcMethodParams<'kv.range'>): RpcMethodParams<'kv.range'> {
-    if (query.prefix !== REVISION_QUERY.prefix || !query.countOnly || this.#canRead(query.prefix)) return query;
+    if (query.prefix !== REVISION_QUERY.prefix || !query.countOnly || this.#canRead(query.prefix))
+      return query;
     if (query.start || query.end !== undefined) return query;
     const own = this.#limits.rules[0]?.prefix ?? '';
     return { ...query, prefix: own, end: own };
@@ -114,34 +146,56 @@ export class LimitedCalls {
     return declare(params as never);
   }
 
-  /** The owner of a lease never changes. Whether it exists, and which keys it has, must be read from the current state. */
+  /**
+   * The owner of a lease never changes. Whether it exists, and which keys it has, must be read from
+   * the current state.
+   */
   #mustCatchUp(needs: readonly Need<number>[]): boolean {
     return needs.some(
-      ([kind, id]) => kind === 'revoke-lease' || (kind === 'use-lease' && !this.#limits.ownsLease(this.#findLease(id)?.alias)),
+      ([kind, id]) =>
+        kind === 'revoke-lease' ||
+        (kind === 'use-lease' && !this.#limits.ownsLease(this.#findLease(id)?.alias)),
     );
   }
 
-  async #catchUp({ deadlineMs = LIMITS.requestDeadlineMs, forward }: Params, context: RpcCallContext): Promise<void> {
+  async #catchUp(
+    { deadlineMs = LIMITS.requestDeadlineMs, forward }: Params,
+    context: RpcCallContext,
+  ): Promise<void> {
     const { handlers, service } = this.#options;
     // Like the call itself, this read of no keys waits for a leader.
-    if (forward) await handlers.get('kv.range')?.({ end: '', countOnly: true, deadlineMs }, context);
+    if (forward)
+      await handlers.get('kv.range')?.({ end: '', countOnly: true, deadlineMs }, context);
     await service.read(deadlineMs, forward ? 'here' : 'leader');
   }
 
   /** Throws FORBIDDEN, or returns the parameters for the store. */
   #check(method: RpcMethodName, params: Params, needs: readonly Need<number>[]): Params {
-    // A cancellation must take its sequence number, whatever the rules are. The node names the key, so that it deletes none.
+    // A cancellation must take its sequence number, whatever the rules are. The node names the key,
+    // so that it deletes none.
     if (isCancellation(method, params) && !this.#limits.rights.allowsKey('write', params.key ?? ''))
-      return this.#decryptSession({ ...params, key: cancellationKeyOf(this.#options.randomHex(16)) });
+      return this.#decryptSession({
+        ...params,
+        key: cancellationKeyOf(this.#options.randomHex(16)),
+      });
     this.#limits.check(needs, this.#findLease);
-    return this.#decryptSession(needs.some((need) => typeof need[1] === 'number') ? this.#replaceMissingLeases(params) : params);
+    return this.#decryptSession(
+      needs.some((need) => typeof need[1] === 'number')
+        ? this.#replaceMissingLeases(params)
+        : params,
+    );
   }
 
   #decryptSession(params: Params): Params {
-    return params.session === undefined ? params : { ...params, session: this.#limits.sessions.decrypt(params.session) };
+    return params.session === undefined
+      ? params
+      : { ...params, session: this.#limits.sessions.decrypt(params.session) };
   }
 
-  /** Another client could get a missing id before the call is applied. The call must still run, since it may be a retry. */
+  /**
+   * Another client could get a missing id before the call is applied. The call must still run,
+   * since it may be a retry.
+   */
   #replaceMissingLeases(params: Params): Params {
     const { lease, leases, success, failure } = params;
     const replace = (id: number): number => this.#findLease(id)?.id ?? NO_LEASE;
@@ -155,7 +209,11 @@ export class LimitedCalls {
   }
 
   /** Clients batch unrelated writes, so a refused write fails alone. */
-  async #runBatch(batch: Batch, run: Run<'kv.batch'>, context: RpcCallContext): ReturnType<Run<'kv.batch'>> {
+  async #runBatch(
+    batch: Batch,
+    run: Run<'kv.batch'>,
+    context: RpcCallContext,
+  ): ReturnType<Run<'kv.batch'>> {
     const writes: Batch['writes'] = [];
     const refusals = new Map<number, RpcError>();
     let caughtUp: Promise<void> | undefined;
@@ -181,8 +239,13 @@ export class LimitedCalls {
   }
 }
 
-/** One entry may mix the keys of several applications, and its text is cut anywhere. So all commands are hidden. */
+/**
+ * One entry may mix the keys of several applications, and its text is cut anywhere. So all commands
+ * are hidden.
+ */
 function hideCommands(row: LogRow): LogRow {
   const { index, term, kind, time, request, sequences } = row;
-  return kind === 'command' ? { index, term, kind, time, request, sequences, text: '(hidden)' } : row;
+  return kind === 'command'
+    ? { index, term, kind, time, request, sequences, text: '(hidden)' }
+    : row;
 }

@@ -5,9 +5,10 @@ const HALF = 2 ** 26;
 const ROUNDS = Array.from({ length: 10 }, (_, round) => round);
 
 /**
- * A session's id is a log index, which is easy to guess, and a retry in a session returns the stored reply. So a limited token gets
- * and sends encrypted ids. The cipher is a Feistel network over 52 bits, since an id must be a safe integer. A guessed id
- * decrypts to a random one, for which the store has no session.
+ * A session's id is a log index, which is easy to guess, and a retry in a session returns the
+ * stored reply. So a limited token gets and sends encrypted ids. The cipher is a Feistel network
+ * over 52 bits, since an id must be a safe integer. A guessed id decrypts to a random one, for
+ * which the store has no session.
  */
 export class SessionCipher {
   readonly #secret: string;
@@ -34,7 +35,11 @@ export class SessionCipher {
     let left = Math.floor((id - 1) / HALF) % HALF;
     let right = (id - 1) % HALF;
     for (const round of rounds) {
-      const mask = createHmac('sha256', this.#secret).update(`session ${round} ${right}`).digest().readUInt32BE() % HALF;
+      const mask =
+        createHmac('sha256', this.#secret)
+          .update(`session ${round} ${right}`)
+          .digest()
+          .readUInt32BE() % HALF;
       [left, right] = [right, left ^ mask];
     }
     return right * HALF + left + 1;

@@ -1,4 +1,7 @@
-/** The handler of `kv.batch`. Each write is checked, proposed and answered like a call of its own, but all share a log entry. */
+/**
+ * The handler of `kv.batch`. Each write is checked, proposed and answered like a call of its own,
+ * but all share a log entry.
+ */
 import { RpcError } from '../../../base/errors.ts';
 import type { KvCommand } from '../../kv/commands.ts';
 import { parseRpcParams } from '../../wire/check.ts';
@@ -6,7 +9,12 @@ import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { buildRpcErrorResponse } from '../rpc/wire-errors.ts';
 import type { LeaderCallRouter } from './leader-call.ts';
-import { encodeDeleteReply, encodePutReply, toDeleteCommand, toPutCommand } from './plain-writes.ts';
+import {
+  encodeDeleteReply,
+  encodePutReply,
+  toDeleteCommand,
+  toPutCommand,
+} from './plain-writes.ts';
 import type { NodeKvService } from './service.ts';
 
 type BatchParams = RpcMethodParams<'kv.batch'>;
@@ -19,16 +27,28 @@ export function createBatchHandler(service: Proposer, router: Pick<LeaderCallRou
     const { link } = connection;
     // The fault selects single writes, but the response to a batch can only be lost as a whole.
     if (link?.mayLoseReplies) {
-      throw new RpcError('METHOD_NOT_FOUND', { detail: 'kv.batch is off during lose-reply: send the writes one by one.' });
+      throw new RpcError('METHOD_NOT_FOUND', {
+        detail: 'kv.batch is off during lose-reply: send the writes one by one.',
+      });
     }
-    const runHere = (deadlineMs: number): Promise<BatchResult> => runBatch(service, params, deadlineMs, connection);
-    const result = (await router.run('kv.batch', params, 'write', runHere, connection)) as BatchResult;
-    if (link) link.counters.errors += result.responses.filter(({ error }) => error !== undefined).length;
+    const runHere = (deadlineMs: number): Promise<BatchResult> =>
+      runBatch(service, params, deadlineMs, connection);
+    const result = (await router.run(
+      'kv.batch',
+      params,
+      'write',
+      runHere,
+      connection,
+    )) as BatchResult;
+    if (link)
+      link.counters.errors += result.responses.filter(({ error }) => error !== undefined).length;
     return result;
   };
 }
 
-/** Rejects if no write was proposed for lack of a leader, so that the router can forward the batch. */
+/**
+ * Rejects if no write was proposed for lack of a leader, so that the router can forward the batch.
+ */
 async function runBatch(
   service: Proposer,
   { writes }: BatchParams,
@@ -43,7 +63,10 @@ async function runBatch(
       const command = toCommand(write);
       validCount += 1;
       const { reply, at } = await service.propose(command, deadlineMs, origin);
-      return { result: command.type === 'delete' ? encodeDeleteReply(reply) : encodePutReply(command, reply, at) };
+      return {
+        result:
+          command.type === 'delete' ? encodeDeleteReply(reply) : encodePutReply(command, reply, at),
+      };
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
       if (error.kind === 'NOT_LEADER' || error.kind === 'NO_QUORUM') refusals.push(error);
@@ -59,5 +82,7 @@ function toCommand({
   method,
   params,
 }: BatchParams['writes'][number]): Extract<KvCommand, { type: 'put' | 'delete' | 'transaction' }> {
-  return method === 'kv.put' ? toPutCommand(parseRpcParams(method, params)) : toDeleteCommand(parseRpcParams(method, params));
+  return method === 'kv.put'
+    ? toPutCommand(parseRpcParams(method, params))
+    : toDeleteCommand(parseRpcParams(method, params));
 }

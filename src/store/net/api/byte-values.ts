@@ -1,6 +1,6 @@
 /**
- * Converts values between the store, where a string represents any bytes (base/byte-text.ts), and JSON-RPC, where bytes
- * that are not UTF-8 are base64.
+ * Converts values between the store, where a string represents any bytes (base/byte-text.ts), and
+ * JSON-RPC, where bytes that are not UTF-8 are base64.
  */
 import type { KeyValue, StoredKeyValue } from '../../kv/commands.ts';
 import { bytesOf, isBinary, type StoredValue, ValueBytes } from '../../kv/memory/value-bytes.ts';
@@ -20,12 +20,22 @@ export function decodeRequestValue({
 }
 
 export function encodeResponseKeyValue(kv: StoredKeyValue): EncodedResponseKeyValue {
-  return isBinary(kv.value) ? { ...kv, value: '', base64: toBase64(kv.value) } : { ...kv, value: kv.value.toString() };
+  return isBinary(kv.value)
+    ? { ...kv, value: '', base64: toBase64(kv.value) }
+    : { ...kv, value: kv.value.toString() };
 }
 
-/** Encodes a key's current value for the response to `kv.cas`: as text, or as base64 if it is not UTF-8. */
-export function encodeCasCurrentValue(current: StoredValue): { readonly current: string; readonly base64?: string } {
-  return isBinary(current) ? { current: '', base64: toBase64(current) } : { current: current.toString() };
+/**
+ * Encodes a key's current value for the response to `kv.cas`: as text, or as base64 if it is not
+ * UTF-8.
+ */
+export function encodeCasCurrentValue(current: StoredValue): {
+  readonly current: string;
+  readonly base64?: string;
+} {
+  return isBinary(current)
+    ? { current: '', base64: toBase64(current) }
+    : { current: current.toString() };
 }
 
 function toBase64(value: StoredValue): string {

@@ -1,4 +1,7 @@
-/** RPC handlers for clients and admins. They receive validated parameters, and return results or throw RpcErrors. */
+/**
+ * RPC handlers for clients and admins. They receive validated parameters, and return results or
+ * throw RpcErrors.
+ */
 
 import type { NodeId } from '../../../base/brand.ts';
 import type { Clock } from '../../../base/clock.ts';
@@ -13,7 +16,12 @@ import type { MembershipChange } from '../../raft/members/change.ts';
 import type { LinearizableReadMode } from '../../raft/messages.ts';
 import type { NodeCheck } from '../../replica/status.ts';
 import { parseRpcParams } from '../../wire/check.ts';
-import { RPC_METHODS, type RpcMethodName, type RpcMethodParams, type RpcMethodResult } from '../../wire/methods.ts';
+import {
+  RPC_METHODS,
+  type RpcMethodName,
+  type RpcMethodParams,
+  type RpcMethodResult,
+} from '../../wire/methods.ts';
 import { getOpenRpcDocument } from '../../wire/openrpc.ts';
 import type { HeldCalls } from '../clients/held-calls.ts';
 import type { RpcCallContext, RpcHandler } from '../rpc/rpc-handler.ts';
@@ -24,11 +32,27 @@ import type { Forwarder } from './forwarder.ts';
 import { LeaderCallRouter } from './leader-call.ts';
 import { LeaderNotices } from './leader-notices.ts';
 import { createLeaseRpcHandlers, listLeaseAliases } from './lease-api.ts';
-import { encodeDeleteReply, encodePutReply, toDeleteCommand, toPutCommand } from './plain-writes.ts';
+import {
+  encodeDeleteReply,
+  encodePutReply,
+  toDeleteCommand,
+  toPutCommand,
+} from './plain-writes.ts';
 import type { PaceRead } from './read-pacer.ts';
 import { NO_RECOVERY, type RecoveryHandlers } from './recovery-api.ts';
-import { expectStoreReplyType, extractSessionRequestId, MAX_UNPACED_UNITS, ReplicatedCalls } from './replicated-calls.ts';
-import type { ClientSummary, CredentialFingerprint, NodeAdminService, NodeKvService, ReadableStore } from './service.ts';
+import {
+  expectStoreReplyType,
+  extractSessionRequestId,
+  MAX_UNPACED_UNITS,
+  ReplicatedCalls,
+} from './replicated-calls.ts';
+import type {
+  ClientSummary,
+  CredentialFingerprint,
+  NodeAdminService,
+  NodeKvService,
+  ReadableStore,
+} from './service.ts';
 import { Subscriptions } from './subscriptions.ts';
 import { endWithTextKey } from './text-pages.ts';
 import { createTraceHandlers, type TraceService } from './trace-api.ts';
@@ -66,7 +90,9 @@ export interface PublicHandlerOptions {
   readonly heldCalls?: Pick<HeldCalls, 'list' | 'release'>;
   /** Default: the node has no verdict to lift. */
   readonly trustDisk?: () => Promise<boolean>;
-  /** The least time between a client's background calls. Default: clients poll at their own pace. */
+  /**
+   * The least time between a client's background calls. Default: clients poll at their own pace.
+   */
   readonly pollMs?: () => number;
   /** Default: the module is loaded at the first call. */
   readonly etcdCalls?: EtcdCalls | undefined;
@@ -77,16 +103,23 @@ export interface PublicHandlerOptions {
 }
 
 type Methods = {
-  readonly [M in RpcMethodName as (typeof RPC_METHODS)[M]['role'] extends 'client' | 'admin' ? M : never]: (
+  readonly [M in RpcMethodName as (typeof RPC_METHODS)[M]['role'] extends 'client' | 'admin'
+    ? M
+    : never]: (
     params: RpcMethodParams<M>,
     connection: RpcSocket,
   ) => RpcMethodResult<M> | Promise<RpcMethodResult<M>>;
 };
 
-export function createPublicRpcHandlers(options: PublicHandlerOptions): ReadonlyMap<string, RpcHandler> {
+export function createPublicRpcHandlers(
+  options: PublicHandlerOptions,
+): ReadonlyMap<string, RpcHandler> {
   const router: Pick<LeaderCallRouter, 'run'> =
     options.forwarder === null
-      ? { run: (_method, params, _effect, local) => local(params.deadlineMs ?? LIMITS.requestDeadlineMs) }
+      ? {
+          run: (_method, params, _effect, local) =>
+            local(params.deadlineMs ?? LIMITS.requestDeadlineMs),
+        }
       : new LeaderCallRouter(options.self, options.service, options.forwarder, options.clock);
   const { pace = (_, answer) => answer() } = options;
   const calls = new ReplicatedCalls(options.service, router, pace);
@@ -101,12 +134,20 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
     // Any member may lead, also one that does not serve that API itself.
     'etcd.call': async (params, connection) => {
       etcdCalls ??= Promise.resolve(options.etcdCalls ?? import('../etcd-api/leader-calls.ts'));
-      const result = await (await etcdCalls).answerForwardedCall(options.service, params, { connection });
+      const result = await (await etcdCalls).answerForwardedCall(options.service, params, {
+        connection,
+      });
       return result.response.length > MAX_UNPACED_UNITS ? pace(connection, () => result) : result;
     },
-    ...createViewHandlers(options.self, options.service, pace, options.overloads ?? new OverloadCounter(options.clock)),
+    ...createViewHandlers(
+      options.self,
+      options.service,
+      pace,
+      options.overloads ?? new OverloadCounter(options.clock),
+    ),
     ...nodeMethods(options, pace),
-    'node.clients': (_, connection) => pace(connection, () => ({ clients: options.listClients?.() ?? [], selectsWrites: true })),
+    'node.clients': (_, connection) =>
+      pace(connection, () => ({ clients: options.listClients?.() ?? [], selectsWrites: true })),
     'node.check': async () => {
       const { problems = [], names = [], errors = [] } = (await options.check?.()) ?? {};
       const oldMachines = [...(options.oldMachines?.() ?? [])];
@@ -134,11 +175,17 @@ export function createPublicRpcHandlers(options: PublicHandlerOptions): Readonly
     ...createTraceHandlers(options.trace),
   };
   return new Map(
-    Object.entries(methods).map(([name, run]) => [name, guarded(name as keyof Methods, run as (...args: never[]) => unknown)]),
+    Object.entries(methods).map(([name, run]) => [
+      name,
+      guarded(name as keyof Methods, run as (...args: never[]) => unknown),
+    ]),
   );
 }
 
-/** Checks the role before the parameters, so that unauthorized callers learn nothing about the method. */
+/**
+ * Checks the role before the parameters, so that unauthorized callers learn nothing about the
+ * method.
+ */
 function guarded(name: keyof Methods, run: (...args: never[]) => unknown): RpcHandler {
   const forAdmins = RPC_METHODS[name].role === 'admin';
   return (params: unknown, { role, connection }: RpcCallContext) => {
@@ -147,8 +194,14 @@ function guarded(name: keyof Methods, run: (...args: never[]) => unknown): RpcHa
   };
 }
 
-/** Limited tokens have a list of their own, since released clients know every `kind` that the other one can have. */
-function listCredentials({ credentials, hostNames = [] }: PublicHandlerOptions): RpcMethodResult<'node.credentials'> {
+/**
+ * Limited tokens have a list of their own, since released clients know every `kind` that the other
+ * one can have.
+ */
+function listCredentials({
+  credentials,
+  hostNames = [],
+}: PublicHandlerOptions): RpcMethodResult<'node.credentials'> {
   const all = credentials?.() ?? [];
   const limitedTokens = all.flatMap(({ kind, ...rest }) => (kind === 'limited' ? rest : []));
   return {
@@ -172,7 +225,8 @@ function readMethods(
     answer: (store: ReadableStore) => RpcMethodResult<M>,
   ) => {
     if (params.consistency === 'stale') {
-      const servingError = 'diverged' in params && params.diverged === true ? null : service.servingError();
+      const servingError =
+        'diverged' in params && params.diverged === true ? null : service.servingError();
       if (servingError !== null) throw servingError;
       return pace(connection, () => answer(service.store()));
     }
@@ -186,13 +240,25 @@ function readMethods(
       const query = rangeQueryOf(params);
       const { kvs, count, more, revision } =
         params.revision === undefined ? store.range(query) : store.rangeAt(query, params.revision);
-      return { kvs: kvs.map(encodeResponseKeyValue), count, more, revision, ...listLeaseAliases(kvs, store.leaseIds) };
+      return {
+        kvs: kvs.map(encodeResponseKeyValue),
+        count,
+        more,
+        revision,
+        ...listLeaseAliases(kvs, store.leaseIds),
+      };
     });
   return {
     'kv.get': (params, connection) =>
       read('kv.get', params, connection, (store) => {
-        const kv = params.revision === undefined ? store.get(params.key) : store.getAt(params.key, params.revision);
-        return { kv: kv && encodeResponseKeyValue(kv), revision: params.revision ?? store.revision };
+        const kv =
+          params.revision === undefined
+            ? store.get(params.key)
+            : store.getAt(params.key, params.revision);
+        return {
+          kv: kv && encodeResponseKeyValue(kv),
+          revision: params.revision ?? store.revision,
+        };
       }),
     'kv.range': (params, connection) =>
       connection.sendsBinaryKeys
@@ -216,13 +282,19 @@ function encodeVersion(version: KeyVersion<StoredValue>): KeyVersion {
 
 type KvWriteMethodName = 'kv.put' | 'kv.delete' | 'kv.cas' | 'session.open';
 
-function writeMethods(service: NodeKvService, calls: ReplicatedCalls): Pick<Methods, KvWriteMethodName> {
+function writeMethods(
+  service: NodeKvService,
+  calls: ReplicatedCalls,
+): Pick<Methods, KvWriteMethodName> {
   return {
     'kv.put': (params, connection) => {
       const command = toPutCommand(params);
-      return calls.write('kv.put', params, command, connection, (reply, at) => encodePutReply(command, reply, at));
+      return calls.write('kv.put', params, command, connection, (reply, at) =>
+        encodePutReply(command, reply, at),
+      );
     },
-    'kv.delete': (params, connection) => calls.write('kv.delete', params, toDeleteCommand(params), connection, encodeDeleteReply),
+    'kv.delete': (params, connection) =>
+      calls.write('kv.delete', params, toDeleteCommand(params), connection, encodeDeleteReply),
     'kv.cas': (params, connection) => {
       const { key, expect, value } = params;
       return calls.writePaced(
@@ -242,20 +314,34 @@ function writeMethods(service: NodeKvService, calls: ReplicatedCalls): Pick<Meth
 
 function encodeSwap(reply: KvCommandReply): RpcMethodResult<'kv.cas'> {
   const { swapped, current, revision } = expectStoreReplyType(reply, 'cas');
-  return { swapped, ...(current === null ? { current } : encodeCasCurrentValue(current)), revision };
+  return {
+    swapped,
+    ...(current === null ? { current } : encodeCasCurrentValue(current)),
+    revision,
+  };
 }
 
-function nameSession(service: NodeKvService, reply: KvCommandReply, name: string | null): RpcMethodResult<'session.open'> {
+function nameSession(
+  service: NodeKvService,
+  reply: KvCommandReply,
+  name: string | null,
+): RpcMethodResult<'session.open'> {
   const { session } = expectStoreReplyType(reply, 'session');
   if (name !== null) service.nameSession(session, name);
   return { session };
 }
 
 /**
- * Determines how a linearizable read is served. A lease read is served only by the leader. Any other read is served by this node
- * if it may be forwarded, else only by the leader.
+ * Determines how a linearizable read is served. A lease read is served only by the leader. Any
+ * other read is served by this node if it may be forwarded, else only by the leader.
  */
-function pathOf({ consistency, forward }: { readonly consistency: string; readonly forward: boolean }): LinearizableReadMode {
+function pathOf({
+  consistency,
+  forward,
+}: {
+  readonly consistency: string;
+  readonly forward: boolean;
+}): LinearizableReadMode {
   if (consistency === 'lease') return 'lease';
   return forward ? 'here' : 'leader';
 }
@@ -269,7 +355,10 @@ function watchMethods(watches: WatchRegistry): Pick<Methods, WatchMethodName> {
   };
 }
 
-/** Separate the levels of a key hierarchy, as in `users/anna`, if a call of `kv.usage` names no separators. */
+/**
+ * Separate the levels of a key hierarchy, as in `users/anna`, if a call of `kv.usage` names no
+ * separators.
+ */
 const DEFAULT_SEPARATORS = '/:.';
 
 type NodeMethodName =
@@ -286,7 +375,8 @@ function nodeMethods(options: PublicHandlerOptions, pace: PaceRead): Pick<Method
   const subscriptions = new Subscriptions(service);
   const leaderNotices = new LeaderNotices(service);
   return {
-    // This cast only makes arrays writable in the type of the response. The result is serialized and never changed.
+    // This cast only makes arrays writable in the type of the response. The result is serialized
+    // and never changed.
     'node.status': () => service.status() as RpcMethodResult<'node.status'>,
     'node.role': ({ notify = false }, connection) => {
       if (notify) leaderNotices.request(connection);
@@ -314,13 +404,21 @@ function nodeMethods(options: PublicHandlerOptions, pace: PaceRead): Pick<Method
   };
 }
 
-type AdminMethodName = 'fault.set' | 'fault.clear' | 'fault.stall' | 'cluster.transferLeadership' | 'cluster.campaign';
+type AdminMethodName =
+  | 'fault.set'
+  | 'fault.clear'
+  | 'fault.stall'
+  | 'cluster.transferLeadership'
+  | 'cluster.campaign';
 
 function adminMethods(admin: NodeAdminService): Pick<Methods, AdminMethodName> {
   return {
     'fault.set': ({ plan }) => {
       admin.setFaults(plan);
-      return { rules: plan.links.length + plan.disks.length + plan.clocks.length + (plan.clients?.length ?? 0) };
+      return {
+        rules:
+          plan.links.length + plan.disks.length + plan.clocks.length + (plan.clients?.length ?? 0),
+      };
     },
     'fault.clear': () => {
       admin.clearFaults();
@@ -341,22 +439,33 @@ function adminMethods(admin: NodeAdminService): Pick<Methods, AdminMethodName> {
   };
 }
 
-type MemberMethodName = 'cluster.addMember' | 'cluster.promoteMember' | 'cluster.removeMember' | 'cluster.updateMember';
+type MemberMethodName =
+  | 'cluster.addMember'
+  | 'cluster.promoteMember'
+  | 'cluster.removeMember'
+  | 'cluster.updateMember';
 
 function memberMethods(admin: NodeAdminService): Pick<Methods, MemberMethodName> {
   const run = async (
     change: MembershipChange,
-    { deadlineMs = LIMITS.requestDeadlineMs, force = false }: RpcMethodParams<'cluster.promoteMember'>,
+    {
+      deadlineMs = LIMITS.requestDeadlineMs,
+      force = false,
+    }: RpcMethodParams<'cluster.promoteMember'>,
   ): Promise<RpcMethodResult<'cluster.promoteMember'>> => {
     const { configuration, index } = await admin.changeMembers(change, force, deadlineMs);
     const { learners, outgoing, voters } = configuration;
-    return { configuration: { voters, outgoing, learners }, index } as RpcMethodResult<'cluster.promoteMember'>;
+    return {
+      configuration: { voters, outgoing, learners },
+      index,
+    } as RpcMethodResult<'cluster.promoteMember'>;
   };
   return {
     'cluster.addMember': ({ id, url, learner = false, ...rest }) =>
       run({ type: 'add', id, url, staysLearner: learner }, { id, ...rest }),
     'cluster.promoteMember': (params) => run({ type: 'promote', id: params.id }, params),
     'cluster.removeMember': (params) => run({ type: 'remove', id: params.id }, params),
-    'cluster.updateMember': ({ id, url, ...rest }) => run({ type: 'update', id, url }, { id, ...rest }),
+    'cluster.updateMember': ({ id, url, ...rest }) =>
+      run({ type: 'update', id, url }, { id, ...rest }),
   };
 }

@@ -1,8 +1,9 @@
 /**
- * Limits the large writes that are on their way from a follower to the leader to about a second of transfer. On a narrow link, more
- * of them would wait in the socket until their callers have given up, and every other forwarded call would wait behind them. Here
- * their writers take turns, and they can still be refused with a definite outcome. `TransitMeter` says when there is room.
- * All sizes are in UTF-16 units.
+ * Limits the large writes that are on their way from a follower to the leader to about a second of
+ * transfer. On a narrow link, more of them would wait in the socket until their callers have given
+ * up, and every other forwarded call would wait behind them. Here their writers take turns, and
+ * they can still be refused with a definite outcome. `TransitMeter` says when there is room. All
+ * sizes are in UTF-16 units.
  */
 import type { Clock } from '../../../base/clock.ts';
 import type { OverloadCounter } from '../../../base/overload-counter.ts';
@@ -11,7 +12,10 @@ import { type SendMarker, TransitMeter } from './transit-meter.ts';
 
 /** Smaller writes are limited by their number, like all calls of a connection. */
 export const LARGE_UNITS = 1_024;
-/** Writers that have nothing in a full window may exceed it by this much together. Its writes may wait long at the leader. */
+/**
+ * Writers that have nothing in a full window may exceed it by this much together. Its writes may
+ * wait long at the leader.
+ */
 const RESERVE_UNITS = 32 * 1_024;
 /** The rest of a write's time is left for the way to the leader, and for its replication. */
 const WAIT_SHARE = 1 / 3;
@@ -132,7 +136,9 @@ export class ForwardWindow {
     if (this.#transit.isIdle) this.#turns = null;
   }
 
-  /** The writes that follow it would cross the link in vain, and its retry would wait behind them. */
+  /**
+   * The writes that follow it would cross the link in vain, and its retry would wait behind them.
+   */
   #refuse(refused: WaitingWrite): void {
     let isBehind = false;
     for (const write of this.#waiting.get(refused.writer) ?? []) {
@@ -142,7 +148,10 @@ export class ForwardWindow {
     }
   }
 
-  /** Such a write would use up its writer's turn in vain. A write that need not wait is never refused. */
+  /**
+   * Such a write would use up its writer's turn in vain. A write that need not wait is never
+   * refused.
+   */
   #isTooLate({ deadline, units }: ForwardedWrite): boolean {
     return this.#transit.replicationMs(units) > TRANSFER_SHARE * (deadline - this.#clock.now());
   }

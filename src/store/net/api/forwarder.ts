@@ -14,14 +14,19 @@ import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { ForwardWindow } from './forward-window.ts';
 import { LeaderChangeWatch } from './leader-change-watch.ts';
 
-/** What injected link faults do to a forwarded call: drop it, or deliver copies, each after its delay in milliseconds. */
+/**
+ * What injected link faults do to a forwarded call: drop it, or deliver copies, each after its
+ * delay in milliseconds.
+ */
 export type ForwardedCallFaultDecision = 'drop' | { readonly delaysMs: readonly number[] };
 
 export interface LeaderForwarderOptions {
   readonly self: NodeId;
   /** It has the role `client`, so a forwarded call may do no more than the client could. */
   readonly token: string;
-  /** Proves that the caller is a member, which a leader at its limit of connections still admits. */
+  /**
+   * Proves that the caller is a member, which a leader at its limit of connections still admits.
+   */
   readonly peerToken: string;
   readonly tls: WebSocketDialOptions['tls'];
   /** Decides whether injected link faults drop or delay a message of a forwarded call. */
@@ -64,15 +69,24 @@ export class Forwarder {
   }
 
   /**
-   * Forwards a client's call to the leader and resolves with the result. Rejects with the leader's RpcError, with a definite one
-   * if the leader could not be reached at all, or with UNKNOWN_OUTCOME if the call was sent but no response came in time.
-   * `writer` is absent for a read. Writes with the same `writer` are sent in order.
+   * Forwards a client's call to the leader and resolves with the result. Rejects with the leader's
+   * RpcError, with a definite one if the leader could not be reached at all, or with
+   * UNKNOWN_OUTCOME if the call was sent but no response came in time. `writer` is absent for a
+   * read. Writes with the same `writer` are sent in order.
    */
-  call(leader: LeaderAddress, method: string, params: object, deadlineMs: number, writer?: object): Promise<unknown> {
+  call(
+    leader: LeaderAddress,
+    method: string,
+    params: object,
+    deadlineMs: number,
+    writer?: object,
+  ): Promise<unknown> {
     const call: ForwardedCall = { method, params, deadlineMs, writer, state: 'waiting' };
     return this.#leaderChange.race(leader.id, this.#forward(leader, call), () => {
       if (call.state === 'sent')
-        return new RpcError('UNKNOWN_OUTCOME', { detail: `The leader ${leader.id} was replaced before it answered.` });
+        return new RpcError('UNKNOWN_OUTCOME', {
+          detail: `The leader ${leader.id} was replaced before it answered.`,
+        });
       call.state = 'withdrawn';
       return new RpcError('NO_QUORUM');
     });
@@ -88,14 +102,16 @@ export class Forwarder {
       call.state = 'sent';
       return timeOutDropped(clock, until);
     }
-    // A machine that loses power during the handshake never answers it, and later calls would wait for the same connection.
+    // A machine that loses power during the handshake never answers it, and later calls would wait
+    // for the same connection.
     const socket = await this.#socketTo(leader, Math.min(deadlineMs, LIMITS.handshakeMs));
     await sleep(clock, delayOf(there));
     const leftMs = (): number => Math.max(1, until - clock.now());
     const sendWrite = (transferMs: number): Promise<unknown> => {
       if (call.state === 'withdrawn') return Promise.reject(new RpcError('NO_QUORUM'));
       call.state = 'sent';
-      // The leader counts from the write's arrival, and would keep it in its queue until the caller has given up.
+      // The leader counts from the write's arrival, and would keep it in its queue until the caller
+      // has given up.
       const leaderMs = Math.max(1, leftMs() / 2, leftMs() - transferMs);
       return socket.request(method, { ...params, deadlineMs: Math.floor(leaderMs) }, leftMs());
     };
@@ -120,13 +136,15 @@ export class Forwarder {
 
   close(): void {
     this.#closed = true;
-    for (const socket of this.#sockets.values()) socket.then((open) => open.close()).catch(() => {});
+    for (const socket of this.#sockets.values())
+      socket.then((open) => open.close()).catch(() => {});
     this.#sockets.clear();
   }
 
   #windowOf(socket: RpcSocket): ForwardWindow {
     const window =
-      this.#windows.get(socket) ?? new ForwardWindow(this.#host.clock, this.#overloads, (onRead) => socket.sendMarker(onRead));
+      this.#windows.get(socket) ??
+      new ForwardWindow(this.#host.clock, this.#overloads, (onRead) => socket.sendMarker(onRead));
     this.#windows.set(socket, window);
     return window;
   }
@@ -140,7 +158,14 @@ export class Forwarder {
       if (this.#sockets.get(leader.id) === opening) this.#sockets.delete(leader.id);
     };
     const opening = connectRpcSocket(
-      { url: leader.url, node: leader.id, token, headers: { [FORWARDER_HEADER]: peerToken }, tls: tls ?? null, timeoutMs },
+      {
+        url: leader.url,
+        node: leader.id,
+        token,
+        headers: { [FORWARDER_HEADER]: peerToken },
+        tls: tls ?? null,
+        timeoutMs,
+      },
       { handlers: new Map(), log, overloads: this.#overloads, onClose: forget },
       this.#host,
     );
@@ -156,7 +181,10 @@ function followsOthers(params: object): boolean {
   return Object.hasOwn(writes?.[0]?.params ?? params, 'after');
 }
 
-/** Simulates that a link fault dropped a forwarded call: the caller gets no response until its deadline. */
+/**
+ * Simulates that a link fault dropped a forwarded call: the caller gets no response until its
+ * deadline.
+ */
 async function timeOutDropped(clock: DialHost['clock'], until: number): Promise<never> {
   await sleep(clock, until - clock.now());
   throw new RpcError('UNKNOWN_OUTCOME');

@@ -1,4 +1,7 @@
-/** Routes calls: runs them on this node if it may answer them, and forwards to the leader what only the leader may answer. */
+/**
+ * Routes calls: runs them on this node if it may answer them, and forwards to the leader what only
+ * the leader may answer.
+ */
 
 import type { NodeId } from '../../../base/brand.ts';
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
@@ -26,7 +29,10 @@ class LeaderWaitQueue {
     this.#isKnown = isKnown;
   }
 
-  /** Resolves with true once a leader is known, or false at `until`. Never immediately, so a retry loop cannot block. */
+  /**
+   * Resolves with true once a leader is known, or false at `until`. Never immediately, so a retry
+   * loop cannot block.
+   */
   wait(until: number): Promise<boolean> {
     return new Promise((resolve) => {
       this.#waiters.push({ until, done: resolve });
@@ -72,10 +78,18 @@ export class LeaderCallRouter {
   readonly #forwarder: Pick<Forwarder, 'call'>;
   readonly #clock: Clock;
   readonly #leaderWait: LeaderWaitQueue;
-  /** Whether the last local attempt was refused because another node leads. Calls are then forwarded immediately. */
+  /**
+   * Whether the last local attempt was refused because another node leads. Calls are then forwarded
+   * immediately.
+   */
   #refusedHere = true;
 
-  constructor(self: NodeId, service: Pick<NodeKvService, 'leader'>, forwarder: Pick<Forwarder, 'call'>, clock: Clock) {
+  constructor(
+    self: NodeId,
+    service: Pick<NodeKvService, 'leader'>,
+    forwarder: Pick<Forwarder, 'call'>,
+    clock: Clock,
+  ) {
     this.#clock = clock;
     this.#self = self;
     this.#service = service;
@@ -84,9 +98,10 @@ export class LeaderCallRouter {
   }
 
   /**
-   * Runs a client's call with `local`. If this node does not lead, forwards the call to the leader, or waits for one, until the
-   * deadline. A write is retried only after a definite refusal, so nothing is done twice. A read is also retried after an unknown
-   * outcome. It starts on this node, where `local` requests only an index from the leader. If that fails, the read is forwarded.
+   * Runs a client's call with `local`. If this node does not lead, forwards the call to the leader,
+   * or waits for one, until the deadline. A write is retried only after a definite refusal, so
+   * nothing is done twice. A read is also retried after an unknown outcome. It starts on this node,
+   * where `local` requests only an index from the leader. If that fails, the read is forwarded.
    * Writes of one `writer` are forwarded in order. By default, a write follows no other.
    */
   async run(
@@ -100,15 +115,21 @@ export class LeaderCallRouter {
     const deadlineMs = params.deadlineMs ?? LIMITS.requestDeadlineMs;
     const until = this.#clock.now() + deadlineMs;
     try {
-      // The first attempt to answer a call is made outside of the retry loop, because nearly every call succeeds immediately.
-      return await (effect === 'read' && params.forward ? local(deadlineMs) : this.#attempt(call, deadlineMs));
+      // The first attempt to answer a call is made outside of the retry loop, because nearly every
+      // call succeeds immediately.
+      return await (effect === 'read' && params.forward
+        ? local(deadlineMs)
+        : this.#attempt(call, deadlineMs));
     } catch (error) {
       if (!isRetryable(error, call)) throw error;
       return this.#retry(call, until, error);
     }
   }
 
-  /** Retries a client's call until the time `until`, after the first attempt was refused with `refusal`. */
+  /**
+   * Retries a client's call until the time `until`, after the first attempt was refused with
+   * `refusal`.
+   */
   async #retry(call: RoutedCall, until: number, refusal: unknown): Promise<unknown> {
     let leaderIsKnown = call.effect === 'read' && this.#service.leader() !== null;
     for (;;) {
@@ -122,13 +143,26 @@ export class LeaderCallRouter {
     }
   }
 
-  async #attempt({ method, params, effect, local, writer }: RoutedCall, remainingMs: number): Promise<unknown> {
-    // The leader is looked up only after this node has refused a call because it does not lead. This saves a busy leader the
-    // lookup for each call.
+  async #attempt(
+    { method, params, effect, local, writer }: RoutedCall,
+    remainingMs: number,
+  ): Promise<unknown> {
+    // The leader is looked up only after this node has refused a call because it does not lead.
+    // This saves a busy leader the lookup for each call.
     const leader = this.#refusedHere ? this.#service.leader() : null;
     if (leader !== null && leader.id !== this.#self && params.forward) {
-      const forwarded = { ...params, forward: false, deadlineMs: Math.max(1, Math.floor(remainingMs)) };
-      return this.#forwarder.call(leader, method, forwarded, remainingMs, effect === 'write' ? writer : undefined);
+      const forwarded = {
+        ...params,
+        forward: false,
+        deadlineMs: Math.max(1, Math.floor(remainingMs)),
+      };
+      return this.#forwarder.call(
+        leader,
+        method,
+        forwarded,
+        remainingMs,
+        effect === 'write' ? writer : undefined,
+      );
     }
     try {
       const response = await local(remainingMs);
@@ -141,15 +175,24 @@ export class LeaderCallRouter {
   }
 }
 
-/** Creates the NO_QUORUM error for a call that found no leader in time, with the details of this node's last refusal, if any. */
+/**
+ * Creates the NO_QUORUM error for a call that found no leader in time, with the details of this
+ * node's last refusal, if any.
+ */
 function noQuorum(refusal: unknown): RpcError {
   const detail = refusal instanceof RpcError ? refusal.data.detail : undefined;
   return new RpcError('NO_QUORUM', detail === undefined ? {} : { detail });
 }
 
-/** Whether a failed client call can be tried again: nothing was done, or repeating it is harmless. */
+/**
+ * Whether a failed client call can be tried again: nothing was done, or repeating it is harmless.
+ */
 function isRetryable(error: unknown, { params, effect }: RoutedCall): boolean {
   if (!params.forward || !(error instanceof RpcError)) return false;
   const { kind } = error;
-  return kind === 'NOT_LEADER' || kind === 'NO_QUORUM' || (effect === 'read' && kind === 'UNKNOWN_OUTCOME');
+  return (
+    kind === 'NOT_LEADER' ||
+    kind === 'NO_QUORUM' ||
+    (effect === 'read' && kind === 'UNKNOWN_OUTCOME')
+  );
 }

@@ -1,12 +1,15 @@
 /**
- * Ends the wait of calls that were forwarded to a leader which has been replaced. If that node is paused or cut off, its connection
- * stays open for many seconds, and they would wait that long.
+ * Ends the wait of calls that were forwarded to a leader which has been replaced. If that node is
+ * paused or cut off, its connection stays open for many seconds, and they would wait that long.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
 
 const POLL_MS = 100;
-/** A former leader that still runs gets this long after each of its results, since it knows the outcomes of the other calls too. */
+/**
+ * A former leader that still runs gets this long after each of its results, since it knows the
+ * outcomes of the other calls too.
+ */
 const GRACE_MS = 500;
 
 interface Wait {
@@ -26,7 +29,10 @@ export class LeaderChangeWatch {
     this.#clock = clock;
   }
 
-  /** Settles like `response`, or rejects with the result of `giveUp` once `leader` is replaced and silent. */
+  /**
+   * Settles like `response`, or rejects with the result of `giveUp` once `leader` is replaced and
+   * silent.
+   */
   race(leader: NodeId, response: Promise<unknown>, giveUp: () => Error): Promise<unknown> {
     this.#cancelPoll ??= this.#clock.inBackground(POLL_MS, () => this.#poll());
     return new Promise((resolve, reject) => {
@@ -44,7 +50,8 @@ export class LeaderChangeWatch {
     const current = this.#waits.size === 0 ? null : this.#currentLeader();
     if (current === null) this.#silentSince.clear();
     else this.#giveUpOnOthers(current);
-    this.#cancelPoll = this.#waits.size === 0 ? null : this.#clock.inBackground(POLL_MS, () => this.#poll());
+    this.#cancelPoll =
+      this.#waits.size === 0 ? null : this.#clock.inBackground(POLL_MS, () => this.#poll());
   }
 
   #giveUpOnOthers(current: NodeId): void {

@@ -2,10 +2,11 @@ import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import type { NodeKvService } from './service.ts';
 
 /**
- * Tells waiting clients when this node learns of a leader, so that they need not keep asking during an outage.
+ * Tells waiting clients when this node learns of a leader, so that they need not keep asking during
+ * an outage.
  *
- * Each call of `node.role` with `notify` passes its connection to `request`. The connection then gets `node.leader` once, however
- * often it has asked.
+ * Each call of `node.role` with `notify` passes its connection to `request`. The connection then
+ * gets `node.leader` once, however often it has asked.
  */
 export class LeaderNotices {
   readonly #waiting = new Set<RpcSocket>();

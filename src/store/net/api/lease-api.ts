@@ -1,4 +1,7 @@
-/** RPC handlers for leases. Only the leader knows the remaining time of a lease, so only it answers calls about that. */
+/**
+ * RPC handlers for leases. Only the leader knows the remaining time of a lease, so only it answers
+ * calls about that.
+ */
 
 import { asMillis } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
@@ -9,7 +12,11 @@ import { maxJsonKeyBytes } from '../../kv/range.ts';
 import type { RpcMethodName, RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import type { PaceRead } from './read-pacer.ts';
-import { expectStoreReplyType, extractSessionRequestId, type ReplicatedCalls } from './replicated-calls.ts';
+import {
+  expectStoreReplyType,
+  extractSessionRequestId,
+  type ReplicatedCalls,
+} from './replicated-calls.ts';
 import type { GrantedLeaseStatus, NodeKvService } from './service.ts';
 
 type LeaseMethods = {
@@ -68,7 +75,8 @@ export function createLeaseRpcHandlers(
         if (status === null) throw new RpcError('LEASE_NOT_FOUND');
         if (params.keys !== true) return rowOf(status);
         return pace(connection, () => {
-          // `status` has the live set of keys, from which a large delete may have taken only some by now.
+          // `status` has the live set of keys, from which a large delete may have taken only some
+          // by now.
           service.store().finishRevision();
           return { ...rowOf(status), keys: keysOf(status) };
         });
@@ -98,13 +106,17 @@ function keysOf({ keys }: GrantedLeaseStatus): string[] {
   return tooMany < 0 ? sorted : sorted.slice(0, tooMany);
 }
 
-/** etcd's clients name the key of a lock after their own id of its lease. Our client needs that id to recognize such a key. */
+/**
+ * etcd's clients name the key of a lock after their own id of its lease. Our client needs that id
+ * to recognize such a key.
+ */
 export function listLeaseAliases(
   kvs: readonly { readonly lease?: number | undefined }[],
   leases: ReadonlyLeaseTable,
 ): Pick<RpcMethodResult<'kv.range'>, 'leaseAliases'> {
   const aliases: [number, string][] = [];
   for (const { lease } of kvs)
-    if (lease !== undefined && leases.publicIdOf(lease) !== String(lease)) aliases.push([lease, leases.publicIdOf(lease)]);
+    if (lease !== undefined && leases.publicIdOf(lease) !== String(lease))
+      aliases.push([lease, leases.publicIdOf(lease)]);
   return aliases.length === 0 ? {} : { leaseAliases: Object.fromEntries(aliases) };
 }

@@ -1,4 +1,6 @@
-/** Turns the parameters of a put or a delete into a command, and the store's reply into its result. */
+/**
+ * Turns the parameters of a put or a delete into a command, and the store's reply into its result.
+ */
 import type { KvCommand, KvCommandReply, TransactionCommand } from '../../kv/commands.ts';
 import { isBinary } from '../../kv/memory/value-bytes.ts';
 import type { LogEntryId } from '../../raft/stored-state.ts';
@@ -13,15 +15,32 @@ export function toPutCommand(params: RpcMethodParams<'kv.put'>): PutCommand {
   const { key, lease = null } = params;
   const value = decodeRequestValue(params);
   const request = extractSessionRequestId(params);
-  if (lease === null && !isBinary(value)) return { type: 'put', key, value: value.toString(), request };
-  return { type: 'transaction', compares: [], success: [{ type: 'put', key, lease, value }], failure: [], request };
+  if (lease === null && !isBinary(value))
+    return { type: 'put', key, value: value.toString(), request };
+  return {
+    type: 'transaction',
+    compares: [],
+    success: [{ type: 'put', key, lease, value }],
+    failure: [],
+    request,
+  };
 }
 
-export function encodePutReply(command: PutCommand, reply: KvCommandReply, at: LogEntryId): RpcMethodResult<'kv.put'> {
-  return { revision: expectStoreReplyType(reply, command.type).revision, index: at.index, term: at.term };
+export function encodePutReply(
+  command: PutCommand,
+  reply: KvCommandReply,
+  at: LogEntryId,
+): RpcMethodResult<'kv.put'> {
+  return {
+    revision: expectStoreReplyType(reply, command.type).revision,
+    index: at.index,
+    term: at.term,
+  };
 }
 
-export function toDeleteCommand(params: RpcMethodParams<'kv.delete'>): Extract<KvCommand, { readonly type: 'delete' }> {
+export function toDeleteCommand(
+  params: RpcMethodParams<'kv.delete'>,
+): Extract<KvCommand, { readonly type: 'delete' }> {
   return { type: 'delete', key: params.key, request: extractSessionRequestId(params) };
 }
 

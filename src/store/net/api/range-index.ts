@@ -10,9 +10,10 @@ interface Group<Item> extends KeyRangeBounds {
 const MAX_RECENT = 2_048;
 
 /**
- * Finds the items whose key range contains a key. Single keys are in a map. Other ranges form an interval tree (CLRS §14.3),
- * stored as an array that is sorted by start: the middle of each part is its root. A rebuild visits every range, so new ranges
- * wait in a list until searching that list has cost as much, and unused ones stay until they are half of the tree.
+ * Finds the items whose key range contains a key. Single keys are in a map. Other ranges form an
+ * interval tree (CLRS §14.3), stored as an array that is sorted by start: the middle of each part
+ * is its root. A rebuild visits every range, so new ranges wait in a list until searching that list
+ * has cost as much, and unused ones stay until they are half of the tree.
  */
 export class RangeIndex<Item extends KeyRangeBounds> {
   readonly #byKey = new Map<string, Set<Item>>();
@@ -51,7 +52,8 @@ export class RangeIndex<Item extends KeyRangeBounds> {
 
   /** Visits each item once whose range has one of `keys`, which are sorted and distinct. */
   search(keys: readonly string[], visit: (item: Item) => void): void {
-    if (this.#byKey.size > 0) for (const key of keys) for (const item of this.#byKey.get(key) ?? []) visit(item);
+    if (this.#byKey.size > 0)
+      for (const key of keys) for (const item of this.#byKey.get(key) ?? []) visit(item);
     this.#recentVisits += this.#recent.length;
     if (this.#recentVisits > this.#tree.length) this.#rebuild();
     for (const group of this.#recent) visitGroup(group, keys, visit);
@@ -61,7 +63,12 @@ export class RangeIndex<Item extends KeyRangeBounds> {
   #search(from: number, to: number, keys: readonly string[], visit: (item: Item) => void): void {
     const root = (from + to) >>> 1;
     const group = this.#tree[root];
-    if (from >= to || group === undefined || !hasKey(keys, this.#tree[from]?.start ?? '', this.#ends[root] ?? null)) return;
+    if (
+      from >= to ||
+      group === undefined ||
+      !hasKey(keys, this.#tree[from]?.start ?? '', this.#ends[root] ?? null)
+    )
+      return;
     this.#search(from, root, keys, visit);
     visitGroup(group, keys, visit);
     this.#search(root + 1, to, keys, visit);
@@ -79,7 +86,10 @@ export class RangeIndex<Item extends KeyRangeBounds> {
   #findEnds(from: number, to: number): string | null {
     if (from >= to) return '';
     const root = (from + to) >>> 1;
-    const end = maxEnd(this.#tree[root]?.end ?? null, maxEnd(this.#findEnds(from, root), this.#findEnds(root + 1, to)));
+    const end = maxEnd(
+      this.#tree[root]?.end ?? null,
+      maxEnd(this.#findEnds(from, root), this.#findEnds(root + 1, to)),
+    );
     this.#ends[root] = end;
     return end;
   }
@@ -87,7 +97,11 @@ export class RangeIndex<Item extends KeyRangeBounds> {
 
 const idOf = ({ start, end }: KeyRangeBounds): string => JSON.stringify([start, end]);
 
-function visitGroup<Item>({ start, end, items }: Group<Item>, keys: readonly string[], visit: (item: Item) => void): void {
+function visitGroup<Item>(
+  { start, end, items }: Group<Item>,
+  keys: readonly string[],
+  visit: (item: Item) => void,
+): void {
   if (hasKey(keys, start, end)) for (const item of items) visit(item);
 }
 

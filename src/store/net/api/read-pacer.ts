@@ -7,7 +7,10 @@ import type { RpcSocket } from '../rpc/rpc-socket.ts';
 type Reader = Pick<RpcSocket, 'bufferedBytes' | 'isOpen'>;
 
 /** Runs the part of a read that builds its response, now or later. */
-export type PaceRead = <Result>(connection: Reader, answer: () => Result) => Result | Promise<Result>;
+export type PaceRead = <Result>(
+  connection: Reader,
+  answer: () => Result,
+) => Result | Promise<Result>;
 
 /** Size of the responses after which further reads wait for the next turn of the event loop. */
 const TURN_UNITS = LIMITS.rangeBytes / 4;
@@ -19,8 +22,9 @@ interface Queue {
 }
 
 /**
- * Spreads costly reads over turns of the event loop, and delays them while their connection is full. Admission control cannot:
- * a small request may have a large response, and one round of heartbeats releases hundreds of reads at once.
+ * Spreads costly reads over turns of the event loop, and delays them while their connection is
+ * full. Admission control cannot: a small request may have a large response, and one round of
+ * heartbeats releases hundreds of reads at once.
  */
 export class ReadPacer {
   /** In the order in which the connections are served. */
@@ -39,14 +43,16 @@ export class ReadPacer {
   }
 
   readonly run: PaceRead = (connection, answer) => {
-    if (this.#hasBudget && !this.#queues.has(connection) && !isFull(connection)) return this.#measure(answer);
+    if (this.#hasBudget && !this.#queues.has(connection) && !isFull(connection))
+      return this.#measure(answer);
     this.#schedule();
     const queue = this.#queues.get(connection) ?? { reads: [], servedAt: this.#clock.now() };
     this.#queues.set(connection, queue);
     return new Promise((resolve, reject) => {
       queue.reads.push(() => {
         try {
-          if (!connection.isOpen) throw new RpcError('NO_QUORUM', { detail: 'The connection is closed.' });
+          if (!connection.isOpen)
+            throw new RpcError('NO_QUORUM', { detail: 'The connection is closed.' });
           resolve(this.#measure(answer));
         } catch (error) {
           reject(error);
@@ -70,7 +76,10 @@ export class ReadPacer {
     }
   }
 
-  /** The budget is renewed after the next check phase, so that timers and sockets are served between two budgets. */
+  /**
+   * The budget is renewed after the next check phase, so that timers and sockets are served between
+   * two budgets.
+   */
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -88,13 +97,15 @@ export class ReadPacer {
     this.#spentMs = 0;
     if (this.#hasBudget) this.#serve();
     if (this.#spentMs > 0 || this.#units > 0) this.#schedule();
-    else if (this.#queues.size > 0) this.#cancelRetry = this.#clock.after(RETRY_MS, () => this.#schedule());
+    else if (this.#queues.size > 0)
+      this.#cancelRetry = this.#clock.after(RETRY_MS, () => this.#schedule());
   }
 
   #serve(): void {
     const now = this.#clock.now();
     for (const [connection, queue] of this.#queues) {
-      // A client that reads nothing is not waited for: its responses then fill the send buffer, which closes the connection.
+      // A client that reads nothing is not waited for: its responses then fill the send buffer,
+      // which closes the connection.
       if (!isFull(connection)) queue.servedAt = now;
       else if (now - queue.servedAt < LIMITS.requestDeadlineMs) continue;
       queue.reads.shift()?.();

@@ -1,4 +1,7 @@
-/** Runs calls that only the leader can complete. The leader proposes the command, and the store's reply becomes the response. */
+/**
+ * Runs calls that only the leader can complete. The leader proposes the command, and the store's
+ * reply becomes the response.
+ */
 import { RpcError } from '../../../base/errors.ts';
 import { estimateJsonUnits, MAX_JSON_BYTES_PER_UNIT } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -22,9 +25,16 @@ type ForwardedMethodName = {
 }[RpcMethodName];
 
 const SEQUENCE_REUSED = 'sequence-reused';
-/** A reply of this size for each call in flight fits into a connection's send buffer, however much JSON escapes. */
-export const MAX_UNPACED_UNITS = LIMITS.sendBufferBytes / LIMITS.inflightPerConnection / MAX_JSON_BYTES_PER_UNIT;
-/** The leader's responses that a follower holds for slow clients. Unlike its own replies, they share no memory with the store. */
+/**
+ * A reply of this size for each call in flight fits into a connection's send buffer, however much
+ * JSON escapes.
+ */
+export const MAX_UNPACED_UNITS =
+  LIMITS.sendBufferBytes / LIMITS.inflightPerConnection / MAX_JSON_BYTES_PER_UNIT;
+/**
+ * The leader's responses that a follower holds for slow clients. Unlike its own replies, they share
+ * no memory with the store.
+ */
 const MAX_HELD_UNITS = 32 * LIMITS.valueBytes;
 
 export class ReplicatedCalls {
@@ -33,31 +43,44 @@ export class ReplicatedCalls {
   readonly #pace: PaceRead;
   #heldUnits = 0;
 
-  constructor(service: Pick<NodeKvService, 'propose' | 'leader'>, router: Pick<LeaderCallRouter, 'run'>, pace: PaceRead) {
+  constructor(
+    service: Pick<NodeKvService, 'propose' | 'leader'>,
+    router: Pick<LeaderCallRouter, 'run'>,
+    pace: PaceRead,
+  ) {
     this.#pace = pace;
     this.#service = service;
     this.#router = router;
   }
 
-  /** `answer` converts the store's reply. If the call was forwarded, the leader's result is returned unchanged. */
+  /**
+   * `answer` converts the store's reply. If the call was forwarded, the leader's result is returned
+   * unchanged.
+   */
   write<M extends ForwardedMethodName>(
     method: M,
     params: RpcMethodParams<M>,
     command: KvCommand,
     connection: object,
-    answer: (reply: KvCommandReply, at: LogEntryId) => RpcMethodResult<M> | Promise<RpcMethodResult<M>>,
+    answer: (
+      reply: KvCommandReply,
+      at: LogEntryId,
+    ) => RpcMethodResult<M> | Promise<RpcMethodResult<M>>,
   ): Promise<RpcMethodResult<M>> {
     const runHere = async (deadlineMs: number): Promise<unknown> => {
       const { reply, at } = await this.#service.propose(command, deadlineMs, { connection });
       return answer(reply, at);
     };
     const answered = this.#router.run(method, params, 'write', runHere, connection);
-    return (needsTransactionFeature(command) ? this.#mapOlderLeaderError(method, answered) : answered) as Promise<
-      RpcMethodResult<M>
-    >;
+    return (
+      needsTransactionFeature(command) ? this.#mapOlderLeaderError(method, answered) : answered
+    ) as Promise<RpcMethodResult<M>>;
   }
 
-  /** Like `write`, for a write that may return large values. Its response is paced like that to a read. */
+  /**
+   * Like `write`, for a write that may return large values. Its response is paced like that to a
+   * read.
+   */
   async writePaced<M extends ForwardedMethodName>(
     method: M,
     params: RpcMethodParams<M>,
@@ -68,7 +91,9 @@ export class ReplicatedCalls {
     let isLocal = false;
     const result = await this.write(method, params, command, connection, (reply) => {
       isLocal = true;
-      return estimateReplyUtf16Units(reply) > MAX_UNPACED_UNITS ? this.#pace(connection, () => encode(reply)) : encode(reply);
+      return estimateReplyUtf16Units(reply) > MAX_UNPACED_UNITS
+        ? this.#pace(connection, () => encode(reply))
+        : encode(reply);
     });
     const units = isLocal ? 0 : estimateJsonUnits(result);
     if (units <= MAX_UNPACED_UNITS || this.#heldUnits > MAX_HELD_UNITS) return result;
@@ -80,27 +105,43 @@ export class ReplicatedCalls {
     }
   }
 
-  /** For reads that a leader of release 0.1.0 does not support. `local` rejects with NOT_LEADER on a follower. */
+  /**
+   * For reads that a leader of release 0.1.0 does not support. `local` rejects with NOT_LEADER on a
+   * follower.
+   */
   read<M extends ForwardedMethodName>(
     method: M,
     params: RpcMethodParams<M>,
     local: (deadlineMs: number) => Promise<RpcMethodResult<M>>,
   ): Promise<RpcMethodResult<M>> {
-    return this.#mapOlderLeaderError(method, this.#router.run(method, params, 'read', local)) as Promise<RpcMethodResult<M>>;
+    return this.#mapOlderLeaderError(
+      method,
+      this.#router.run(method, params, 'read', local),
+    ) as Promise<RpcMethodResult<M>>;
   }
 
   /**
-   * Turns the error of a leader of release 0.1.0 into UPGRADE_NEEDED. Such a leader knows neither the new methods nor
-   * the new parameters of `kv.put`, which this node has already validated.
+   * Turns the error of a leader of release 0.1.0 into UPGRADE_NEEDED. Such a leader knows neither
+   * the new methods nor the new parameters of `kv.put`, which this node has already validated.
    */
-  async #mapOlderLeaderError(method: ForwardedMethodName, answered: Promise<unknown>): Promise<unknown> {
+  async #mapOlderLeaderError(
+    method: ForwardedMethodName,
+    answered: Promise<unknown>,
+  ): Promise<unknown> {
     try {
       return await answered;
     } catch (error) {
       const unknownKind = method === 'kv.put' ? 'INVALID_PARAMS' : 'METHOD_NOT_FOUND';
-      if (!(error instanceof RpcError) || error.kind !== unknownKind || error.data.reason === SEQUENCE_REUSED) throw error;
+      if (
+        !(error instanceof RpcError) ||
+        error.kind !== unknownKind ||
+        error.data.reason === SEQUENCE_REUSED
+      )
+        throw error;
       const leader = this.#service.leader()?.id ?? 'the leader';
-      throw new RpcError('UPGRADE_NEEDED', { detail: explainMemberBlockingFeatures({ id: leader, isOlder: true }) });
+      throw new RpcError('UPGRADE_NEEDED', {
+        detail: explainMemberBlockingFeatures({ id: leader, isOlder: true }),
+      });
     }
   }
 }
@@ -113,7 +154,8 @@ export function expectStoreReplyType<Type extends KvCommandReply['type']>(
   if (reply.type === 'session-expired') throw new RpcError('SESSION_EXPIRED');
   if (reply.type === 'refused') throw refusalError(reply.reason, reply.revision);
   if (reply.type !== type) {
-    const detail = 'this `sequence` was used for another kind of write in this session: use a new one for each write';
+    const detail =
+      'this `sequence` was used for another kind of write in this session: use a new one for each write';
     throw new RpcError('INVALID_PARAMS', { detail, reason: SEQUENCE_REUSED });
   }
   return reply as Extract<KvCommandReply, { readonly type: Type }>;
@@ -132,19 +174,26 @@ function refusalError(reason: KvCommandRefusalReason, newest: number): RpcError 
       // Only commands of etcd's API are refused this way, and that API has its own errors.
       return new RpcError('INVALID_PARAMS', { detail: reason });
     case 'duplicate-key':
-      return new RpcError('INVALID_PARAMS', { detail: 'a transaction may change each key only once' });
+      return new RpcError('INVALID_PARAMS', {
+        detail: 'a transaction may change each key only once',
+      });
     case 'too-many-changes':
       return new RpcError('TOO_LARGE', {
         detail: `this write would change more than ${LIMITS.changesPerRevision} keys, or attach more than that to one lease: use several writes or leases`,
       });
     case 'reads-too-large':
       return new RpcError('TOO_LARGE', {
-        detail: "the transaction's result does not fit into one response: set a `limit`, or read large values with `get`",
+        detail:
+          "the transaction's result does not fit into one response: set a `limit`, or read large values with `get`",
       });
     case 'compacted':
-      return new RpcError('COMPACTED', { detail: 'the history before this revision is already compacted' });
+      return new RpcError('COMPACTED', {
+        detail: 'the history before this revision is already compacted',
+      });
     case 'future-revision':
-      return new RpcError('INVALID_PARAMS', { detail: `this revision is in the future; the newest is ${newest}` });
+      return new RpcError('INVALID_PARAMS', {
+        detail: `this revision is in the future; the newest is ${newest}`,
+      });
   }
 }
 
@@ -156,5 +205,7 @@ export function extractSessionRequestId(params: {
 }): SessionRequestId | null {
   const { session, sequence, acknowledged = 0, after } = params;
   if (session === undefined || sequence === undefined) return null;
-  return after === undefined ? { session, sequence, acknowledged } : { session, sequence, acknowledged, after };
+  return after === undefined
+    ? { session, sequence, acknowledged }
+    : { session, sequence, acknowledged, after };
 }

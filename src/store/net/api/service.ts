@@ -17,7 +17,10 @@ import type { LogRow, MemberStatus, NodeEvent, NodeEventTopic } from '../../repl
 export interface AppliedCommandReply {
   readonly reply: KvCommandReply;
   readonly at: LogEntryId;
-  /** True if an earlier attempt of the write was appended instead of this one. `at` may then be a later entry. */
+  /**
+   * True if an earlier attempt of the write was appended instead of this one. `at` may then be a
+   * later entry.
+   */
   readonly isRetry?: true;
 }
 
@@ -31,7 +34,10 @@ export interface ClusterMember extends MemberAddress {
   readonly role: 'voter' | 'learner' | 'leaving';
 }
 
-/** The cluster's configuration after a membership change, and the index of the log entry that started the change. */
+/**
+ * The cluster's configuration after a membership change, and the index of the log entry that
+ * started the change.
+ */
 export interface MembershipChangeReply {
   readonly configuration: MembershipConfiguration;
   readonly index: LogIndex;
@@ -39,7 +45,11 @@ export interface MembershipChangeReply {
 
 export interface PrefixUsageAnswer extends Omit<PrefixUsageReport, 'rows'> {
   readonly rows: readonly (Omit<PrefixUsage, 'writers'> & {
-    readonly writers: readonly { readonly session: number | null; readonly name: string | null; readonly writes: number }[];
+    readonly writers: readonly {
+      readonly session: number | null;
+      readonly name: string | null;
+      readonly writes: number;
+    }[];
   })[];
 }
 
@@ -65,43 +75,82 @@ export type ReadableStore = Replica['machine'];
 
 export interface NodeKvService {
   /**
-   * Replicates a command of a client and resolves once it is applied. Rejects with NOT_LEADER (definite) if this node does not
-   * lead, with OVERLOADED or NO_QUORUM, or with UNKNOWN_OUTCOME after `deadlineMs`.
+   * Replicates a command of a client and resolves once it is applied. Rejects with NOT_LEADER
+   * (definite) if this node does not lead, with OVERLOADED or NO_QUORUM, or with UNKNOWN_OUTCOME
+   * after `deadlineMs`.
    */
-  propose(command: KvCommand, deadlineMs: number, origin: WriteOrigin): Promise<AppliedCommandReply>;
+  propose(
+    command: KvCommand,
+    deadlineMs: number,
+    origin: WriteOrigin,
+  ): Promise<AppliedCommandReply>;
   /**
-   * Resolves when this node may answer a linearizable read from its own state. Only a leader may, or with the `path` `here`
-   * also a follower, which first asks the leader for an index. Rejects with NOT_LEADER or NO_QUORUM, both definite.
+   * Resolves when this node may answer a linearizable read from its own state. Only a leader may,
+   * or with the `path` `here` also a follower, which first asks the leader for an index. Rejects
+   * with NOT_LEADER or NO_QUORUM, both definite.
    */
   read(deadlineMs: number, path: LinearizableReadMode): Promise<void>;
-  /** Restarts the full TTL of leases. Rejects with a definite NOT_LEADER or NO_QUORUM, as do `lease` and `leases`. */
+  /**
+   * Restarts the full TTL of leases. Rejects with a definite NOT_LEADER or NO_QUORUM, as do `lease`
+   * and `leases`.
+   */
   keepAlive(leases: readonly number[], deadlineMs: number): Promise<readonly LeaseRenewalResult[]>;
   lease(lease: number, deadlineMs: number): Promise<GrantedLeaseStatus | null>;
-  /** Lists up to `limit` leases with ids above `after`, in ascending order. Only the leader can answer. */
+  /**
+   * Lists up to `limit` leases with ids above `after`, in ascending order. Only the leader can
+   * answer.
+   */
   leases(after: number, limit: number, deadlineMs: number): Promise<LeasePage>;
-  /** This node's own state. Do not keep it: installing a snapshot replaces it. Throws NO_QUORUM while the disk is new and empty. */
+  /**
+   * This node's own state. Do not keep it: installing a snapshot replaces it. Throws NO_QUORUM
+   * while the disk is new and empty.
+   */
   store(): ReadableStore;
-  /** Unlike `store`, it does not finish a large revision first. So `revision` may grow when a method is called. */
+  /**
+   * Unlike `store`, it does not finish a large revision first. So `revision` may grow when a method
+   * is called.
+   */
   peek(): Pick<ReadableStore, 'droppedPuts' | 'getAt' | 'history' | 'leaseIds' | 'revision'>;
-  /** Returns the storage usage of the prefixes one level below `prefix` in the key hierarchy, from this node's own state. */
+  /**
+   * Returns the storage usage of the prefixes one level below `prefix` in the key hierarchy, from
+   * this node's own state.
+   */
   usage(prefix: string, separators: string): PrefixUsageAnswer;
-  /** Records the name of the token that opened a session, so that the usage report can name the writers. */
+  /**
+   * Records the name of the token that opened a session, so that the usage report can name the
+   * writers.
+   */
   nameSession(session: number, name: string): void;
-  /** Returns why this node must not answer reads from its own state, as an RpcError of definite outcome; null if it may. */
+  /**
+   * Returns why this node must not answer reads from its own state, as an RpcError of definite
+   * outcome; null if it may.
+   */
   servingError(): RpcError | null;
-  /** Returns the error for calls that would wait for this node to apply entries, if it is stuck; null if it is not. */
+  /**
+   * Returns the error for calls that would wait for this node to apply entries, if it is stuck;
+   * null if it is not.
+   */
   stuckError(): RpcError | null;
-  /** The same for a node whose log is seconds behind. It may still advance, so watches and waits for locks continue. */
+  /**
+   * The same for a node whose log is seconds behind. It may still advance, so watches and waits for
+   * locks continue.
+   */
   lagError(): RpcError | null;
   status(): MemberStatus;
   /** Costs far less than `status`. Every client asks for it repeatedly while there is no leader. */
   role(): MemberRole;
   logRows(from: LogIndex, limit: number): readonly LogRow[];
-  /** `send` may be called with past events before this returns. Returns a function that unsubscribes. */
+  /**
+   * `send` may be called with past events before this returns. Returns a function that
+   * unsubscribes.
+   */
   subscribe(topics: readonly NodeEventTopic[], send: (event: NodeEvent) => void): () => void;
   /** Do not keep the returned object: installing a snapshot replaces it. */
   changes(): ReadonlyRevisionHistory;
-  /** Calls `listener` after changes, at most once per turn of the event loop. Returns a function that removes it. */
+  /**
+   * Calls `listener` after changes, at most once per turn of the event loop. Returns a function
+   * that removes it.
+   */
   onChange(listener: () => void): () => void;
   /** Returns the leader that this node knows, possibly itself; null if it knows none. */
   leader(): MemberAddress | null;
@@ -133,14 +182,25 @@ export interface CredentialFingerprint {
 export interface NodeAdminService {
   /**
    * Replaces this node's plan of injected faults. Throws FORBIDDEN if fault injection is off.
-   * @internal The client's published declarations import this file, and the plan's type would lead them to zod.
+   * @internal The client's published declarations import this file, and the plan's type would lead
+   * them to zod.
    */
   setFaults(plan: ActiveFaultRules): void;
   clearFaults(): void;
-  /** Injects a fault: blocks this node's event loop once for `ms` milliseconds. Throws FORBIDDEN if fault injection is off. */
+  /**
+   * Injects a fault: blocks this node's event loop once for `ms` milliseconds. Throws FORBIDDEN if
+   * fault injection is off.
+   */
   stall(ms: number): void;
   transfer(to: NodeId): void;
   campaign(): void;
-  /** Resolves once the change is complete. Rejects with NOT_LEADER, MEMBERSHIP_REFUSED, NO_QUORUM or UNKNOWN_OUTCOME. */
-  changeMembers(change: MembershipChange, isForced: boolean, deadlineMs: number): Promise<MembershipChangeReply>;
+  /**
+   * Resolves once the change is complete. Rejects with NOT_LEADER, MEMBERSHIP_REFUSED, NO_QUORUM or
+   * UNKNOWN_OUTCOME.
+   */
+  changeMembers(
+    change: MembershipChange,
+    isForced: boolean,
+    deadlineMs: number,
+  ): Promise<MembershipChangeReply>;
 }

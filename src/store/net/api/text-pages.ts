@@ -1,6 +1,7 @@
 /**
- * Pages of a range for clients up to release 0.5.0. They accept binary keys in a response, but refuse to send one, and they ask
- * for the next page by the last key. So a page that is not the last must end with a text key.
+ * Pages of a range for clients up to release 0.5.0. They accept binary keys in a response, but
+ * refuse to send one, and they ask for the next page by the last key. So a page that is not the
+ * last must end with a text key.
  */
 
 import { RpcError } from '../../../base/errors.ts';
@@ -12,7 +13,10 @@ const NO_TEXT_KEY =
   'This page has only keys that are not UTF-8, and this client cannot continue a range after such a key. ' +
   'Update the client to 0.6.0 or later. A client of your own must send the header X-Raftkv-Binary-Keys: 1.';
 
-/** Throws UPGRADE_NEEDED if binary keys fill the page, since the client could continue only by skipping keys. */
+/**
+ * Throws UPGRADE_NEEDED if binary keys fill the page, since the client could continue only by
+ * skipping keys.
+ */
 export function endWithTextKey(page: Page): Page {
   if (!page.more) return page;
   const last = page.kvs.findLastIndex(({ key }) => key.isWellFormed());

@@ -3,8 +3,15 @@ import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { NotificationChannel } from '../rpc/rpc-handler.ts';
 
 export interface TraceService {
-  /** Subscribes a connection until it closes, or changes its detail. A new one gets the kept records later than `after`. */
-  subscribe(connection: NotificationChannel, isDetailed: boolean, after: number): readonly TraceRecord[];
+  /**
+   * Subscribes a connection until it closes, or changes its detail. A new one gets the kept records
+   * later than `after`.
+   */
+  subscribe(
+    connection: NotificationChannel,
+    isDetailed: boolean,
+    after: number,
+  ): readonly TraceRecord[];
 }
 
 export function createTraceHandlers(trace: TraceService | undefined) {
@@ -12,6 +19,8 @@ export function createTraceHandlers(trace: TraceService | undefined) {
     'trace.subscribe': (
       { detail, after = 0 }: RpcMethodParams<'trace.subscribe'>,
       connection: NotificationChannel,
-    ): RpcMethodResult<'trace.subscribe'> => ({ records: [...(trace?.subscribe(connection, detail === 'all', after) ?? [])] }),
+    ): RpcMethodResult<'trace.subscribe'> => ({
+      records: [...(trace?.subscribe(connection, detail === 'all', after) ?? [])],
+    }),
   };
 }

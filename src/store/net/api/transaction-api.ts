@@ -14,7 +14,11 @@ import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { RpcSocket } from '../rpc/rpc-socket.ts';
 import { decodeRequestValue, encodeResponseKeyValue } from './byte-values.ts';
 import type { PaceRead } from './read-pacer.ts';
-import { expectStoreReplyType, extractSessionRequestId, type ReplicatedCalls } from './replicated-calls.ts';
+import {
+  expectStoreReplyType,
+  extractSessionRequestId,
+  type ReplicatedCalls,
+} from './replicated-calls.ts';
 import type { NodeKvService } from './service.ts';
 
 type TransactionParams = RpcMethodParams<'kv.txn'>;
@@ -25,21 +29,34 @@ export function createTransactionHandlers(
   pace: PaceRead,
 ) {
   return {
-    'kv.txn': (params: TransactionParams, connection: RpcSocket): Promise<RpcMethodResult<'kv.txn'>> => {
+    'kv.txn': (
+      params: TransactionParams,
+      connection: RpcSocket,
+    ): Promise<RpcMethodResult<'kv.txn'>> => {
       const command = toTransactionCommand(params);
       // Only the log can order a transaction after other writes.
       const needsLog = !isReadOnlyTransaction(command) || params.after !== undefined;
-      if (needsLog) return calls.writePaced('kv.txn', params, command, connection, encodeTransactionReply);
+      if (needsLog)
+        return calls.writePaced('kv.txn', params, command, connection, encodeTransactionReply);
       return calls.read('kv.txn', params, async (deadlineMs) => {
         await service.read(deadlineMs, params.forward ? 'here' : 'leader');
-        return pace(connection, () => encodeTransactionReply(service.store().readTransaction(command)));
+        return pace(connection, () =>
+          encodeTransactionReply(service.store().readTransaction(command)),
+        );
       });
     },
-    'kv.compact': (params: RpcMethodParams<'kv.compact'>, connection: RpcSocket): Promise<RpcMethodResult<'kv.compact'>> =>
+    'kv.compact': (
+      params: RpcMethodParams<'kv.compact'>,
+      connection: RpcSocket,
+    ): Promise<RpcMethodResult<'kv.compact'>> =>
       calls.write(
         'kv.compact',
         params,
-        { type: 'compact', revision: asRevision(params.revision), request: extractSessionRequestId(params) },
+        {
+          type: 'compact',
+          revision: asRevision(params.revision),
+          request: extractSessionRequestId(params),
+        },
         connection,
         (reply) => {
           const { compactedBelow, revision } = expectStoreReplyType(reply, 'compacted');
@@ -73,7 +90,8 @@ function operationOf(operation: TransactionParams['success'][number]): Transacti
     return { type: 'put', key, lease, value: decodeRequestValue(operation) };
   }
   const { key, start = '', end = null, prefix = null } = operation;
-  const range = key === undefined ? { start, end, prefix } : { ...singleKeyRange(key), prefix: null };
+  const range =
+    key === undefined ? { start, end, prefix } : { ...singleKeyRange(key), prefix: null };
   if (operation.type === 'delete') return { type: 'delete', ...resolveKeyRange(range) };
   const { limit = 0, reverse = false, keysOnly = false, countOnly = false } = operation;
   return { type: 'range', query: { ...range, limit, reverse, keysOnly, countOnly } };
@@ -84,6 +102,10 @@ function encodeTransactionReply(reply: KvCommandReply): RpcMethodResult<'kv.txn'
   return { succeeded, revision, results: results.map(encodeResult) };
 }
 
-function encodeResult(result: TransactionOperationResult): RpcMethodResult<'kv.txn'>['results'][number] {
-  return result.type === 'range' ? { ...result, kvs: result.kvs.map(encodeResponseKeyValue) } : result;
+function encodeResult(
+  result: TransactionOperationResult,
+): RpcMethodResult<'kv.txn'>['results'][number] {
+  return result.type === 'range'
+    ? { ...result, kvs: result.kvs.map(encodeResponseKeyValue) }
+    : result;
 }

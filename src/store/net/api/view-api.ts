@@ -1,4 +1,7 @@
-/** Handlers of the `view.*` methods. A view belongs to its connection, so these calls are never forwarded. */
+/**
+ * Handlers of the `view.*` methods. A view belongs to its connection, so these calls are never
+ * forwarded.
+ */
 import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -34,7 +37,8 @@ export function createViewHandlers(
   const load = async (connection: Connection, view: RevisionView): Promise<void> => {
     views.set(connection, view);
     try {
-      while (!view.isLoaded && views.get(connection) === view) await pace(connection, () => view.load());
+      while (!view.isLoaded && views.get(connection) === view)
+        await pace(connection, () => view.load());
     } catch (error) {
       if (views.get(connection) === view) close(connection);
       throw error;
@@ -57,10 +61,21 @@ export function createViewHandlers(
     await confirm();
     close(connection);
     if (views.size >= LIMITS.views)
-      throw overloads.error('views', `${node} is already serving ${views.size} backups or exports.`);
+      throw overloads.error(
+        'views',
+        `${node} is already serving ${views.size} backups or exports.`,
+      );
     const store = service.store();
     const at = revision ?? store.revision;
-    const query = { start: '', end: null, prefix: prefix ?? null, limit: 0, reverse: false, keysOnly: true, countOnly: true };
+    const query = {
+      start: '',
+      end: null,
+      prefix: prefix ?? null,
+      limit: 0,
+      reverse: false,
+      keysOnly: true,
+      countOnly: true,
+    };
     const { count } = store.rangeAt(query, at);
     if (!closed.has(connection)) await load(connection, store.view(resolveKeyRange(query), at));
     return { node, revision: at, count };
@@ -69,12 +84,15 @@ export function createViewHandlers(
     'view.open': ({ deadlineMs = LIMITS.requestDeadlineMs, forward, ...selection }, connection) =>
       open(selection, connection, () => service.read(deadlineMs, forward ? 'here' : 'leader')),
     'view.openStale': (selection, connection) => open(selection, connection, async () => {}),
-    'view.leases': async ({ after }, connection) => pace(connection, () => listLeases(service.store(), after)),
+    'view.leases': async ({ after }, connection) =>
+      pace(connection, () => listLeases(service.store(), after)),
     'view.read': async ({ revision, start }, connection) =>
       pace(connection, () => {
         const view = views.get(connection);
         if (view?.revision !== revision || !view.isLoaded)
-          throw new RpcError('COMPACTED', { detail: `this connection has no view of revision ${revision}` });
+          throw new RpcError('COMPACTED', {
+            detail: `this connection has no view of revision ${revision}`,
+          });
         const { kvs, next } = view.page(start);
         return { kvs: kvs.map(encodeResponseKeyValue), next };
       }),
@@ -85,7 +103,10 @@ export function createViewHandlers(
   };
 }
 
-function listLeases(store: ReturnType<NodeKvService['store']>, after: number): RpcMethodResult<'view.leases'> {
+function listLeases(
+  store: ReturnType<NodeKvService['store']>,
+  after: number,
+): RpcMethodResult<'view.leases'> {
   const leases: { id: number; ttlMs: number }[] = [];
   for (const { id, ttlMs } of store.leases.values()) {
     if (id <= after) continue;

@@ -19,14 +19,19 @@ export interface EventBatch {
 const MAX_REVISIONS = 1_024;
 const MAX_BYTES = LIMITS.replyFrameBytes - LIMITS.syntaxBytes;
 
-/** The position of a watch in the history. It stores revisions only, and reads their events when they can be sent. */
+/**
+ * The position of a watch in the history. It stores revisions only, and reads their events when
+ * they can be sent.
+ */
 export class WatchCursor {
   readonly #range: KeyRangeBounds;
   readonly #prevKv: boolean;
   #next: number;
   /** Events of revision `#next` that were sent already. */
   #part = 0;
-  /** Each revision up to this one must be examined. After it, only those in `#noted` have events. */
+  /**
+   * Each revision up to this one must be examined. After it, only those in `#noted` have events.
+   */
   #unknownTo: number;
   #noted: number[] = [];
 
@@ -50,32 +55,49 @@ export class WatchCursor {
     this.#noted = [];
   }
 
-  /** The first revision that may have unsent events. `indexed`: all revisions up to it were noted. */
+  /**
+   * The first revision that may have unsent events. `indexed`: all revisions up to it were noted.
+   */
   next(indexed: number, from: number = this.#next): number {
-    return from <= this.#unknownTo ? from : (this.#noted[this.#notedBefore(from)] ?? Math.max(from, indexed + 1));
+    return from <= this.#unknownTo
+      ? from
+      : (this.#noted[this.#notedBefore(from)] ?? Math.max(from, indexed + 1));
   }
 
   /** Whether both cursors have the same events before them. */
   isLike(other: WatchCursor, indexed: number): boolean {
-    const isSameRange = this.#range.start === other.#range.start && this.#range.end === other.#range.end;
+    const isSameRange =
+      this.#range.start === other.#range.start && this.#range.end === other.#range.end;
     return (
-      isSameRange && this.#prevKv === other.#prevKv && this.#part === other.#part && this.next(indexed) === other.next(indexed)
+      isSameRange &&
+      this.#prevKv === other.#prevKv &&
+      this.#part === other.#part &&
+      this.next(indexed) === other.next(indexed)
     );
   }
 
-  /** Reads the next events without moving. A revision is split only if it does not fit into its own notification. */
+  /**
+   * Reads the next events without moving. A revision is split only if it does not fit into its own
+   * notification.
+   */
   read(history: ReadonlyRevisionHistory, indexed: number): EventBatch {
     const notification = new NotificationBuilder(this.#prevKv);
     const { events } = notification;
     let next = this.next(indexed);
-    for (let left = MAX_REVISIONS; next <= indexed && left > 0; next = this.next(indexed, next + 1)) {
+    for (
+      let left = MAX_REVISIONS;
+      next <= indexed && left > 0;
+      next = this.next(indexed, next + 1)
+    ) {
       const before = events.length;
       const isFirstRevision = before === 0;
       const maxBytes = isFirstRevision ? MAX_BYTES : LIMITS.rangeBytes;
       const selected = history.select(next, this.#range);
       for (let part = next === this.#next ? this.#part : 0; part < selected.length; part += 1) {
         if (notification.tryAdd(history.changeOf(next, selected[part] ?? 0), maxBytes)) continue;
-        return isFirstRevision ? { events, next, part } : { events: events.slice(0, before), next, part: 0 };
+        return isFirstRevision
+          ? { events, next, part }
+          : { events: events.slice(0, before), next, part: 0 };
       }
       left -= Math.max(1, history.countOf(next));
     }
@@ -90,9 +112,15 @@ export class WatchCursor {
     const changes: KeyChange[] = [];
     let units = 0;
     let next = this.next(indexed);
-    for (let left = MAX_REVISIONS; next <= indexed && left > 0; next = this.next(indexed, next + 1)) {
+    for (
+      let left = MAX_REVISIONS;
+      next <= indexed && left > 0;
+      next = this.next(indexed, next + 1)
+    ) {
       const revision = next;
-      const more = history.select(revision, this.#range).map((which) => history.changeOf(revision, which));
+      const more = history
+        .select(revision, this.#range)
+        .map((which) => history.changeOf(revision, which));
       for (const change of more) units += countKeyChangeUtf16Units(change);
       if (changes.length > 0 && units > LIMITS.rangeBytes) break;
       for (const change of more) changes.push(change);
@@ -122,10 +150,14 @@ class NotificationBuilder {
     this.#prevKv = prevKv;
   }
 
-  /** Returns false if the event does not fit. Its previous version is left out if no notification could hold both. */
+  /**
+   * Returns false if the event does not fit. Its previous version is left out if no notification
+   * could hold both.
+   */
   tryAdd(change: KeyChange, maxBytes: number): boolean {
     const ownBytes = change.type === 'put' ? responseBytes(change.kv) : maxJsonKeyBytes(change.key);
-    const allBytes = ownBytes + (this.#prevKv && change.previous !== null ? responseBytes(change.previous) : 0);
+    const allBytes =
+      ownBytes + (this.#prevKv && change.previous !== null ? responseBytes(change.previous) : 0);
     const hasPrevKv = this.#prevKv && allBytes <= MAX_BYTES;
     const bytes = this.#bytes + (hasPrevKv ? allBytes : ownBytes);
     if (this.events.length === LIMITS.watchEvents || bytes > maxBytes) return false;
@@ -138,6 +170,8 @@ class NotificationBuilder {
 function eventOf(change: KeyChange, hasPrevKv: boolean): WatchEvent {
   const { type, revision, previous } = change;
   const event: WatchEvent =
-    type === 'put' ? { type, revision, kv: encodeResponseKeyValue(change.kv) } : { type, revision, key: change.key };
+    type === 'put'
+      ? { type, revision, kv: encodeResponseKeyValue(change.kv) }
+      : { type, revision, key: change.key };
   return hasPrevKv ? { ...event, prevKv: previous && encodeResponseKeyValue(previous) } : event;
 }

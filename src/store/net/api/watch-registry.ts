@@ -1,7 +1,8 @@
 /**
- * Serves key watches. An index finds the watches that a new revision concerns; the others cost nothing. Watches with events
- * take turns, and read them from the history when their connection has room. So a client that does not read costs no buffer.
- * A watch passes the revisions that the history has dropped if the store proves that they did not change its range.
+ * Serves key watches. An index finds the watches that a new revision concerns; the others cost
+ * nothing. Watches with events take turns, and read them from the history when their connection has
+ * room. So a client that does not read costs no buffer. A watch passes the revisions that the
+ * history has dropped if the store proves that they did not change its range.
  */
 
 import { asRevision, type Revision } from '../../../base/brand.ts';
@@ -19,12 +20,21 @@ import { RangeIndex } from './range-index.ts';
 import type { NodeKvService } from './service.ts';
 import { WatchCursor, type WatchEvent } from './watch-cursor.ts';
 
-type Connection = Pick<RpcSocket, 'bufferedBytes' | 'whenClosed'> & { readonly link?: ClientLink | null | undefined };
-type Watcher = Connection & Pick<RpcSocket, 'notify' | 'hasAnnouncedFeatures'> & { readonly sharesNotices?: boolean };
-type Service = Pick<NodeKvService, 'changes' | 'onChange' | 'leader' | 'peek' | 'servingError' | 'stuckError'>;
+type Connection = Pick<RpcSocket, 'bufferedBytes' | 'whenClosed'> & {
+  readonly link?: ClientLink | null | undefined;
+};
+type Watcher = Connection &
+  Pick<RpcSocket, 'notify' | 'hasAnnouncedFeatures'> & { readonly sharesNotices?: boolean };
+type Service = Pick<
+  NodeKvService,
+  'changes' | 'onChange' | 'leader' | 'peek' | 'servingError' | 'stuckError'
+>;
 type Notice = RpcMethodParams<'kv.event'>;
 
-/** A watch of another protocol. It gets whole revisions and no progress, and continues without a leader. */
+/**
+ * A watch of another protocol. It gets whole revisions and no progress, and continues without a
+ * leader.
+ */
 export interface RangeFollower {
   readonly range: KeyRangeBounds;
   readonly from: number;
@@ -44,7 +54,10 @@ interface Watch extends KeyRangeBounds {
   readonly connection: Connection;
   readonly receiver: Watcher | RangeFollower;
   readonly cursor: WatchCursor;
-  /** Whether the watching client is of release 0.1.0, which drops all but the first event of a revision. */
+  /**
+   * Whether the watching client is of release 0.1.0, which drops all but the first event of a
+   * revision.
+   */
   readonly takesOneEvent: boolean;
   /** Since when the watch needs compacted revisions; null if it does not. */
   heldSince: number | null;
@@ -55,15 +68,27 @@ interface Watch extends KeyRangeBounds {
 
 /** Watches whose connection was full are retried this often. */
 const TICK_MS = 50;
-/** Watches end after this long without a known leader, since this node may be cut off and miss changes. */
+/**
+ * Watches end after this long without a known leader, since this node may be cut off and miss
+ * changes.
+ */
 export const LEADERLESS_MS = 3_000;
-/** Progress goes to this many connections in each tick. More get it when their last revision is about to be compacted. */
+/**
+ * Progress goes to this many connections in each tick. More get it when their last revision is
+ * about to be compacted.
+ */
 const PROGRESS_CONNECTIONS = { usual: 32, urgent: 512 };
-/** A watch without events is sent the current revision this often, so that its client can resume from there. */
+/**
+ * A watch without events is sent the current revision this often, so that its client can resume
+ * from there.
+ */
 const PROGRESS_MS = 1_000;
 /** A watch ends when it has needed compacted revisions for this long. */
 export const MAX_HOLD_MS = 10_000;
-/** Applying a larger revision uses up a turn of the event loop, so its events are sent from the next turn on. */
+/**
+ * Applying a larger revision uses up a turn of the event loop, so its events are sent from the next
+ * turn on.
+ */
 const MAX_CHANGES_FED_AT_ONCE = 1_024;
 
 export class WatchRegistry {
@@ -78,8 +103,14 @@ export class WatchRegistry {
   /** Watches whose connection is full. */
   readonly #blocked = new Set<Watch>();
   #progress = { time: 0, revision: 0 };
-  /** The connections that wait for their turn in this round of progress, and the revision of the round before. */
-  #round: { readonly due: Iterator<ReadonlyMap<number, Watch>, undefined>; readonly lastRevision: number } | null = null;
+  /**
+   * The connections that wait for their turn in this round of progress, and the revision of the
+   * round before.
+   */
+  #round: {
+    readonly due: Iterator<ReadonlyMap<number, Watch>, undefined>;
+    readonly lastRevision: number;
+  } | null = null;
   #followers = 0;
   #stopListening: (() => void) | null = null;
   readonly #clock: Clock;
@@ -90,7 +121,11 @@ export class WatchRegistry {
   constructor(
     service: Service,
     clock: Clock,
-    limit: ClientLimit = new ClientLimit('watches', { limit: LIMITS.minWatches, source: 'memory' }, clock),
+    limit: ClientLimit = new ClientLimit(
+      'watches',
+      { limit: LIMITS.minWatches, source: 'memory' },
+      clock,
+    ),
   ) {
     this.#clock = clock;
     this.#service = service;
@@ -109,24 +144,39 @@ export class WatchRegistry {
   }
 
   /**
-   * Opens a client's key watch. Throws NO_QUORUM if this node may not answer from its own state, COMPACTED for a compacted
-   * revision, OVERLOADED if there are too many watches, and INVALID_PARAMS for an id in use.
+   * Opens a client's key watch. Throws NO_QUORUM if this node may not answer from its own state,
+   * COMPACTED for a compacted revision, OVERLOADED if there are too many watches, and
+   * INVALID_PARAMS for an id in use.
    */
   open(connection: Watcher, params: RpcMethodParams<'kv.watch'>): RpcMethodResult<'kv.watch'> {
     const history = this.#service.changes();
-    const { key = null, start = '', end = null, prefix = null, prevKv = false, fromRevision = history.newest + 1 } = params;
+    const {
+      key = null,
+      start = '',
+      end = null,
+      prefix = null,
+      prevKv = false,
+      fromRevision = history.newest + 1,
+    } = params;
     const range = key === null ? resolveKeyRange({ start, end, prefix }) : singleKeyRange(key);
     const next = this.#findStart(range, fromRevision, history);
     const mine = this.#watches.get(connection) ?? this.#enter(connection);
     if (this.#limit.isReached) throw this.#limit.refuse();
-    if (mine.size >= LIMITS.watchesPerConnection) throw this.#limit.overloads.error('connection-watches');
+    if (mine.size >= LIMITS.watchesPerConnection)
+      throw this.#limit.overloads.error('connection-watches');
     const id = params.watch ?? freeId(mine);
-    if (mine.has(id)) throw new RpcError('INVALID_PARAMS', { detail: `watch ${id} is in use on this connection` });
+    if (mine.has(id))
+      throw new RpcError('INVALID_PARAMS', { detail: `watch ${id} is in use on this connection` });
     const takesOneEvent = isOlderClient(connection, params);
-    // A watching client of an older release that would lose events of the first revision is refused at once. If its watch ended
-    // later, the client would open it again forever.
+    // A watching client of an older release that would lose events of the first revision is refused
+    // at once. If its watch ended later, the client would open it again forever.
     if (takesOneEvent && history.select(next, range).length > 1) throw lostEventsError(next);
-    this.#add({ ...range, id, connection, receiver: connection, takesOneEvent }, fromRevision, next, prevKv);
+    this.#add(
+      { ...range, id, connection, receiver: connection, takesOneEvent },
+      fromRevision,
+      next,
+      prevKv,
+    );
     return { watch: id, revision: history.newest };
   }
 
@@ -142,7 +192,10 @@ export class WatchRegistry {
       next,
       true,
     );
-    return { sentUpTo: () => cursor.next(this.#indexed) - 1, close: () => this.close(connection, id) };
+    return {
+      sentUpTo: () => cursor.next(this.#indexed) - 1,
+      close: () => this.close(connection, id),
+    };
   }
 
   /** The first revision that a new watch has to read. */
@@ -166,15 +219,21 @@ export class WatchRegistry {
   ): Watch {
     if (this.count === 0) this.#listen(this.#service.changes());
     const cursor = new WatchCursor(fixed, prevKv, next, this.#indexed);
-    const watch = { ...fixed, cursor, notifiedUpTo: from - 1, heldSince: null, wantsProgress: false };
+    const watch = {
+      ...fixed,
+      cursor,
+      notifiedUpTo: from - 1,
+      heldSince: null,
+      wantsProgress: false,
+    };
     this.#index.add(watch);
     this.#ready.add(watch);
     // A watch that begins in the past needs progress too, even if no revision follows.
     this.#progress.revision = Math.min(this.#progress.revision, from - 1);
     (this.#watches.get(watch.connection) ?? this.#enter(watch.connection)).set(watch.id, watch);
     this.#limit.used += 1;
-    // The first events of a new key watch are sent in a later turn of the event loop, so that the client gets the response with
-    // the watch's id first.
+    // The first events of a new key watch are sent in a later turn of the event loop, so that the
+    // client gets the response with the watch's id first.
     this.#scheduleFeed();
     return watch;
   }
@@ -239,7 +298,9 @@ export class WatchRegistry {
     if (this.#service.leader() !== null) this.#leaderSeenAt = now;
     const stuckError = this.#service.stuckError();
     if (stuckError !== null || now - this.#leaderSeenAt >= LEADERLESS_MS) {
-      const detail = stuckError?.message ?? 'this node has not heard from a leader for a while, so its data may be stale';
+      const detail =
+        stuckError?.message ??
+        'this node has not heard from a leader for a while, so its data may be stale';
       for (const watch of this.#all()) {
         if ('notify' in watch.receiver) this.#end(watch, { kind: 'NO_QUORUM', detail });
         // The next tick continues, so that the election is not held up.
@@ -281,14 +342,23 @@ export class WatchRegistry {
     }
   }
 
-  /** Reports the progress of a connection's idle watches in one notification, if its client accepts that. */
+  /**
+   * Reports the progress of a connection's idle watches in one notification, if its client accepts
+   * that.
+   */
   #shareProgress(mine: ReadonlyMap<number, Watch>): void {
     const upTo = this.#indexed;
-    const idle = [...mine.values()].filter(({ cursor, notifiedUpTo }) => notifiedUpTo < upTo && cursor.next(upTo) > upTo);
+    const idle = [...mine.values()].filter(
+      ({ cursor, notifiedUpTo }) => notifiedUpTo < upTo && cursor.next(upTo) > upTo,
+    );
     const [first, ...others] = idle;
     if (first === undefined || others.length === 0 || this.#service.servingError() !== null) return;
     const { receiver } = first;
-    if ('notify' in receiver && receiver.sharesNotices && receiver.bufferedBytes <= LIMITS.fullConnectionBytes)
+    if (
+      'notify' in receiver &&
+      receiver.sharesNotices &&
+      receiver.bufferedBytes <= LIMITS.fullConnectionBytes
+    )
       this.#notify(first, [], upTo, others);
   }
 
@@ -314,7 +384,8 @@ export class WatchRegistry {
     }
     if (this.count === 0) return;
     let needed = this.#indexed + 1;
-    for (const { cursor } of [...this.#ready, ...this.#blocked]) needed = Math.min(needed, cursor.next(this.#indexed));
+    for (const { cursor } of [...this.#ready, ...this.#blocked])
+      needed = Math.min(needed, cursor.next(this.#indexed));
     history.hold(needed - 1);
     if (this.#ready.size > 0 || this.#indexed < history.newest) this.#scheduleFeed();
   }
@@ -346,8 +417,13 @@ export class WatchRegistry {
   #feed(watch: Watch, history: ReadonlyRevisionHistory, now: number): void {
     const next = watch.cursor.next(this.#indexed);
     watch.heldSince = next > history.compactedBelow ? null : (watch.heldSince ?? now);
-    if (next <= history.heldAfter || now - (watch.heldSince ?? now) > MAX_HOLD_MS) this.#skipOrEnd(watch, history);
-    else if (watch.connection.bufferedBytes > LIMITS.fullConnectionBytes || !this.#send(watch, history)) this.#blocked.add(watch);
+    if (next <= history.heldAfter || now - (watch.heldSince ?? now) > MAX_HOLD_MS)
+      this.#skipOrEnd(watch, history);
+    else if (
+      watch.connection.bufferedBytes > LIMITS.fullConnectionBytes ||
+      !this.#send(watch, history)
+    )
+      this.#blocked.add(watch);
   }
 
   #skipOrEnd(watch: Watch, history: ReadonlyRevisionHistory): void {
@@ -365,7 +441,8 @@ export class WatchRegistry {
     const lost = watch.takesOneEvent ? firstSharedRevision(events) : null;
     if (lost !== null) return this.#endBefore(watch, lost, events);
     const isNew = events.length > 0 || (watch.wantsProgress && next - 1 > watch.notifiedUpTo);
-    const twins = events.length > 0 && watch.receiver.sharesNotices ? this.#equalWatches(watch) : [];
+    const twins =
+      events.length > 0 && watch.receiver.sharesNotices ? this.#equalWatches(watch) : [];
     if (isNew && !this.#notify(watch, events, next - 1, twins)) return false;
     for (const twin of twins) this.#ready.delete(twin);
     for (const each of [watch, ...twins]) this.#advance(each, batch, history);
@@ -387,7 +464,11 @@ export class WatchRegistry {
     return true;
   }
 
-  #advance(watch: Watch, position: { readonly next: number; readonly part: number }, history: ReadonlyRevisionHistory): void {
+  #advance(
+    watch: Watch,
+    position: { readonly next: number; readonly part: number },
+    history: ReadonlyRevisionHistory,
+  ): void {
     watch.cursor.advance(position);
     if (position.next > history.compactedBelow) watch.heldSince = null;
     if (position.next <= this.#indexed) this.#ready.add(watch);
@@ -399,15 +480,27 @@ export class WatchRegistry {
     this.#end(watch, { kind: 'COMPACTED', detail, compactedBelow });
   }
 
-  /** Ends the watch of an older client, which would lose events of revision `at`. Earlier events are sent first. */
+  /**
+   * Ends the watch of an older client, which would lose events of revision `at`. Earlier events are
+   * sent first.
+   */
   #endBefore(watch: Watch, at: number, events: readonly WatchEvent[]): boolean {
     const before = events.filter(({ revision }) => revision < at);
     if (before.length > 0 && !this.#notify(watch, before, at - 1)) return false;
-    this.#end(watch, { kind: 'COMPACTED', detail: lostEventsError(at).message, compactedBelow: at }, at);
+    this.#end(
+      watch,
+      { kind: 'COMPACTED', detail: lostEventsError(at).message, compactedBelow: at },
+      at,
+    );
     return true;
   }
 
-  #notify(watch: Watch, events: WatchEvent[], upTo: number, others: readonly Watch[] = []): boolean {
+  #notify(
+    watch: Watch,
+    events: WatchEvent[],
+    upTo: number,
+    others: readonly Watch[] = [],
+  ): boolean {
     const notice: Notice = { watch: watch.id, events, revision: asRevision(upTo) };
     if (others.length > 0) notice.also = others.map(({ id }) => id);
     if (!('notify' in watch.receiver && watch.receiver.notify('kv.event', notice))) return false;
@@ -415,7 +508,11 @@ export class WatchRegistry {
     return true;
   }
 
-  #end(watch: Watch, ended: NonNullable<Notice['ended']>, next: number = watch.cursor.next(this.#indexed)): void {
+  #end(
+    watch: Watch,
+    ended: NonNullable<Notice['ended']>,
+    next: number = watch.cursor.next(this.#indexed),
+  ): void {
     this.close(watch.connection, watch.id);
     const notice: Notice = { watch: watch.id, events: [], revision: asRevision(next - 1), ended };
     if ('notify' in watch.receiver) watch.receiver.notify('kv.event', notice);
@@ -423,14 +520,26 @@ export class WatchRegistry {
   }
 }
 
-/** A client of release 0.1.0 always sends `watch` and `fromRevision`, and reports no features in the handshake. */
-function isOlderClient({ hasAnnouncedFeatures }: Watcher, { watch, fromRevision }: RpcMethodParams<'kv.watch'>): boolean {
+/**
+ * A client of release 0.1.0 always sends `watch` and `fromRevision`, and reports no features in the
+ * handshake.
+ */
+function isOlderClient(
+  { hasAnnouncedFeatures }: Watcher,
+  { watch, fromRevision }: RpcMethodParams<'kv.watch'>,
+): boolean {
   return !hasAnnouncedFeatures && watch !== undefined && fromRevision !== undefined;
 }
 
-/** The first revision with several events, of which an older client would lose all but one; null if there is none. */
+/**
+ * The first revision with several events, of which an older client would lose all but one; null if
+ * there is none.
+ */
 function firstSharedRevision(events: readonly WatchEvent[]): number | null {
-  return events.find(({ revision }, i) => i > 0 && events[i - 1]?.revision === revision)?.revision ?? null;
+  return (
+    events.find(({ revision }, i) => i > 0 && events[i - 1]?.revision === revision)?.revision ??
+    null
+  );
 }
 
 function freeId(taken: ReadonlyMap<number, unknown>): number {

@@ -1,8 +1,10 @@
 /**
- * One client's end of a connection: it has the client's counters, and applies injected faults to its messages.
+ * One client's end of a connection: it has the client's counters, and applies injected faults to
+ * its messages.
  *
- * TCP delivers in order or not at all, and so does this link. A delayed message is never overtaken. A connection that has lost
- * a message to a cut is closed before it delivers another, so a watch has no gap.
+ * TCP delivers in order or not at all, and so does this link. A delayed message is never overtaken.
+ * A connection that has lost a message to a cut is closed before it delivers another, so a watch
+ * has no gap.
  */
 
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
@@ -77,7 +79,10 @@ export class ClientLink {
   #disturbance: Disturbance | null = null;
   #isClosed = false;
 
-  constructor(host: LinkHost, { name, counters, id, etcdClientPort, isExempt, terminate }: ClientLinkOptions) {
+  constructor(
+    host: LinkHost,
+    { name, counters, id, etcdClientPort, isExempt, terminate }: ClientLinkOptions,
+  ) {
     this.#host = host;
     this.name = name;
     this.counters = counters;
@@ -101,7 +106,10 @@ export class ClientLink {
     return this.isFaulty && this.#host.faults.has(this.name, 'hold');
   }
 
-  /** The size of the delayed replies. Senders count it as unsent, so they slow down as for a slow client. */
+  /**
+   * The size of the delayed replies. Senders count it as unsent, so they slow down as for a slow
+   * client.
+   */
   get heldBytes(): number {
     return this.#disturbance?.replies.bytes ?? 0;
   }
@@ -125,16 +133,24 @@ export class ClientLink {
   }
 
   /**
-   * Call it when a write has committed. Returns null if the reply is to be sent. Otherwise the reply is lost, and the promise
-   * resolves when a client that still waits is to be told that its call has timed out.
+   * Call it when a write has committed. Returns null if the reply is to be sent. Otherwise the
+   * reply is lost, and the promise resolves when a client that still waits is to be told that its
+   * call has timed out.
    */
   loseReply(write: ClientWrite): Promise<void> | null {
-    if (!this.isFaulty || this.#isClosed || !this.#host.faults.losesReply(this.name, write)) return null;
+    if (!this.isFaulty || this.#isClosed || !this.#host.faults.losesReply(this.name, write))
+      return null;
     return new Promise((resolve) => this.#hold(this.#disturb().unanswered, SILENCE_MS, 0, resolve));
   }
 
-  /** Waits for a verdict before `run` and after it. Rejects with UNKNOWN_OUTCOME unless both let the call pass. */
-  async runHeld<Result>(request: ClientRequest, run: () => Result | PromiseLike<Result>): Promise<Result> {
+  /**
+   * Waits for a verdict before `run` and after it. Rejects with UNKNOWN_OUTCOME unless both let the
+   * call pass.
+   */
+  async runHeld<Result>(
+    request: ClientRequest,
+    run: () => Result | PromiseLike<Result>,
+  ): Promise<Result> {
     const hold = this.#host.heldCalls.begin(this.#holder, request);
     const continueWith = async (verdict: HoldVerdict): Promise<Result> => {
       // The caller of a late request has already got its error.
@@ -150,7 +166,9 @@ export class ClientLink {
     return continueWith(await hold('request'));
   }
 
-  /** Lists an event of a watch that has been sent, so that the connection can be closed after it. */
+  /**
+   * Lists an event of a watch that has been sent, so that the connection can be closed after it.
+   */
   async noteEvent(event: ClientRequest): Promise<void> {
     if ((await this.#host.heldCalls.begin(this.#holder, event)('reply')) === 'close') this.#abort();
   }
@@ -168,7 +186,12 @@ export class ClientLink {
     const { faults } = this.#host;
     const disturbance = this.#disturbance;
     if (disturbance === null) return;
-    if ([...disturbance.broken].some((direction) => !faults.has(this.name, 'cut', direction, this.#id))) this.#abort();
+    if (
+      [...disturbance.broken].some(
+        (direction) => !faults.has(this.name, 'cut', direction, this.#id),
+      )
+    )
+      this.#abort();
     for (const direction of DIRECTIONS)
       if (!faults.has(this.name, 'delay', direction, this.#id)) disturbance[direction].release();
     if (!faults.has(this.name, 'lose-reply')) disturbance.unanswered.release();
@@ -199,7 +222,8 @@ export class ClientLink {
   #forget(): void {
     const disturbance = this.#disturbance;
     if (disturbance === null) return;
-    for (const queue of [disturbance.requests, disturbance.replies, disturbance.unanswered]) queue.clear();
+    for (const queue of [disturbance.requests, disturbance.replies, disturbance.unanswered])
+      queue.clear();
     disturbance.cancelClose?.();
     this.#disturbance = null;
     this.#host.disturbed.delete(this);
@@ -210,7 +234,12 @@ export class ClientLink {
       this.#host.heldBytes += bytes;
     };
     const queue = (): DelayQueue => new DelayQueue(this.#host.clock, count);
-    this.#disturbance ??= { requests: queue(), replies: queue(), unanswered: queue(), broken: new Set() };
+    this.#disturbance ??= {
+      requests: queue(),
+      replies: queue(),
+      unanswered: queue(),
+      broken: new Set(),
+    };
     this.#host.disturbed.add(this);
     return this.#disturbance;
   }

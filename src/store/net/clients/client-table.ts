@@ -1,11 +1,22 @@
-/** The clients of a node by name, on both ports. The connections of one name share a row, so a call costs one increment. */
+/**
+ * The clients of a node by name, on both ports. The connections of one name share a row, so a call
+ * costs one increment.
+ */
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import type { ClientFilter } from '../../fault/client-filter.ts';
 import type { ClientSummary } from '../api/service.ts';
-import { type ClientCounters, ClientLink, type ClientLinkOptions, type LinkHost } from './client-link.ts';
+import {
+  type ClientCounters,
+  ClientLink,
+  type ClientLinkOptions,
+  type LinkHost,
+} from './client-link.ts';
 import { HeldCalls } from './held-calls.ts';
 
-/** When the table is full, a client without connections makes room. If there is none, new names share one row. */
+/**
+ * When the table is full, a client without connections makes room. If there is none, new names
+ * share one row.
+ */
 export const MAX_CLIENT_ROWS = 256;
 const SAMPLE_MS = 1_000;
 const RATE_SAMPLES = 5;
@@ -44,7 +55,10 @@ export class ClientTable implements LinkHost {
   readonly #leases = new Map<string, ClientCounters>();
   #purgeAt = MIN_LEASES_BEFORE_PURGE;
   /** A ring with the writers of the newest revisions. */
-  readonly #written = { revisions: new Float64Array(NAMED_REVISIONS), names: new Array<string>(NAMED_REVISIONS).fill('') };
+  readonly #written = {
+    revisions: new Float64Array(NAMED_REVISIONS),
+    names: new Array<string>(NAMED_REVISIONS).fill(''),
+  };
   #cancelSamples: CancelTimer | undefined;
 
   constructor(faults: ClientFilter, hasLease: (lease: string) => boolean, clock: Clock) {
@@ -77,13 +91,15 @@ export class ClientTable implements LinkHost {
   list(watches: ReadonlyMap<ClientCounters, number>): ClientSummary[] {
     const now = this.clock.now();
     const leases = new Map<ClientCounters, number>();
-    for (const [lease, row] of this.#leases) if (this.#hasLease(lease)) leases.set(row, (leases.get(row) ?? 0) + 1);
+    for (const [lease, row] of this.#leases)
+      if (this.#hasLease(lease)) leases.set(row, (leases.get(row) ?? 0) + 1);
     return [...this.#rows.values()]
       .filter((row) => row.connections > 0 || now - row.leftAt < LINGER_MS || leases.has(row))
       .map((row) => {
         const { name, connections, calls, errors } = row;
         const [since = { at: now, calls }] = row.samples;
-        const callsPerSecond = Math.round((10_000 * (calls - since.calls)) / Math.max(SAMPLE_MS, now - since.at)) / 10;
+        const callsPerSecond =
+          Math.round((10_000 * (calls - since.calls)) / Math.max(SAMPLE_MS, now - since.at)) / 10;
         const held = { watches: watches.get(row) ?? 0, leases: leases.get(row) ?? 0 };
         return { name, ports: [...row.ports], connections, calls, callsPerSecond, errors, ...held };
       });
@@ -91,7 +107,8 @@ export class ClientTable implements LinkHost {
 
   noteLease(lease: string, counters: ClientCounters): void {
     if (this.#leases.size >= this.#purgeAt) {
-      for (const known of this.#leases.keys()) if (!this.#hasLease(known)) this.#leases.delete(known);
+      for (const known of this.#leases.keys())
+        if (!this.#hasLease(known)) this.#leases.delete(known);
       this.#purgeAt = 2 * this.#leases.size + MIN_LEASES_BEFORE_PURGE;
     }
     this.#leases.set(lease, counters);
@@ -102,7 +119,10 @@ export class ClientTable implements LinkHost {
     this.#written.names[revision % NAMED_REVISIONS] = name;
   }
 
-  /** The client that wrote a recent revision through this node's port for etcd's API; null for any other revision. */
+  /**
+   * The client that wrote a recent revision through this node's port for etcd's API; null for any
+   * other revision.
+   */
   readonly writerOf = (revision: number): string | null => {
     const at = revision % NAMED_REVISIONS;
     return this.#written.revisions[at] === revision ? (this.#written.names[at] ?? null) : null;
@@ -115,7 +135,15 @@ export class ClientTable implements LinkHost {
   #rowOf(wanted: string): Row {
     const name = this.#rows.has(wanted) || this.#makeRoom() ? wanted : null;
     const samples = [{ at: this.clock.now(), calls: 0 }];
-    const row = this.#rows.get(name) ?? { name, ports: new Set(), connections: 0, calls: 0, errors: 0, leftAt: 0, samples };
+    const row = this.#rows.get(name) ?? {
+      name,
+      ports: new Set(),
+      connections: 0,
+      calls: 0,
+      errors: 0,
+      leftAt: 0,
+      samples,
+    };
     this.#rows.set(name, row);
     return row;
   }
@@ -129,6 +157,7 @@ export class ClientTable implements LinkHost {
 
   #sample(): void {
     const at = this.clock.now();
-    for (const { calls, samples } of this.#rows.values()) if (samples.push({ at, calls }) > RATE_SAMPLES) samples.shift();
+    for (const { calls, samples } of this.#rows.values())
+      if (samples.push({ at, calls }) > RATE_SAMPLES) samples.shift();
   }
 }

@@ -9,13 +9,17 @@ const MAX_LISTED = { calls: 8, texts: 256, textLength: 160 };
 export type Holder = Pick<HeldCall, 'client' | 'connection' | 'etcdClientPort'>;
 
 /**
- * The calls that wait for an admin's verdict under the client fault `hold`. A link stops each call here before it runs and before
- * its reply. `explore` lists and releases them, so it can aim a fault at one request, and crash a program at an exact moment.
+ * The calls that wait for an admin's verdict under the client fault `hold`. A link stops each call
+ * here before it runs and before its reply. `explore` lists and releases them, so it can aim a
+ * fault at one request, and crash a program at an exact moment.
  */
 export class HeldCalls {
   readonly #clock: Clock;
   readonly #isHeld: (holder: Holder) => boolean;
-  readonly #held = new Map<number, { readonly call: HeldCall; readonly resolve: (verdict: HoldVerdict) => void }>();
+  readonly #held = new Map<
+    number,
+    { readonly call: HeldCall; readonly resolve: (verdict: HoldVerdict) => void }
+  >();
   readonly #listeners = new Set<() => void>();
   #lastId = 0;
   #lastCall = 0;
@@ -42,7 +46,8 @@ export class HeldCalls {
   }
 
   async list(after: number): Promise<HeldCall[]> {
-    const find = (): HeldCall[] => [...this.#held.values()].flatMap(({ call }) => (call.id > after ? call : []));
+    const find = (): HeldCall[] =>
+      [...this.#held.values()].flatMap(({ call }) => (call.id > after ? call : []));
     if (find().length === 0) {
       const { promise, resolve } = Promise.withResolvers<void>();
       const cancelTimer = this.#clock.inBackground(LIST_WAIT_MS, resolve);
@@ -67,5 +72,7 @@ export class HeldCalls {
 }
 
 function shorten(texts: readonly string[]): string[] {
-  return [...new Set(texts)].slice(0, MAX_LISTED.texts).map((text) => text.slice(0, MAX_LISTED.textLength));
+  return [...new Set(texts)]
+    .slice(0, MAX_LISTED.texts)
+    .map((text) => text.slice(0, MAX_LISTED.textLength));
 }

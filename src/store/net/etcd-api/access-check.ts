@@ -1,6 +1,11 @@
 import { bytesToText } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
-import type { Int64, PutRequest, RequestOp, TxnRequest } from '../../etcd-proto/generated/messages.ts';
+import type {
+  Int64,
+  PutRequest,
+  RequestOp,
+  TxnRequest,
+} from '../../etcd-proto/generated/messages.ts';
 import type { MethodName, RequestOf, ResponseOf } from '../../etcd-proto/services.ts';
 import type { Lease } from '../../kv/lease-table.ts';
 import type { Need, TokenLimits } from '../access/token-limits.ts';
@@ -21,8 +26,9 @@ export interface AccessCheckOptions {
 type Respond = (request: never) => Promise<Response>;
 
 /**
- * Checks the calls of limited tokens on etcd's port, for gRPC and the gateway. `EtcdApi` passes each call with one response
- * through `run`, and streams ask `allows`. Clients match the whole text of etcd's refusal, so the reason goes to the node's log.
+ * Checks the calls of limited tokens on etcd's port, for gRPC and the gateway. `EtcdApi` passes
+ * each call with one response through `run`, and streams ask `allows`. Clients match the whole text
+ * of etcd's refusal, so the reason goes to the node's log.
  */
 export class AccessCheck {
   readonly #service: Pick<NodeKvService, 'peek'>;
@@ -30,29 +36,45 @@ export class AccessCheck {
   readonly #log: NetworkLogger;
   readonly #randomHex: AccessCheckOptions['randomHex'];
 
-  constructor({ service, log, randomHex }: AccessCheckOptions, leader: Pick<LeaderRoute, 'confirm'>) {
+  constructor(
+    { service, log, randomHex }: AccessCheckOptions,
+    leader: Pick<LeaderRoute, 'confirm'>,
+  ) {
     this.#randomHex = randomHex;
     this.#service = service;
     this.#leader = leader;
     this.#log = log;
   }
 
-  allows<M extends MethodName>(method: M, request: RequestOf<M>, { caller: { limits } }: Call): boolean {
+  allows<M extends MethodName>(
+    method: M,
+    request: RequestOf<M>,
+    { caller: { limits } }: Call,
+  ): boolean {
     return limits === undefined || this.#passes(limits, method, ETCD_NEEDS[method]?.(request));
   }
 
   async run(
     limits: TokenLimits,
-    { method, request, call }: { readonly method: MethodName; readonly request: never; readonly call: Call },
+    {
+      method,
+      request,
+      call,
+    }: { readonly method: MethodName; readonly request: never; readonly call: Call },
     respond: Respond,
   ): Promise<Response> {
     const needs = ETCD_NEEDS[method]?.(request);
-    const readsLeases = needs?.some(([kind, id]) => kind === 'revoke-lease' || (kind === 'use-lease' && !limits.ownsLease(id)));
+    const readsLeases = needs?.some(
+      ([kind, id]) => kind === 'revoke-lease' || (kind === 'use-lease' && !limits.ownsLease(id)),
+    );
     if (readsLeases) await this.#leader.confirm(call);
-    const refusal = this.#passes(limits, method, needs) ? refuseChosenId(method, request, limits) : etcdError('denied');
+    const refusal = this.#passes(limits, method, needs)
+      ? refuseChosenId(method, request, limits)
+      : etcdError('denied');
     if (refusal !== null) {
       checkRequest(method, request);
-      // etcd refuses a call only after it has reached a quorum, so health checks take a refusal as proof of one.
+      // etcd refuses a call only after it has reached a quorum, so health checks take a refusal as
+      // proof of one.
       if (!readsLeases && !isSerializable(method, request)) await this.#leader.confirm(call);
       throw refusal;
     }
@@ -60,17 +82,29 @@ export class AccessCheck {
     if (method === 'LeaseGrant') return respond(this.#withOwnId(request, limits) as never);
     if (method !== 'LeaseTimeToLive') return respond(request);
     const lease = (await respond(request)) as Partial<ResponseOf<'LeaseTimeToLive'>>;
-    return { ...lease, keys: lease.keys?.filter((key) => limits.rights.allowsKey('read', bytesToText(key))) ?? [] } as Response;
+    return {
+      ...lease,
+      keys: lease.keys?.filter((key) => limits.rights.allowsKey('read', bytesToText(key))) ?? [],
+    } as Response;
   }
 
   /**
-   * A missing lease passes the check, so that the caller learns that it has expired. But another client could be granted its id
-   * before the call is applied, so the id is never passed on. The steps of locks and elections come here as transactions.
+   * A missing lease passes the check, so that the caller learns that it has expired. But another
+   * client could be granted its id before the call is applied, so the id is never passed on. The
+   * steps of locks and elections come here as transactions.
    */
-  async #runWithLeases(limits: TokenLimits, method: MethodName, request: object, respond: Respond): Promise<Response> {
-    const isUnclaimed = (id: Int64): boolean => !limits.ownsLease(String(id)) && this.#findLease(String(id)) === undefined;
+  async #runWithLeases(
+    limits: TokenLimits,
+    method: MethodName,
+    request: object,
+    respond: Respond,
+  ): Promise<Response> {
+    const isUnclaimed = (id: Int64): boolean =>
+      !limits.ownsLease(String(id)) && this.#findLease(String(id)) === undefined;
     const replace = (put: PutRequest): PutRequest =>
-      put.lease !== 0 && isUnclaimed(put.lease) ? { ...put, lease: BigInt(limits.createLeaseId(this.#randomHex)) } : put;
+      put.lease !== 0 && isUnclaimed(put.lease)
+        ? { ...put, lease: BigInt(limits.createLeaseId(this.#randomHex)) }
+        : put;
     if (method === 'Put') return respond(replace(request as PutRequest) as never);
     if (method === 'Txn') return respond(mapPuts(request as TxnRequest, replace) as never);
     const { ID } = request as RequestOf<'LeaseRevoke' | 'LeaseKeepAlive'>;
@@ -83,14 +117,21 @@ export class AccessCheck {
     return { ID: BigInt(limits.createLeaseId(this.#randomHex)), TTL };
   }
 
-  #passes(limits: TokenLimits, method: MethodName, needs: readonly Need<string>[] | undefined): boolean {
+  #passes(
+    limits: TokenLimits,
+    method: MethodName,
+    needs: readonly Need<string>[] | undefined,
+  ): boolean {
     try {
       if (needs === undefined) throw limits.refuse(`call ${method}`);
       limits.check(needs, this.#findLease);
       return true;
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
-      this.#log('warn', `permission denied to the token "${limits.name}"`, { method, detail: error.message });
+      this.#log('warn', `permission denied to the token "${limits.name}"`, {
+        method,
+        detail: error.message,
+      });
       return false;
     }
   }
@@ -101,7 +142,10 @@ export class AccessCheck {
   };
 }
 
-function mapPuts({ compare, success, failure }: TxnRequest, map: (put: PutRequest) => PutRequest): TxnRequest {
+function mapPuts(
+  { compare, success, failure }: TxnRequest,
+  map: (put: PutRequest) => PutRequest,
+): TxnRequest {
   const mapStep = (op: RequestOp): RequestOp => ({
     ...op,
     ...(op.request_put && { request_put: map(op.request_put) }),
@@ -110,7 +154,14 @@ function mapPuts({ compare, success, failure }: TxnRequest, map: (put: PutReques
   return { compare, success: success.map(mapStep), failure: failure.map(mapStep) };
 }
 
-function refuseChosenId(method: MethodName, request: object, { name }: TokenLimits): EtcdError | null {
+function refuseChosenId(
+  method: MethodName,
+  request: object,
+  { name }: TokenLimits,
+): EtcdError | null {
   if (method !== 'LeaseGrant' || (request as RequestOf<'LeaseGrant'>).ID === 0) return null;
-  return ownError('denied', `permission denied: the token "${name}" may not choose the id of a lease; send 0`);
+  return ownError(
+    'denied',
+    `permission denied: the token "${name}" may not choose the id of a lease; send 0`,
+  );
 }

@@ -24,7 +24,10 @@ export interface Call {
   readonly onCount?: () => void;
 }
 
-/** What a port knows about a call, even if it fails before it reaches the API. `link` is set once the caller is known. */
+/**
+ * What a port knows about a call, even if it fails before it reaches the API. `link` is set once
+ * the caller is known.
+ */
 export interface Exchange {
   link: ClientLink | null;
   isCounted: boolean;
@@ -46,7 +49,14 @@ export interface Stream<M extends StreamMethod> {
   send(response: Init<ResponseOf<M>>): void;
 }
 
-const UNIT_MS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000, m: 1, u: 1e-3, n: 1e-6 };
+const UNIT_MS: Readonly<Record<string, number>> = {
+  H: 3_600_000,
+  M: 60_000,
+  S: 1_000,
+  m: 1,
+  u: 1e-3,
+  n: 1e-6,
+};
 
 export function isStream(method: MethodName): method is StreamMethod {
   return method === 'Watch' || method === 'LeaseKeepAlive' || method === 'Observe';
@@ -60,8 +70,11 @@ export function waitsForTurn(method: MethodName): boolean {
 /** Returns the deadline of a call that arrives now with this `grpc-timeout` header. */
 export function expiryOf(timeout: string | undefined, clock: Call['clock']): number {
   if (timeout === undefined) return Number.POSITIVE_INFINITY;
-  const ms = /^\d+.$/.test(timeout) ? Number(timeout.slice(0, -1)) * (UNIT_MS[timeout.slice(-1)] ?? Number.NaN) : Number.NaN;
-  if (Number.isNaN(ms)) throw ownError('internal', 'grpc-timeout must be a number and a unit, such as 5S');
+  const ms = /^\d+.$/.test(timeout)
+    ? Number(timeout.slice(0, -1)) * (UNIT_MS[timeout.slice(-1)] ?? Number.NaN)
+    : Number.NaN;
+  if (Number.isNaN(ms))
+    throw ownError('internal', 'grpc-timeout must be a number and a unit, such as 5S');
   return clock.now() + ms;
 }
 

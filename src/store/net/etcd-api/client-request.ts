@@ -14,7 +14,11 @@ const READS: Readonly<Partial<Record<MethodName, string>>> = {
   LeaseLeases: 'lease-list',
 };
 
-type Fields = Partial<Readonly<Record<'key' | 'name', Uint8Array | string> & Record<'lease' | 'ID' | 'TTL' | 'revision', Int64>>>;
+type Fields = Partial<
+  Readonly<
+    Record<'key' | 'name', Uint8Array | string> & Record<'lease' | 'ID' | 'TTL' | 'revision', Int64>
+  >
+>;
 
 export function toClientRequest(method: MethodName, request: object): ClientRequest {
   const steps = method === 'Txn' ? allRequests(request as TxnRequest) : [];
@@ -23,9 +27,11 @@ export function toClientRequest(method: MethodName, request: object): ClientRequ
     ...steps.flatMap((step): Fields | [] => step.request_put ?? step.request_range ?? []),
   ];
   const write = isWrite(method, request) ? toClientWrite(method, request) : null;
-  const keysOf = ({ name, key = name }: Fields): string | [] => (key instanceof Uint8Array ? bytesToText(key) : []);
+  const keysOf = ({ name, key = name }: Fields): string | [] =>
+    key instanceof Uint8Array ? bytesToText(key) : [];
   return {
-    method: write?.method ?? READS[method] ?? method.replace(/(?<=[a-z])[A-Z]/g, '-$&').toLowerCase(),
+    method:
+      write?.method ?? READS[method] ?? method.replace(/(?<=[a-z])[A-Z]/g, '-$&').toLowerCase(),
     keys: write?.keys ?? parts.flatMap(keysOf),
     isWrite: write !== null,
     deletes: steps.some((step) => step.request_delete_range !== undefined),

@@ -45,28 +45,55 @@ export class EtcdCluster {
 
   /** A hash of 63 bits that is never 0. */
   #idOf(name: string): etcd.Int64 {
-    return toInt64((createHash('sha256').update(`${this.#options.clusterId}/${name}`).digest().readBigUInt64BE() >> 1n) | 1n);
+    return toInt64(
+      (createHash('sha256')
+        .update(`${this.#options.clusterId}/${name}`)
+        .digest()
+        .readBigUInt64BE() >>
+        1n) |
+        1n,
+    );
   }
 
-  /** `isPlain`: the caller uses no TLS, which members on loopback allow. It gets URLs that it can use. */
+  /**
+   * `isPlain`: the caller uses no TLS, which members on loopback allow. It gets URLs that it can
+   * use.
+   */
   async members(isPlain: boolean): Promise<Init<etcd.MemberListResponse>> {
     const members = this.#options.service.members();
     // A member that is known already is not waited for.
-    const queries = members.map((member) => ({ isKnown: this.#reports.has(member.id), done: this.#query(member) }));
+    const queries = members.map((member) => ({
+      isKnown: this.#reports.has(member.id),
+      done: this.#query(member),
+    }));
     await Promise.all(queries.map(({ isKnown, done }) => isKnown || done));
     return {
       members: members.map(({ id, url, role }) => {
         const reported = this.#reports.get(id)?.etcdApi?.url;
-        const clientURLs = reported === undefined ? [] : [isPlain ? reported.replace(/^https:/, 'http:') : reported];
-        return { ID: this.#idOf(id), name: id, peerURLs: [url], clientURLs, isLearner: role === 'learner' };
+        const clientURLs =
+          reported === undefined ? [] : [isPlain ? reported.replace(/^https:/, 'http:') : reported];
+        return {
+          ID: this.#idOf(id),
+          name: id,
+          peerURLs: [url],
+          clientURLs,
+          isLearner: role === 'learner',
+        };
       }),
     };
   }
 
-  /** Asks new members for their URLs until `signal` is aborted, so that the first list of members has them. */
+  /**
+   * Asks new members for their URLs until `signal` is aborted, so that the first list of members
+   * has them.
+   */
   async learn(signal: AbortSignal): Promise<void> {
     const { clock } = this.#options;
-    for (await sleep(clock, LEARN_EVERY_MS, signal); !signal.aborted; await sleep(clock, LEARN_EVERY_MS, signal)) {
+    for (
+      await sleep(clock, LEARN_EVERY_MS, signal);
+      !signal.aborted;
+      await sleep(clock, LEARN_EVERY_MS, signal)
+    ) {
       const unknown = this.#options.service.members().filter(({ id }) => !this.#reports.has(id));
       await Promise.all(unknown.map((member) => this.#query(member, LIMITS.requestDeadlineMs)));
     }
@@ -78,7 +105,10 @@ export class EtcdCluster {
       const status =
         member.id === self
           ? service.status()
-          : parseRpcResult('node.status', await forwarder.call(member, 'node.status', {}, timeoutMs));
+          : parseRpcResult(
+              'node.status',
+              await forwarder.call(member, 'node.status', {}, timeoutMs),
+            );
       this.#reports.set(member.id, status);
     } catch {
       // The last report stays valid.
@@ -90,7 +120,9 @@ export class EtcdCluster {
     const { leader, dataBytes = 0, quotaBytes } = status;
     // Tools take a size of 0 for a failure.
     const dbSize = Math.max(1, dataBytes);
-    const alarms = alarmsOf(status).map((alarm) => `memberID:${this.ids.member_id} alarm:${alarm} `);
+    const alarms = alarmsOf(status).map(
+      (alarm) => `memberID:${this.ids.member_id} alarm:${alarm} `,
+    );
     return {
       version: ETCD_VERSION,
       storageVersion: ETCD_MINOR_VERSION,
@@ -114,7 +146,11 @@ export class EtcdCluster {
         'unimplemented',
         'alarms cannot be set or cleared: they end when their cause is fixed; see: raftkv-tui doctor',
       );
-    const wanted = meaningOf('alarm', { NONE: null, NOSPACE: 'NOSPACE', CORRUPT: 'CORRUPT' }, alarm);
+    const wanted = meaningOf(
+      'alarm',
+      { NONE: null, NOSPACE: 'NOSPACE', CORRUPT: 'CORRUPT' },
+      alarm,
+    );
     const members = this.#options.service.members();
     await Promise.all(members.map((member) => this.#query(member)));
     const all = members.flatMap(({ id }) =>
@@ -126,15 +162,25 @@ export class EtcdCluster {
   async moveLeader({ targetID }: etcd.MoveLeaderRequest, deadlineMs: number): Promise<void> {
     const { self, service, admin, clock } = this.#options;
     if (service.leader()?.id !== self) throw etcdError('notLeader');
-    const target = service.members().find(({ id, role }) => role === 'voter' && this.#idOf(id) === targetID);
+    const target = service
+      .members()
+      .find(({ id, role }) => role === 'voter' && this.#idOf(id) === targetID);
     if (target === undefined) throw etcdError('badTransferee');
     if (target.id !== self) admin.transfer(target.id);
-    for (const until = clock.now() + deadlineMs; service.leader()?.id !== target.id; await sleep(clock, POLL_MS))
+    for (
+      const until = clock.now() + deadlineMs;
+      service.leader()?.id !== target.id;
+      await sleep(clock, POLL_MS)
+    )
       if (clock.now() > until) throw etcdError('timedOut');
   }
 }
 
-export function alarmsOf({ fullDisk, shortage, divergence }: Report): readonly ('NOSPACE' | 'CORRUPT')[] {
+export function alarmsOf({
+  fullDisk,
+  shortage,
+  divergence,
+}: Report): readonly ('NOSPACE' | 'CORRUPT')[] {
   return [
     ...(fullDisk !== undefined || shortage?.refusesWrites === true ? (['NOSPACE'] as const) : []),
     ...(divergence?.stopped === true ? (['CORRUPT'] as const) : []),

@@ -44,7 +44,10 @@ interface Places<S> {
   admit(socket: S, role: Caller['role']): RpcError | null;
 }
 
-/** A request to log in has only a name and a token, and is the only one that is read without a login. */
+/**
+ * A request to log in has only a name and a token, and is the only one that is read without a
+ * login.
+ */
 export const MAX_LOGIN_BYTES = 8_192;
 
 const WITHOUT_LOGIN: Caller = { role: 'admin', name: ANONYMOUS };
@@ -53,7 +56,10 @@ const MAX_OWN_NAMES = 16;
 /** A character takes up to four bytes, and each byte three characters. */
 const MAX_NAME_HEADER_LENGTH = 12 * MAX_CLIENT_NAME_LENGTH;
 const NO_FRAME = Buffer.alloc(0);
-/** The store's own client repeats a call that admission control refuses. etcd's clients do not, so their calls wait longer. */
+/**
+ * The store's own client repeats a call that admission control refuses. etcd's clients do not, so
+ * their calls wait longer.
+ */
 const EXTRA_WAIT_MS = LIMITS.requestDeadlineMs - LIMITS.maxCallWaitMs;
 
 interface OpenCall {
@@ -80,7 +86,10 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
   /** Requests that a fault has delayed and that have not run yet. They outlive the socket. */
   #lateRequests = 0;
   #hasEnded = false;
-  /** The calls that have not been answered. A Set that changes with every call costs much more garbage collection. */
+  /**
+   * The calls that have not been answered. A Set that changes with every call costs much more
+   * garbage collection.
+   */
   readonly #openCalls: OpenCall[] = [];
   /** When a call last ended. */
   #activeAt = Number.NEGATIVE_INFINITY;
@@ -98,9 +107,12 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
     this.#table = table;
     this.#admission = admission;
     if (!rules.needsLogin) this.#enterIfRoom();
-    // Each call is a stream or request of its own, so there is nothing to pause: the transports limit their number.
+    // Each call is a stream or request of its own, so there is nothing to pause: the transports
+    // limit their number.
     this.#queue = admission.join({
-      hasRoom: () => this.#queue.calls < LIMITS.inflightPerConnection && this.#bytes < LIMITS.inflightPerConnectionBytes,
+      hasRoom: () =>
+        this.#queue.calls < LIMITS.inflightPerConnection &&
+        this.#bytes < LIMITS.inflightPerConnectionBytes,
       serve: () => {
         this.#servedAt = admission.now();
         this.#waiting.shift()?.(true);
@@ -115,7 +127,8 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
   /** A call waits for as long as the calls before it advance. */
   #refuseIfStalled(): void {
     const waitsSince = this.#servedAt + EXTRA_WAIT_MS;
-    if (this.#admission.now() - this.#servedAt >= LIMITS.requestDeadlineMs) this.#waiting.shift()?.(false);
+    if (this.#admission.now() - this.#servedAt >= LIMITS.requestDeadlineMs)
+      this.#waiting.shift()?.(false);
     else queueMicrotask(() => this.#queue.hold(NO_FRAME, waitsSince));
   }
 
@@ -137,7 +150,10 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
     return !this.socket.destroyed;
   }
 
-  /** Notes a call that a stopping node waits for. Call the returned function once, when its answer has been sent. */
+  /**
+   * Notes a call that a stopping node waits for. Call the returned function once, when its answer
+   * has been sent.
+   */
   track(fail: (error: EtcdError) => void): () => void {
     const call = { fail, index: this.#openCalls.length };
     this.#openCalls.push(call);
@@ -151,9 +167,14 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
     };
   }
 
-  /** Whether a call is open, or ended so recently that its answer or the next call may be on the way. */
+  /**
+   * Whether a call is open, or ended so recently that its answer or the next call may be on the
+   * way.
+   */
   get isActive(): boolean {
-    return this.#openCalls.length > 0 || this.#rules.clock.now() - this.#activeAt < LIMITS.stopLingerMs;
+    return (
+      this.#openCalls.length > 0 || this.#rules.clock.now() - this.#activeAt < LIMITS.stopLingerMs
+    );
   }
 
   failOpenCalls(error: EtcdError): void {
@@ -169,26 +190,39 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
     this.#enterIfRoom();
   }
 
-  /** Returns the caller with this token, or else with the connection's certificate. Throws EtcdError. */
+  /**
+   * Returns the caller with this token, or else with the connection's certificate. Throws
+   * EtcdError.
+   */
   login(token: string | undefined): Caller {
     const caller = this.loginOrNull(token);
     if (caller !== null) return caller;
     const how = `send a client certificate, or a token as the password or as Authorization: Bearer TOKEN; on this machine: ${USER_SHELL.evaluate('raftkv-tui env')}`;
     // Clients that have a password log in when they find etcd's words.
-    throw new EtcdError(CODES.unauthenticated, `etcdserver: user name is empty; a login is needed: ${how}`);
+    throw new EtcdError(
+      CODES.unauthenticated,
+      `etcdserver: user name is empty; a login is needed: ${how}`,
+    );
   }
 
   loginOrNull(token: string | undefined): Caller | null {
     this.#checkTls();
     const caller = this.#rules.needsLogin ? this.#identify(token) : WITHOUT_LOGIN;
-    // Without logins, every caller is an admin, so none may take the places that are kept for admins.
+    // Without logins, every caller is an admin, so none may take the places that are kept for
+    // admins.
     if (caller !== null) this.#enter(this.#rules.needsLogin ? caller.role : 'client');
     return caller;
   }
 
-  /** `ownName` is the header in which a client names itself. A pool of connections may use one for several names. */
+  /**
+   * `ownName` is the header in which a client names itself. A pool of connections may use one for
+   * several names.
+   */
   linkOf(caller: Caller, ownName: unknown): ClientLink {
-    const key = typeof ownName === 'string' ? `${caller.name}\n${ownName.slice(0, MAX_NAME_HEADER_LENGTH)}` : caller;
+    const key =
+      typeof ownName === 'string'
+        ? `${caller.name}\n${ownName.slice(0, MAX_NAME_HEADER_LENGTH)}`
+        : caller;
     const known = this.#links.get(key);
     if (known !== undefined) return known;
     if (key !== caller && this.#links.size >= MAX_OWN_NAMES) return this.linkOf(caller, undefined);
@@ -223,7 +257,10 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
     if (!this.#table.limit.isReached) this.#enter('client');
   }
 
-  /** etcd's Authenticate. The password is an access token, and serves as the token of later calls, at every node. */
+  /**
+   * etcd's Authenticate. The password is an access token, and serves as the token of later calls,
+   * at every node.
+   */
   authenticate(password: string): string {
     this.#checkTls();
     if (!this.#rules.needsLogin) throw etcdError('loginOff');
@@ -234,7 +271,8 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
   }
 
   #checkTls(): void {
-    if (this.isPlain && this.#rules.needsTls) throw ownError('unauthenticated', 'this port needs TLS: use https:// and ca.crt');
+    if (this.isPlain && this.#rules.needsTls)
+      throw ownError('unauthenticated', 'this port needs TLS: use https:// and ca.crt');
   }
 
   #callerOf(token: string): Caller | null {
@@ -243,7 +281,11 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
     const role = this.#rules.tokens.roleOf(`Bearer ${token}`);
     if (role === null || role === 'peer') return null;
     const limits = this.#rules.tokens.limitsOf(`Bearer ${token}`);
-    const caller = { role, ...(limits && { limits }), name: this.#rules.tokens.nameOf(`Bearer ${token}`) ?? role };
+    const caller = {
+      role,
+      ...(limits && { limits }),
+      name: this.#rules.tokens.nameOf(`Bearer ${token}`) ?? role,
+    };
     this.#tokens.set(token, caller);
     return caller;
   }
@@ -253,15 +295,21 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
     const { tokens } = this.#rules;
     return [...this.#tokens].some(
       ([token, { limits, role }]) =>
-        tokens.roleOf(`Bearer ${token}`) !== role || tokens.limitsOf(`Bearer ${token}`)?.version !== limits?.version,
+        tokens.roleOf(`Bearer ${token}`) !== role ||
+        tokens.limitsOf(`Bearer ${token}`)?.version !== limits?.version,
     );
   }
 
   /**
-   * Passes a request through the faults of its link, and runs it when it arrives. A delayed request is like one in the network:
-   * it arrives even if its caller has closed the connection meanwhile. Rejects if the link has lost it.
+   * Passes a request through the faults of its link, and runs it when it arrives. A delayed request
+   * is like one in the network: it arrives even if its caller has closed the connection meanwhile.
+   * Rejects if the link has lost it.
    */
-  async receive<Result>(link: ClientLink, bytes: number, run: (delayMs: number) => Promise<Result>): Promise<Result> {
+  async receive<Result>(
+    link: ClientLink,
+    bytes: number,
+    run: (delayMs: number) => Promise<Result>,
+  ): Promise<Result> {
     const sentAt = this.#rules.clock.now();
     const arrival = Promise.withResolvers<boolean>();
     let hasArrived = false;
@@ -284,7 +332,10 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
     }
   }
 
-  /** Runs a call of this size when the node has room for it. Rejects with "too many requests" after 5 s without progress. */
+  /**
+   * Runs a call of this size when the node has room for it. Rejects with "too many requests" after
+   * 5 s without progress.
+   */
   admit<Result>(bytes: number, run: () => Promise<Result>): Promise<Result> {
     return this.#admit(bytes, run, () => {
       this.#admission.overloads.refuse('admission');
@@ -292,12 +343,19 @@ export class EtcdConnection<S extends ConnectionSocket = Socket> {
     });
   }
 
-  /** For a message of a stream, whose refusal would end all its watches or leases. It waits without a limit. */
+  /**
+   * For a message of a stream, whose refusal would end all its watches or leases. It waits without
+   * a limit.
+   */
   admitMessage<Result>(run: () => Promise<Result>): Promise<Result> {
     return this.#admit(0, run, () => Promise.resolve().then(() => this.admitMessage(run)));
   }
 
-  #admit<Result>(bytes: number, run: () => Promise<Result>, onRefused: () => Promise<Result>): Promise<Result> {
+  #admit<Result>(
+    bytes: number,
+    run: () => Promise<Result>,
+    onRefused: () => Promise<Result>,
+  ): Promise<Result> {
     if (this.#queue.admits()) return this.#run(bytes, run);
     if (this.#hasEnded) return Promise.reject(etcdError('stopped'));
     return new Promise((resolve) => {

@@ -1,4 +1,7 @@
-/** Errors as etcd reports them. Clients match the texts that begin with `etcdserver:`, so those are etcd's own. */
+/**
+ * Errors as etcd reports them. Clients match the texts that begin with `etcdserver:`, so those are
+ * etcd's own.
+ */
 import { type ErrorKind, RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { KvCommandRefusalReason } from '../../kv/commands.ts';
@@ -73,10 +76,15 @@ export function etcdError(name: keyof typeof KNOWN): EtcdError {
 
 /** These two have the texts of Go's contexts, as in etcd. */
 export const cancelledError = (): EtcdError => new EtcdError(CODES.cancelled, 'context canceled');
-export const deadlineError = (): EtcdError => new EtcdError(CODES.deadline, 'context deadline exceeded');
+export const deadlineError = (): EtcdError =>
+  new EtcdError(CODES.deadline, 'context deadline exceeded');
 
-/** For a call of which nothing has run. etcd's Go client repeats a write at its next endpoint only if it gets gRPC's own text. */
-export const notRunError = (): EtcdError => new EtcdError(CODES.unavailable, 'there is no connection available');
+/**
+ * For a call of which nothing has run. etcd's Go client repeats a write at its next endpoint only
+ * if it gets gRPC's own text.
+ */
+export const notRunError = (): EtcdError =>
+  new EtcdError(CODES.unavailable, 'there is no connection available');
 
 /** An error that etcd does not have. */
 export function ownError(code: keyof typeof CODES, text: string): EtcdError {
@@ -86,19 +94,31 @@ export function ownError(code: keyof typeof CODES, text: string): EtcdError {
 export function refusalError(reason: KvCommandRefusalReason): EtcdError {
   switch (reason) {
     case 'too-many-leases':
-      return ownError('exhausted', `the limit of ${LIMITS.leases} leases is reached: revoke some, or wait until they expire`);
+      return ownError(
+        'exhausted',
+        `the limit of ${LIMITS.leases} leases is reached: revoke some, or wait until they expire`,
+      );
     case 'too-many-changes':
-      return ownError('invalid', `a lease may have at most ${LIMITS.changesPerRevision} keys: use several leases`);
+      return ownError(
+        'invalid',
+        `a lease may have at most ${LIMITS.changesPerRevision} keys: use several leases`,
+      );
     case 'reads-too-large': {
       const most = `${LIMITS.etcdTransactionRows} keys and return ${LIMITS.transactionReadBytes} bytes`;
-      return ownError('invalid', `a transaction may compare or read ${most}, prev_kv included: use smaller ranges`);
+      return ownError(
+        'invalid',
+        `a transaction may compare or read ${most}, prev_kv included: use smaller ranges`,
+      );
     }
     default:
       return etcdError(reason);
   }
 }
 
-/** "no leader" is for calls that were not proposed, "request timed out" for those that may take effect. */
+/**
+ * "no leader" is for calls that were not proposed, "request timed out" for those that may take
+ * effect.
+ */
 const BY_KIND: Readonly<Partial<Record<ErrorKind, keyof typeof KNOWN>>> = {
   NOT_LEADER: 'noLeader',
   NO_QUORUM: 'noLeader',
@@ -117,6 +137,9 @@ export function toEtcdError(error: unknown): EtcdError | null {
   const known = BY_KIND[error.kind];
   if (known !== undefined) return etcdError(known);
   if (error.kind === 'METHOD_NOT_FOUND')
-    return ownError('precondition', "the leader runs an older release, which does not serve etcd's API: update it first");
+    return ownError(
+      'precondition',
+      "the leader runs an older release, which does not serve etcd's API: update it first",
+    );
   return ownError(error.kind === 'UPGRADE_NEEDED' ? 'precondition' : 'internal', error.message);
 }

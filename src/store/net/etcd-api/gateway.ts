@@ -3,13 +3,25 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { LIMITS } from '../../../base/limits.ts';
 import { METHODS } from '../../etcd-proto/generated/methods.ts';
-import { MalformedJsonError, messageFromJson, messageToJson, parseExactJson } from '../../etcd-proto/json.ts';
+import {
+  MalformedJsonError,
+  messageFromJson,
+  messageToJson,
+  parseExactJson,
+} from '../../etcd-proto/json.ts';
 import { type MethodName, methodOfGatewayPath, type RequestOf } from '../../etcd-proto/services.ts';
 import { CLIENT_NAME_HEADER } from '../clients/client-name.ts';
 import type { HandshakeAuthenticator } from '../handshake-authenticator.ts';
 import { type HttpPage, type HttpPageHandler, sendHttpPage } from '../http-pages.ts';
 import type { EtcdApi } from './api.ts';
-import { type Call, countError, type Exchange, expiryOf, isStream, type StreamMethod } from './call.ts';
+import {
+  type Call,
+  countError,
+  type Exchange,
+  expiryOf,
+  isStream,
+  type StreamMethod,
+} from './call.ts';
 import { ETCD_MINOR_VERSION, ETCD_VERSION } from './cluster.ts';
 import { type EtcdConnection, MAX_LOGIN_BYTES } from './connection.ts';
 import { CODES, cancelledError, type EtcdError, etcdError, ownError } from './errors.ts';
@@ -30,7 +42,11 @@ const HTTP_STATUS: Readonly<Record<number, number>> = {
   14: 503,
   16: 401,
 };
-const HEADERS = { 'Content-Type': 'application/json', 'Cache-Control': 'no-store', 'X-Content-Type-Options': 'nosniff' };
+const HEADERS = {
+  'Content-Type': 'application/json',
+  'Cache-Control': 'no-store',
+  'X-Content-Type-Options': 'nosniff',
+};
 /** The largest request as base64. */
 const MAX_BODY_BYTES = (4 / 3) * LIMITS.recordBytes + LIMITS.syntaxBytes;
 
@@ -66,7 +82,9 @@ export async function serveGateway(
     response.once('close', () => {
       connection.bufferedBytes -= body.length;
     });
-    reply(body.length, () => response.writeHead(status, { ...HEADERS, 'Content-Length': body.length }).end(body));
+    reply(body.length, () =>
+      response.writeHead(status, { ...HEADERS, 'Content-Length': body.length }).end(body),
+    );
   };
   const fail = ({ code, message }: EtcdError): void => {
     const status = HTTP_STATUS[code] ?? 500;
@@ -84,7 +102,11 @@ export async function serveGateway(
   } catch (error) {
     if (response.destroyed) return;
     countError(exchange);
-    fail(error instanceof MalformedJsonError ? ownError('invalid', error.message) : parts.api.explain(error));
+    fail(
+      error instanceof MalformedJsonError
+        ? ownError('invalid', error.message)
+        : parts.api.explain(error),
+    );
   }
   // The rest of the body is dropped, so that the client can finish sending and read the response.
   request.resume();
@@ -102,7 +124,10 @@ async function route(
   if (!access.ok) throw ownError('denied', access.hint);
   const [path = '', query] = (request.url ?? '').split('?');
   if (path === '/version')
-    return [200, { etcdserver: ETCD_VERSION, etcdcluster: ETCD_MINOR_VERSION, storage: ETCD_MINOR_VERSION }];
+    return [
+      200,
+      { etcdserver: ETCD_VERSION, etcdcluster: ETCD_MINOR_VERSION, storage: ETCD_MINOR_VERSION },
+    ];
   if (path === '/metrics') return readMetrics(pages, connection, request.headers.authorization);
   const probe = await answerProbe(node, path, new URLSearchParams(query));
   if (probe !== null) return probe;
@@ -113,12 +138,21 @@ async function route(
   }
   if (method === 'Authenticate') {
     const { password } = decode(method, await readJson(request, MAX_LOGIN_BYTES));
-    return [200, messageToJson('AuthenticateResponse', { header: api.header(), token: connection.authenticate(password) })];
+    return [
+      200,
+      messageToJson('AuthenticateResponse', {
+        header: api.header(),
+        token: connection.authenticate(password),
+      }),
+    ];
   }
   const { authorization, host, 'grpc-metadata-hasleader': hasLeader } = request.headers;
   // Patroni asks for the members before it logs in. It learns only the address that it has used.
   if (method === 'MemberList' && connection.loginOrNull(authorization) === null)
-    return [200, { members: [{ clientURLs: [`${connection.isPlain ? 'http' : 'https'}://${host}`] }] }];
+    return [
+      200,
+      { members: [{ clientURLs: [`${connection.isPlain ? 'http' : 'https'}://${host}`] }] },
+    ];
   const caller = connection.login(authorization);
   const link = connection.linkOf(caller, request.headers[CLIENT_NAME_HEADER]);
   exchange.link = link;
@@ -174,7 +208,10 @@ async function readReserved(
   }
 }
 
-/** The metrics need the login of this port, unless `openMetrics` is set. Scrapers may send the token as a password. */
+/**
+ * The metrics need the login of this port, unless `openMetrics` is set. Scrapers may send the token
+ * as a password.
+ */
 async function readMetrics(
   pages: HttpPageHandler,
   connection: EtcdConnection,
@@ -208,7 +245,10 @@ function joinParts([head = Buffer.of(), ...slices]: readonly Buffer[]): Buffer {
 function methodOf(path: string): MethodName {
   const method = methodOfGatewayPath(path);
   if (method !== null) return method;
-  throw ownError('notFound', "this port serves etcd's v3 API, at paths such as /v3/kv/range; see docs/etcd/serve.md");
+  throw ownError(
+    'notFound',
+    "this port serves etcd's v3 API, at paths such as /v3/kv/range; see docs/etcd/serve.md",
+  );
 }
 
 async function serveStream(
@@ -243,7 +283,10 @@ async function serveStream(
 
 function decode<M extends MethodName>(method: M, body: Buffer): RequestOf<M> {
   const text = body.toString();
-  return messageFromJson(METHODS[method].request, (text.trim() === '' ? null : parseExactJson(text)) ?? {}) as RequestOf<M>;
+  return messageFromJson(
+    METHODS[method].request,
+    (text.trim() === '' ? null : parseExactJson(text)) ?? {},
+  ) as RequestOf<M>;
 }
 
 async function* chunksOf(request: IncomingMessage): AsyncIterable<Buffer> {
@@ -254,8 +297,14 @@ async function* chunksOf(request: IncomingMessage): AsyncIterable<Buffer> {
   }
 }
 
-/** Returns the body up to the end of its first JSON object. etcd ignores the rest, such as one brace too many. */
-async function readJson(request: IncomingMessage, maxBytes: number = MAX_BODY_BYTES): Promise<Buffer> {
+/**
+ * Returns the body up to the end of its first JSON object. etcd ignores the rest, such as one brace
+ * too many.
+ */
+async function readJson(
+  request: IncomingMessage,
+  maxBytes: number = MAX_BODY_BYTES,
+): Promise<Buffer> {
   const body = await readBody(request, maxBytes);
   return body.subarray(0, new ObjectScanner().findEnd(body) ?? body.length);
 }

@@ -1,4 +1,7 @@
-/** One gRPC call on an HTTP/2 stream: the framing of its messages, and its status (grpc/grpc, doc/PROTOCOL-HTTP2.md). */
+/**
+ * One gRPC call on an HTTP/2 stream: the framing of its messages, and its status (grpc/grpc,
+ * doc/PROTOCOL-HTTP2.md).
+ */
 
 import type { IncomingHttpHeaders, OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { gunzipSync, inflateSync } from 'node:zlib';
@@ -17,7 +20,8 @@ const DECOMPRESS = new Map([
   ['deflate', inflateSync],
 ]);
 
-const notOneRequestError = (): EtcdError => ownError('unimplemented', 'this method takes exactly one request');
+const notOneRequestError = (): EtcdError =>
+  ownError('unimplemented', 'this method takes exactly one request');
 
 export class GrpcCall {
   readonly stream: ServerHttp2Stream;
@@ -29,7 +33,10 @@ export class GrpcCall {
   #chunks: Buffer[] = [];
   #bytes = 0;
   #neededBytes = PREFIX_BYTES;
-  /** The progress of `readOne`: it reserves room when the prefix is complete, and then collects the message. */
+  /**
+   * The progress of `readOne`: it reserves room when the prefix is complete, and then collects the
+   * message.
+   */
   #isReserved = false;
   #onlyMessage: Buffer | null = null;
   #status: OutgoingHttpHeaders | null = null;
@@ -55,27 +62,34 @@ export class GrpcCall {
   }
 
   /**
-   * Resolves with the message of a call that has only one. `reserve` gets the size that the message can have. If it returns
-   * false, reading pauses until `stream.resume()`, so that the stream's window holds the client back.
+   * Resolves with the message of a call that has only one. `reserve` gets the size that the message
+   * can have. If it returns false, reading pauses until `stream.resume()`, so that the stream's
+   * window holds the client back.
    */
   readOne(maxBytes: number, reserve: (bytes: number) => boolean = () => true): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       this.stream.on('data', (chunk: Buffer) => {
         if (!this.isOpen) return;
-        if (!this.#reserveOnce(chunk, maxBytes, reserve)) return void this.stream.pause().unshift(chunk);
+        if (!this.#reserveOnce(chunk, maxBytes, reserve))
+          return void this.stream.pause().unshift(chunk);
         try {
           this.#collectOnlyMessage(chunk, maxBytes);
         } catch (error) {
           reject(error);
         }
       });
-      this.stream.on('end', () => (this.#onlyMessage === null ? reject(notOneRequestError()) : resolve(this.#onlyMessage)));
+      this.stream.on('end', () =>
+        this.#onlyMessage === null ? reject(notOneRequestError()) : resolve(this.#onlyMessage),
+      );
       this.stream.on('aborted', () => reject(cancelledError()));
     });
   }
 
   /** Yields the messages of a stream. The client is slowed down while they are not taken. */
-  async *readAll<Request>(maxBytes: number, decode: (message: Buffer) => Request): AsyncIterable<Request> {
+  async *readAll<Request>(
+    maxBytes: number,
+    decode: (message: Buffer) => Request,
+  ): AsyncIterable<Request> {
     try {
       for await (const chunk of this.stream.iterator({ destroyOnReturn: false }))
         for (const message of this.#split(chunk, maxBytes)) yield decode(message);
@@ -132,7 +146,9 @@ export class GrpcCall {
     if (this.#status !== null) return;
     if (!this.isOpen) return void this.stream.destroy();
     this.#status =
-      error === undefined ? OK : { 'grpc-status': error.code, 'grpc-message': encodeURI(error.message.toWellFormed()) };
+      error === undefined
+        ? OK
+        : { 'grpc-status': error.code, 'grpc-message': encodeURI(error.message.toWellFormed()) };
     if (this.stream.headersSent) return void this.stream.end();
     this.stream.respond({ ...this.#responseHeaders, ...this.#status }, { endStream: true });
     this.#stopReading();
@@ -152,11 +168,15 @@ export class GrpcCall {
     });
   }
 
-  /** Calls `reserve` if `chunk` completes the first prefix. Returns false if the chunk must wait for room. */
+  /**
+   * Calls `reserve` if `chunk` completes the first prefix. Returns false if the chunk must wait for
+   * room.
+   */
   #reserveOnce(chunk: Buffer, maxBytes: number, reserve: (bytes: number) => boolean): boolean {
     if (this.#isReserved || this.#bytes + chunk.length < PREFIX_BYTES) return true;
     this.#isReserved = true;
-    const prefix = this.#bytes === 0 ? chunk : Buffer.concat([...this.#chunks, chunk], PREFIX_BYTES);
+    const prefix =
+      this.#bytes === 0 ? chunk : Buffer.concat([...this.#chunks, chunk], PREFIX_BYTES);
     const size = prefix.readUInt32BE(1);
     // A message that is too large needs no room, because `#split` refuses it.
     if (size > maxBytes) return true;
@@ -177,12 +197,16 @@ export class GrpcCall {
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
     if (this.#bytes < this.#neededBytes) return;
-    // A chunk is part of all that the connection has just read, so a message that is kept must not share its memory.
+    // A chunk is part of all that the connection has just read, so a message that is kept must not
+    // share its memory.
     let rest = Buffer.concat(this.#chunks);
     for (;;) {
       const size = rest.length < PREFIX_BYTES ? 0 : rest.readUInt32BE(1);
       if (size > maxBytes)
-        throw new EtcdError(CODES.exhausted, `grpc: received message larger than max (${size} vs. ${maxBytes})`);
+        throw new EtcdError(
+          CODES.exhausted,
+          `grpc: received message larger than max (${size} vs. ${maxBytes})`,
+        );
       this.#neededBytes = PREFIX_BYTES + size;
       if (rest.length < this.#neededBytes) break;
       const message = rest.subarray(PREFIX_BYTES, this.#neededBytes);
@@ -196,15 +220,24 @@ export class GrpcCall {
   #decompress(flag: number | undefined, message: Buffer, maxBytes: number): Buffer {
     const encoding = String(this.headers['grpc-encoding'] ?? 'identity');
     if (flag !== 1 || encoding === 'identity')
-      throw ownError('internal', `the compressed flag ${flag} is not valid with the encoding "${encoding}"`);
+      throw ownError(
+        'internal',
+        `the compressed flag ${flag} is not valid with the encoding "${encoding}"`,
+      );
     const decompress = DECOMPRESS.get(encoding);
     if (decompress === undefined)
-      throw ownError('unimplemented', `the compression "${encoding}" is not supported; use gzip, deflate or none`);
+      throw ownError(
+        'unimplemented',
+        `the compression "${encoding}" is not supported; use gzip, deflate or none`,
+      );
     try {
       return decompress(message, { maxOutputLength: maxBytes });
     } catch (error) {
       if (error instanceof RangeError)
-        throw new EtcdError(CODES.exhausted, `grpc: received message larger than max (${maxBytes})`);
+        throw new EtcdError(
+          CODES.exhausted,
+          `grpc: received message larger than max (${maxBytes})`,
+        );
       throw ownError('internal', `the request is not valid ${encoding}`);
     }
   }

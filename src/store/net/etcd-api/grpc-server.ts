@@ -1,16 +1,29 @@
 /**
- * Serves etcd's methods over gRPC, directly on Node's HTTP/2. @grpc/grpc-js hides the session, whose limits on open and on
- * cancelled streams would break programs that work with etcd. Messages are decoded only after their admission.
+ * Serves etcd's methods over gRPC, directly on Node's HTTP/2. @grpc/grpc-js hides the session,
+ * whose limits on open and on cancelled streams would break programs that work with etcd. Messages
+ * are decoded only after their admission.
  */
 
 import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
 import { LIMITS } from '../../../base/limits.ts';
-import { grpcMethod, METHOD_NAMES, type MethodName, type RequestOf } from '../../etcd-proto/services.ts';
+import {
+  grpcMethod,
+  METHOD_NAMES,
+  type MethodName,
+  type RequestOf,
+} from '../../etcd-proto/services.ts';
 import { CLIENT_NAME_HEADER } from '../clients/client-name.ts';
 import { noteClientWork } from '../long-turn.ts';
 import type { EtcdApi } from './api.ts';
-import { type Call, countError, expiryOf, isStream, type StreamMethod, waitsForTurn } from './call.ts';
+import {
+  type Call,
+  countError,
+  expiryOf,
+  isStream,
+  type StreamMethod,
+  waitsForTurn,
+} from './call.ts';
 import { type EtcdConnection, MAX_LOGIN_BYTES } from './connection.ts';
 import { etcdError, ownError } from './errors.ts';
 import { GrpcCall } from './grpc-call.ts';
@@ -19,10 +32,16 @@ import { GrpcSession } from './grpc-session.ts';
 import type { RequestBudget } from './request-budget.ts';
 import { answerUnary } from './unary-call.ts';
 
-/** As in etcd: a little more than a request may have, so that most oversized ones get etcd's own error. */
+/**
+ * As in etcd: a little more than a request may have, so that most oversized ones get etcd's own
+ * error.
+ */
 const MAX_MESSAGE_BYTES = LIMITS.recordBytes + 512 * 1_024;
 const SMALL_RESPONSE_BYTES = 16 * 1_024;
-/** When connections without a login have too many calls open together, one that has more than its share is closed. */
+/**
+ * When connections without a login have too many calls open together, one that has more than its
+ * share is closed.
+ */
 const PENDING_CALLS = { all: 4_096, each: 16 };
 
 const CODECS = new Map(METHOD_NAMES.map((method) => [method, grpcMethod(method)]));
@@ -62,7 +81,8 @@ export class GrpcServer {
         pending -= 1;
         this.#pendingCalls -= 1;
       });
-      if (this.#pendingCalls > PENDING_CALLS.all && pending > PENDING_CALLS.each) connection.socket.destroy();
+      if (this.#pendingCalls > PENDING_CALLS.all && pending > PENDING_CALLS.each)
+        connection.socket.destroy();
     });
     return session;
   }
@@ -84,7 +104,9 @@ export class GrpcServer {
         connection.track((error) => call.end(error)),
       );
       if (isStream(method) || waitsForTurn(method)) session.addLongLived(call);
-      await (isStream(method) ? this.#serveStream(method, call, context) : this.#serveUnary(method, call, context, session));
+      await (isStream(method)
+        ? this.#serveStream(method, call, context)
+        : this.#serveUnary(method, call, context, session));
     }
     call.end();
   }
@@ -97,7 +119,12 @@ export class GrpcServer {
     call.send([codecOf('Authenticate').responseSerialize({ header: this.#api.header(), token })]);
   }
 
-  async #serveUnary(method: MethodName, call: GrpcCall, context: Call, session: GrpcSession): Promise<void> {
+  async #serveUnary(
+    method: MethodName,
+    call: GrpcCall,
+    context: Call,
+    session: GrpcSession,
+  ): Promise<void> {
     const { connection } = context;
     const { message, reservation } = await session.read(call, MAX_MESSAGE_BYTES);
     const send = (parts: readonly Buffer[]): void => {
@@ -111,7 +138,13 @@ export class GrpcServer {
       call.send(parts);
     };
     const encode = codecOf(method).responseSerialize;
-    await answerUnary(this.#api, context, { method, reservation, decode: () => decode(method, message), encode, send });
+    await answerUnary(this.#api, context, {
+      method,
+      reservation,
+      decode: () => decode(method, message),
+      encode,
+      send,
+    });
   }
 
   async #serveStream(method: StreamMethod, call: GrpcCall, context: Call): Promise<void> {

@@ -1,12 +1,18 @@
 /**
  * One HTTP/2 connection and its flow control.
  *
- * Node returns the window of a connection as soon as data arrive, but that of a stream only when the stream is read. So a client
- * is held back through its streams: a call is read only once the port's budget has room for its request. A call that is not read
- * still holds one stream window, so that window shrinks with the number of such calls on the port. It is wide while a client
- * sends large requests and the port has room for them.
+ * Node returns the window of a connection as soon as data arrive, but that of a stream only when
+ * the stream is read. So a client is held back through its streams: a call is read only once the
+ * port's budget has room for its request. A call that is not read still holds one stream window, so
+ * that window shrinks with the number of such calls on the port. It is wide while a client sends
+ * large requests and the port has room for them.
  */
-import { constants, performServerHandshake, type ServerHttp2Session, type ServerHttp2Stream } from 'node:http2';
+import {
+  constants,
+  performServerHandshake,
+  type ServerHttp2Session,
+  type ServerHttp2Stream,
+} from 'node:http2';
 import type { Socket } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../../base/assert.ts';
@@ -18,13 +24,17 @@ import type { GrpcCall } from './grpc-call.ts';
 import { BUDGET_BYTES, type RequestBudget, type Reservation } from './request-budget.ts';
 
 /**
- * Calls that a connection may have open beside its long-lived ones. The client queues further ones. Node also counts a cancelled
- * call until the next turn, and after a stall it reads several rounds of timeouts at once, so this is far above what clients use.
+ * Calls that a connection may have open beside its long-lived ones. The client queues further ones.
+ * Node also counts a cancelled call until the next turn, and after a stall it reads several rounds
+ * of timeouts at once, so this is far above what clients use.
  */
 export const OPEN_CALLS = 16_384;
 /** The client is allowed more streams each time that it has opened this many long-lived ones. */
 const STREAMS_STEP = 256;
-/** Calls that are read up to their size and have no reservation yet. Node buffers up to 64 KiB for each, beyond its window. */
+/**
+ * Calls that are read up to their size and have no reservation yet. Node buffers up to 64 KiB for
+ * each, beyond its window.
+ */
 const SIZED_CALLS = 16;
 /** What a client that has logged in may send in one round trip. */
 const CONNECTION_WINDOW_BYTES = 4 * 1_024 * 1_024;
@@ -32,12 +42,15 @@ const STREAM_WINDOW_BYTES = { least: 4 * 1_024, usual: 65_535, most: 1_024 * 1_0
 const UNLIMITED = 2 ** 32 - 1;
 const SESSION_OPTIONS = {
   settings: { maxConcurrentStreams: OPEN_CALLS, initialWindowSize: STREAM_WINDOW_BYTES.usual },
-  // A call beyond the limit fails alone. Node would close the connection, with its watches, after 100 of them.
+  // A call beyond the limit fails alone. Node would close the connection, with its watches, after
+  // 100 of them.
   maxSessionRejectedStreams: UNLIMITED,
-  // Go's KeepAliveOnce cancels a stream for each renewal. Admission control bounds the work that such calls cause.
+  // Go's KeepAliveOnce cancels a stream for each renewal. Admission control bounds the work that
+  // such calls cause.
   streamResetBurst: UNLIMITED,
   streamResetRate: UNLIMITED,
-  // Node would refuse new streams while large responses wait to be sent. The read pacer bounds those.
+  // Node would refuse new streams while large responses wait to be sent. The read pacer bounds
+  // those.
   maxSessionMemory: UNLIMITED,
 };
 
@@ -64,7 +77,12 @@ export class GrpcSession {
   #isStopping = false;
   #settings = SESSION_OPTIONS.settings;
 
-  constructor(socket: Socket, connection: EtcdConnection, budget: RequestBudget, unread: { calls: number }) {
+  constructor(
+    socket: Socket,
+    connection: EtcdConnection,
+    budget: RequestBudget,
+    unread: { calls: number },
+  ) {
     this.#connection = connection;
     this.#budget = budget;
     this.#unread = unread;
@@ -75,27 +93,34 @@ export class GrpcSession {
       .on('goaway', noteClientWork);
     // Until its login, a client gets the window of the standard, whatever Node's default is.
     this.http2.once('connect', () => {
-      if (!this.#isWindowOpen && !this.http2.destroyed) this.http2.setLocalWindowSize(STREAM_WINDOW_BYTES.usual);
+      if (!this.#isWindowOpen && !this.http2.destroyed)
+        this.http2.setLocalWindowSize(STREAM_WINDOW_BYTES.usual);
     });
     this.http2.on('localSettings', () => this.#tuneSoon());
   }
 
   /**
-   * Sends GOAWAY with the last stream that was accepted. The client then knows that later ones have not run, and sends them
-   * elsewhere. The socket stays open, since a reset could make the client miss this frame.
+   * Sends GOAWAY with the last stream that was accepted. The client then knows that later ones have
+   * not run, and sends them elsewhere. The socket stays open, since a reset could make the client
+   * miss this frame.
    */
   announceStop(): void {
     this.#isStopping = true;
     if (!this.http2.destroyed) this.http2.goaway();
   }
 
-  /** HTTP/2 still accepts streams until the GOAWAY has left. They must not run, because that frame says that they did not. */
+  /**
+   * HTTP/2 still accepts streams until the GOAWAY has left. They must not run, because that frame
+   * says that they did not.
+   */
   refusesStream(stream: ServerHttp2Stream): boolean {
     if (this.#isStopping) stream.close(constants.NGHTTP2_REFUSED_STREAM);
     return this.#isStopping;
   }
 
-  /** Notes a stream or a wait for a lock. These must not use up the streams that other calls need. */
+  /**
+   * Notes a stream or a wait for a lock. These must not use up the streams that other calls need.
+   */
   addLongLived(call: GrpcCall): void {
     this.#longLived += 1;
     call.stream.once('close', () => {
@@ -183,7 +208,10 @@ export class GrpcSession {
     });
   }
 
-  /** Sends one change of settings at a time, since Node closes a session that has too many unacknowledged ones. */
+  /**
+   * Sends one change of settings at a time, since Node closes a session that has too many
+   * unacknowledged ones.
+   */
   #tune(): void {
     if (this.http2.destroyed || this.http2.pendingSettingsAck) return;
     const streams = OPEN_CALLS + this.#longLived - (this.#longLived % STREAMS_STEP);
@@ -196,7 +224,8 @@ export class GrpcSession {
 
   #streamWindow(): number {
     const { least, usual, most } = STREAM_WINDOW_BYTES;
-    const widest = this.#sendsLargeRequests && this.#budget.usedBytes <= BUDGET_BYTES / 2 ? most : usual;
+    const widest =
+      this.#sendsLargeRequests && this.#budget.usedBytes <= BUDGET_BYTES / 2 ? most : usual;
     if (this.#waitingCalls === 0) return widest;
     // A power of two changes rarely.
     const share = 2 ** Math.floor(Math.log2(BUDGET_BYTES / 2 / this.#unread.calls));

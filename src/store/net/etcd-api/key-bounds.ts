@@ -5,7 +5,9 @@ import type { KeyRangeBounds } from '../../kv/range.ts';
 /** In etcd's API, an empty end selects one key, and a zero byte means that the range has no end. */
 export function boundsOf(key: Buffer, rangeEnd: Buffer): KeyRangeBounds {
   const start = bytesToText(key);
-  return rangeEnd.length === 0 ? singleKeyRange(start) : { start, end: isOpenEnd(rangeEnd) ? null : bytesToText(rangeEnd) };
+  return rangeEnd.length === 0
+    ? singleKeyRange(start)
+    : { start, end: isOpenEnd(rangeEnd) ? null : bytesToText(rangeEnd) };
 }
 
 export function isOpenEnd(rangeEnd: Buffer): boolean {

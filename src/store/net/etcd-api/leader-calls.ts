@@ -1,13 +1,19 @@
 /**
- * The methods that only the leader can answer. Each checks its request, which any node can do, and returns the rest of the work.
- * That rejects with NOT_LEADER on another node, which then forwards the request as `etcd.call`.
+ * The methods that only the leader can answer. Each checks its request, which any node can do, and
+ * returns the rest of the work. That rejects with NOT_LEADER on another node, which then forwards
+ * the request as `etcd.call`.
  */
 
 import { asRevision } from '../../../base/brand.ts';
 import { textToBytes } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { Int64, RequestOp, ResponseOp, TxnRequest } from '../../etcd-proto/generated/messages.ts';
+import type {
+  Int64,
+  RequestOp,
+  ResponseOp,
+  TxnRequest,
+} from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import { grpcMethod, type RequestOf, type ResponseOf } from '../../etcd-proto/services.ts';
 import { allOperations, type KvCommand, type KvCommandReply } from '../../kv/commands.ts';
@@ -21,7 +27,11 @@ import { leaseIdOf, txnResponseOf } from './responses.ts';
 
 export type LeaderMethod = RpcMethodParams<'etcd.call'>['method'];
 type Service = Pick<NodeKvService, 'propose' | 'read' | 'peek' | 'keepAlive' | 'lease' | 'leases'>;
-type Work<M extends LeaderMethod> = (service: Service, deadlineMs: number, origin: WriteOrigin) => Promise<Init<ResponseOf<M>>>;
+type Work<M extends LeaderMethod> = (
+  service: Service,
+  deadlineMs: number,
+  origin: WriteOrigin,
+) => Promise<Init<ResponseOf<M>>>;
 
 const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => Work<M> } = {
   Txn: transact,
@@ -31,13 +41,20 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
     // Outside of a transaction, etcd reports a missing lease before a missing key.
     return (service, deadlineMs, origin) =>
       work(service, deadlineMs, origin).catch((error) => {
-        const hasNoLease = error instanceof EtcdError && service.peek().leaseIds.find(String(request.lease)) === null;
+        const hasNoLease =
+          error instanceof EtcdError &&
+          service.peek().leaseIds.find(String(request.lease)) === null;
         throw hasNoLease ? etcdError('lease-not-found') : error;
       });
   },
-  DeleteRange: (request) => single({ request_delete_range: request }, (op) => op.response_delete_range),
+  DeleteRange: (request) =>
+    single({ request_delete_range: request }, (op) => op.response_delete_range),
   Compact: (request) => async (service, deadlineMs, origin) => {
-    const command = { type: 'compact', revision: asRevision(clamp(request.revision)), request: null } as const;
+    const command = {
+      type: 'compact',
+      revision: asRevision(clamp(request.revision)),
+      request: null,
+    } as const;
     await propose(service, command, deadlineMs, origin);
     return { header: headerOf(service) };
   },
@@ -45,9 +62,15 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
     const ttlMs = Math.max(LIMITS.minLeaseTtlMs, Number(TTL) * 1_000);
     if (ttlMs > LIMITS.maxLeaseTtlMs) throw etcdError('ttlTooLarge');
     return async (service, deadlineMs, origin) => {
-      const command = { type: 'grant-lease', ttlMs, ...(ID !== 0 && { alias: String(ID) }), request: null } as const;
+      const command = {
+        type: 'grant-lease',
+        ttlMs,
+        ...(ID !== 0 && { alias: String(ID) }),
+        request: null,
+      } as const;
       const reply = await propose(service, command, deadlineMs, origin);
-      const id = ID === 0 && reply.type === 'lease' ? leaseIdOf(reply.lease, service.peek().leaseIds) : ID;
+      const id =
+        ID === 0 && reply.type === 'lease' ? leaseIdOf(reply.lease, service.peek().leaseIds) : ID;
       return { header: headerOf(service), ID: id, TTL: ttlMs / 1_000 };
     };
   },
@@ -55,7 +78,12 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
     ({ ID }) =>
     async (service, deadlineMs, origin) => {
       const revoked = await withLease(service, ID, deadlineMs, async (lease) => {
-        const reply = await propose(service, { type: 'revoke-lease', lease, request: null }, deadlineMs, origin);
+        const reply = await propose(
+          service,
+          { type: 'revoke-lease', lease, request: null },
+          deadlineMs,
+          origin,
+        );
         return reply.type === 'revoked' && reply.revoked ? reply : null;
       });
       if (revoked === null) throw etcdError('lease-not-found');
@@ -64,7 +92,8 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
   LeaseKeepAlive:
     ({ ID }) =>
     async (service, deadlineMs) => {
-      const renew = async (lease: number) => (await service.keepAlive([lease], deadlineMs))[0]?.ttlMs ?? null;
+      const renew = async (lease: number) =>
+        (await service.keepAlive([lease], deadlineMs))[0]?.ttlMs ?? null;
       const ttlMs = await withLease(service, ID, deadlineMs, renew);
       return { header: headerOf(service), ID, TTL: Math.floor((ttlMs ?? 0) / 1_000) };
     },
@@ -75,18 +104,30 @@ const LEADER_CALLS: { readonly [M in LeaderMethod]: (request: RequestOf<M>) => W
       if (lease === null) return { header: headerOf(service), ID, TTL: -1 };
       const names = keys ? sortKeys(lease.keys).map((key) => textToBytes(key)) : [];
       if (names.reduce((sum, name) => sum + name.length, 0) > LIMITS.transactionReadBytes)
-        throw ownError('exhausted', `the keys of this lease take more than ${LIMITS.transactionReadBytes} bytes`);
-      const times = { TTL: Math.floor(lease.remainingMs / 1_000), grantedTTL: Math.floor(lease.ttlMs / 1_000) };
+        throw ownError(
+          'exhausted',
+          `the keys of this lease take more than ${LIMITS.transactionReadBytes} bytes`,
+        );
+      const times = {
+        TTL: Math.floor(lease.remainingMs / 1_000),
+        grantedTTL: Math.floor(lease.ttlMs / 1_000),
+      };
       return { header: headerOf(service), ID, ...times, keys: names };
     },
   LeaseLeases: () => async (service, deadlineMs) => {
     await service.read(deadlineMs, 'leader');
     const { leaseIds } = service.peek();
-    return { header: headerOf(service), leases: [...leaseIds.all.keys()].map((id) => ({ ID: leaseIdOf(id, leaseIds) })) };
+    return {
+      header: headerOf(service),
+      leases: [...leaseIds.all.keys()].map((id) => ({ ID: leaseIdOf(id, leaseIds) })),
+    };
   },
 };
 
-export function prepareLeaderCall<M extends LeaderMethod>(method: M, request: RequestOf<M>): Work<M> {
+export function prepareLeaderCall<M extends LeaderMethod>(
+  method: M,
+  request: RequestOf<M>,
+): Work<M> {
   return LEADER_CALLS[method](request);
 }
 
@@ -105,7 +146,9 @@ export async function answerForwardedCall(
   try {
     return {
       code: 0,
-      response: responseSerialize(await prepareLeaderCall(method, decoded)(service, deadlineMs, origin)).toString('base64'),
+      response: responseSerialize(
+        await prepareLeaderCall(method, decoded)(service, deadlineMs, origin),
+      ).toString('base64'),
     };
   } catch (error) {
     if (error instanceof EtcdError) return { code: error.code, response: error.message };
@@ -120,7 +163,11 @@ function transact(request: TxnRequest): Work<'Txn'> {
     const { leaseIds } = service.peek();
     if (reply.type === 'transaction') return txnResponseOf(request, reply, leaseIds);
     if (reply.type !== 'put') throw new RpcError('INTERNAL');
-    return txnResponseOf(request, { succeeded: true, revision: reply.revision, results: [{ type: 'put' }] }, leaseIds);
+    return txnResponseOf(
+      request,
+      { succeeded: true, revision: reply.revision, results: [{ type: 'put' }] },
+      leaseIds,
+    );
   };
 }
 
@@ -130,7 +177,12 @@ function single<Response>(op: RequestOp, pick: (op: Init<ResponseOp>) => Respons
     pick((await work(service, deadlineMs, origin)).responses?.[0] ?? {}) ?? {};
 }
 
-async function propose(service: Service, command: KvCommand, deadlineMs: number, origin: WriteOrigin): Promise<KvCommandReply> {
+async function propose(
+  service: Service,
+  command: KvCommand,
+  deadlineMs: number,
+  origin: WriteOrigin,
+): Promise<KvCommandReply> {
   const { reply } = await service.propose(command, deadlineMs, origin);
   if (reply.type !== 'refused') return reply;
   const unbounded = reply.reason === 'too-many-changes' ? asUnbounded(command) : null;
@@ -138,14 +190,22 @@ async function propose(service: Service, command: KvCommand, deadlineMs: number,
   return propose(service, unbounded, deadlineMs, origin);
 }
 
-/** Older releases cannot read this form, so a delete takes it only after it was refused for its size. Null for other commands. */
+/**
+ * Older releases cannot read this form, so a delete takes it only after it was refused for its
+ * size. Null for other commands.
+ */
 function asUnbounded(command: KvCommand): KvCommand | null {
   if (!('compares' in command) || 'isUnbounded' in command) return null;
-  const deletesRange = allOperations(command).some((step) => step.type === 'delete' && step.end !== smallestKeyAfter(step.start));
+  const deletesRange = allOperations(command).some(
+    (step) => step.type === 'delete' && step.end !== smallestKeyAfter(step.start),
+  );
   return deletesRange ? { ...command, type: 'etcd-transaction', isUnbounded: true } : null;
 }
 
-/** Runs `use` with the number of a lease. A node that has just become leader may lag, so only a confirmed null is returned. */
+/**
+ * Runs `use` with the number of a lease. A node that has just become leader may lag, so only a
+ * confirmed null is returned.
+ */
 async function withLease<Result>(
   service: Service,
   id: Int64,

@@ -27,7 +27,11 @@ export class LeaderRoute {
   readonly #retries: Readonly<Record<'read' | 'write', RetryQueue>>;
   #firstRevision: Promise<unknown> | null = null;
 
-  constructor(options: Pick<EtcdClusterOptions, 'self' | 'forwarder' | 'clock'> & { readonly service: NodeKvService }) {
+  constructor(
+    options: Pick<EtcdClusterOptions, 'self' | 'forwarder' | 'clock'> & {
+      readonly service: NodeKvService;
+    },
+  ) {
     this.#service = options.service;
     this.#clock = options.clock;
     this.#retries = { read: new RetryQueue(options.clock), write: new RetryQueue(options.clock) };
@@ -37,23 +41,41 @@ export class LeaderRoute {
       options.service,
       {
         call: (leader, name, params, deadlineMs, writer) => {
-          if (name !== 'etcd.call') return options.forwarder.call(leader, name, params, deadlineMs, writer);
-          const { method, request } = params as { method: LeaderMethod; request: RequestOf<LeaderMethod> };
+          if (name !== 'etcd.call')
+            return options.forwarder.call(leader, name, params, deadlineMs, writer);
+          const { method, request } = params as {
+            method: LeaderMethod;
+            request: RequestOf<LeaderMethod>;
+          };
           const encoded = grpcMethod(method).requestSerialize(request).toString('base64');
-          // etcd promises no order within a connection, so a small write need not wait behind its large ones.
+          // etcd promises no order within a connection, so a small write need not wait behind its
+          // large ones.
           const queue = writer !== undefined && encoded.length < LARGE_UNITS ? {} : writer;
-          return options.forwarder.call(leader, name, { ...params, request: encoded }, deadlineMs, queue);
+          return options.forwarder.call(
+            leader,
+            name,
+            { ...params, request: encoded },
+            deadlineMs,
+            queue,
+          );
         },
       },
       options.clock,
     );
   }
 
-  /** etcd's first revision is 1, and Kubernetes refuses a 0. An empty transaction creates that revision. */
+  /**
+   * etcd's first revision is 1, and Kubernetes refuses a 0. An empty transaction creates that
+   * revision.
+   */
   begin(): Promise<unknown> | null {
     if (this.#service.changes().newest > 0) return null;
-    this.#firstRevision ??= this.#route('Txn', NO_WRITE, 'write', LIMITS.requestDeadlineMs, (leftMs) =>
-      prepareLeaderCall('Txn', NO_WRITE)(this.#service, leftMs, {}),
+    this.#firstRevision ??= this.#route(
+      'Txn',
+      NO_WRITE,
+      'write',
+      LIMITS.requestDeadlineMs,
+      (leftMs) => prepareLeaderCall('Txn', NO_WRITE)(this.#service, leftMs, {}),
     ).finally(() => {
       this.#firstRevision = null;
     });
@@ -64,7 +86,9 @@ export class LeaderRoute {
   async catchUp(deadlineMs: number): Promise<void> {
     const until = this.#clock.now() + deadlineMs;
     const params = { ...NO_KEYS, deadlineMs };
-    const forwarded = await this.#router.run('kv.range', params, 'read', (leftMs) => this.#service.read(leftMs, 'here'));
+    const forwarded = await this.#router.run('kv.range', params, 'read', (leftMs) =>
+      this.#service.read(leftMs, 'here'),
+    );
     if (forwarded === undefined) return;
     const { revision } = parseRpcResult('kv.range', forwarded);
     while (this.#service.peek().revision < revision) {
@@ -78,15 +102,30 @@ export class LeaderRoute {
     return this.queued(call, 'read', (deadlineMs) => this.catchUp(deadlineMs));
   }
 
-  async call<M extends LeaderMethod>(method: M, request: RequestOf<M>, effect: 'read' | 'write', call: Call): Promise<Response> {
+  async call<M extends LeaderMethod>(
+    method: M,
+    request: RequestOf<M>,
+    effect: 'read' | 'write',
+    call: Call,
+  ): Promise<Response> {
     const work = prepareLeaderCall(method, request);
-    const runHere = (leftMs: number): Promise<Response> => work(this.#service, leftMs, { connection: call.connection });
+    const runHere = (leftMs: number): Promise<Response> =>
+      work(this.#service, leftMs, { connection: call.connection });
     await this.begin();
-    return this.queued(call, effect, (deadlineMs) => this.#route(method, request, effect, deadlineMs, runHere, call.connection));
+    return this.queued(call, effect, (deadlineMs) =>
+      this.#route(method, request, effect, deadlineMs, runHere, call.connection),
+    );
   }
 
-  /** Repeats an attempt that the leader refuses for lack of room, and so has not proposed. Gives up after 5 s without progress. */
-  async queued<Result>(call: Call, effect: 'read' | 'write', attempt: (deadlineMs: number) => Promise<Result>): Promise<Result> {
+  /**
+   * Repeats an attempt that the leader refuses for lack of room, and so has not proposed. Gives up
+   * after 5 s without progress.
+   */
+  async queued<Result>(
+    call: Call,
+    effect: 'read' | 'write',
+    attempt: (deadlineMs: number) => Promise<Result>,
+  ): Promise<Result> {
     const retries = this.#retries[effect];
     for (const startedAt = this.#clock.now(); ; await retries.wait()) {
       checkWanted(call);
@@ -120,17 +159,23 @@ export class LeaderRoute {
     const { code, response } = parseRpcResult('etcd.call', result);
     if (code !== 0) throw new EtcdError(code, response);
     const decoded = grpcMethod(method).responseDeserialize(Buffer.from(response, 'base64'));
-    // As in etcd, this node's next serializable read sees the write. If the node is cut off or behind, the write still happened.
-    const isApplied = (): boolean => method !== 'Compact' && this.#service.changes().newest >= (decoded.header?.revision ?? 0);
+    // As in etcd, this node's next serializable read sees the write. If the node is cut off or
+    // behind, the write still happened.
+    const isApplied = (): boolean =>
+      method !== 'Compact' && this.#service.changes().newest >= (decoded.header?.revision ?? 0);
     if (effect === 'write' && !isApplied()) await this.#awaitApplied(isApplied, deadlineMs);
     return decoded;
   }
 
-  /** A read fetches the commit index without delay. On full links it takes several round trips, and the write is applied sooner. */
+  /**
+   * A read fetches the commit index without delay. On full links it takes several round trips, and
+   * the write is applied sooner.
+   */
   async #awaitApplied(isApplied: () => boolean, deadlineMs: number): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const cancelPoll = this.#clock.every(LIMITS.heartbeatMs, () => {
-      if (isApplied() || (this.#service.stuckError() ?? this.#service.lagError()) !== null) resolve();
+      if (isApplied() || (this.#service.stuckError() ?? this.#service.lagError()) !== null)
+        resolve();
     });
     this.catchUp(deadlineMs).then(resolve, () => resolve());
     await promise;

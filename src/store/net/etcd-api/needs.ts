@@ -1,6 +1,15 @@
-/** Declares what each of etcd's methods needs from a limited token. A method that is not listed is refused. */
+/**
+ * Declares what each of etcd's methods needs from a limited token. A method that is not listed is
+ * refused.
+ */
 import { bytesToText } from '../../../base/byte-text.ts';
-import type { Int64, PutRequest, RangeRequest, RequestOp, TxnRequest } from '../../etcd-proto/generated/messages.ts';
+import type {
+  Int64,
+  PutRequest,
+  RangeRequest,
+  RequestOp,
+  TxnRequest,
+} from '../../etcd-proto/generated/messages.ts';
 import type { MethodName, RequestOf } from '../../etcd-proto/services.ts';
 import { prefixRange, type Right } from '../access/key-rights.ts';
 import type { Need } from '../access/token-limits.ts';
@@ -13,14 +22,29 @@ const nothing = (): Needs => [];
 const reads = ({ key, range_end }: Keys): Needs => [['read', boundsOf(key, range_end)]];
 const deletes = ({ key, range_end }: Keys): Needs => [['write', boundsOf(key, range_end)]];
 const uses = (lease: Int64): Needs => (lease === 0 ? [] : [['use-lease', String(lease)]]);
-const puts = ({ key, lease }: Pick<PutRequest, 'key' | 'lease'>): Needs => [['write', bytesToText(key)], ...uses(lease)];
-const queue = (right: Right, name: Buffer): Need<string> => [right, prefixRange(`${bytesToText(name)}/`)];
+const puts = ({ key, lease }: Pick<PutRequest, 'key' | 'lease'>): Needs => [
+  ['write', bytesToText(key)],
+  ...uses(lease),
+];
+const queue = (right: Right, name: Buffer): Need<string> => [
+  right,
+  prefixRange(`${bytesToText(name)}/`),
+];
 
 function transacts({ compare, success, failure }: TxnRequest): Needs {
-  return [...compare.flatMap(reads), ...success.flatMap(needsOfStep), ...failure.flatMap(needsOfStep)];
+  return [
+    ...compare.flatMap(reads),
+    ...success.flatMap(needsOfStep),
+    ...failure.flatMap(needsOfStep),
+  ];
 }
 
-function needsOfStep({ request_range, request_put, request_delete_range, request_txn }: RequestOp): Needs {
+function needsOfStep({
+  request_range,
+  request_put,
+  request_delete_range,
+  request_txn,
+}: RequestOp): Needs {
   return [
     ...(request_range ? reads(request_range) : []),
     ...(request_put ? puts(request_put) : []),

@@ -10,7 +10,10 @@ export class ObjectScanner {
   #isInString = false;
   #isEscaped = false;
 
-  /** Returns the offset after the brace that closes the current object; null if it continues after `bytes`. */
+  /**
+   * Returns the offset after the brace that closes the current object; null if it continues after
+   * `bytes`.
+   */
   findEnd(bytes: Buffer): number | null {
     for (let at = 0; at < bytes.length; at += 1) {
       const byte = bytes[at];
@@ -27,7 +30,10 @@ export class ObjectScanner {
   }
 }
 
-/** Splits the body of a stream into its objects. As in etcd, other text after an object ends the requests, but not the stream. */
+/**
+ * Splits the body of a stream into its objects. As in etcd, other text after an object ends the
+ * requests, but not the stream.
+ */
 export async function* splitObjects(chunks: AsyncIterable<Buffer>): AsyncIterable<Buffer> {
   const scanner = new ObjectScanner();
   let text = '';

@@ -12,7 +12,10 @@ import { findUnavailable } from './unavailable.ts';
 const TICK_MS = 50;
 /** Clients open a refused stream again without a pause, also if they know no other node. */
 const REFUSAL_DELAY_MS = 250;
-/** A follower of etcd believes in a dead leader for this long, so its clients do not expect "no leader" any sooner. */
+/**
+ * A follower of etcd believes in a dead leader for this long, so its clients do not expect "no
+ * leader" any sooner.
+ */
 const ELECTION_WAIT_MS = 1_000;
 /** Streams that are ended in one tick, so that the election is not held up. */
 const ENDED_AT_ONCE = 256;
@@ -26,7 +29,10 @@ export interface OpenCallOptions {
   readonly overloads: OverloadCounter;
 }
 
-/** Holds calls back while the node starts or an election runs, and ends the long ones when the node cannot serve them. */
+/**
+ * Holds calls back while the node starts or an election runs, and ends the long ones when the node
+ * cannot serve them.
+ */
 export class OpenCalls {
   readonly #options: OpenCallOptions;
   readonly #service: NodeKvService;
@@ -83,25 +89,33 @@ export class OpenCalls {
   async waitForElection(): Promise<void> {
     const timeoutMs = this.#leaderSeenAt + ELECTION_WAIT_MS - this.#clock.now();
     if (timeoutMs <= 0) return;
-    this.#election ??= poll(() => this.seesLeader() || this.#isStopping, { clock: this.#clock, timeoutMs });
+    this.#election ??= poll(() => this.seesLeader() || this.#isStopping, {
+      clock: this.#clock,
+      timeoutMs,
+    });
     await this.#election;
     this.#election = null;
   }
 
-  /** Waits until the node has caught up, or has turned out to be unable to. Resolves with false if it is still starting. */
+  /**
+   * Waits until the node has caught up, or has turned out to be unable to. Resolves with false if
+   * it is still starting.
+   */
   async waitForStart(method: MethodName, timeoutMs: number): Promise<boolean> {
     // A lagging node does not refuse watches, and a new one would get old events.
     const sendsEvents = method === 'Watch' || method === 'Observe';
     const hasStarted = (): boolean =>
-      this.hasCaughtUp || this.#isUnavailable || (!sendsEvents && this.#service.lagError() !== null);
+      this.hasCaughtUp ||
+      this.#isUnavailable ||
+      (!sendsEvents && this.#service.lagError() !== null);
     await poll(() => hasStarted() || this.#isStopping, { clock: this.#clock, timeoutMs });
     return hasStarted();
   }
 
   /**
-   * etcd serves nothing until it has caught up, so a client that reconnects never gets "no leader", which ends its watches, and a
-   * new watch gets no old events. Here a stream waits for a while, and then fails with an error after which clients try again,
-   * also on other nodes.
+   * etcd serves nothing until it has caught up, so a client that reconnects never gets "no leader",
+   * which ends its watches, and a new watch gets no old events. Here a stream waits for a while,
+   * and then fails with an error after which clients try again, also on other nodes.
    */
   async admitStream(method: MethodName): Promise<void> {
     if (!(await this.waitForStart(method, LEADERLESS_MS)))
@@ -113,10 +127,15 @@ export class OpenCalls {
   }
 
   /**
-   * Runs a call that may last for hours. Its signal aborts, with the error for the client as its reason, when the client cancels,
-   * at the deadline, when the node stops or becomes unavailable, and for a stream that needs a leader when that is lost.
+   * Runs a call that may last for hours. Its signal aborts, with the error for the client as its
+   * reason, when the client cancels, at the deadline, when the node stops or becomes unavailable,
+   * and for a stream that needs a leader when that is lost.
    */
-  async run<Result>(method: MethodName, call: Call, run: (ended: AbortSignal) => Promise<Result>): Promise<Result> {
+  async run<Result>(
+    method: MethodName,
+    call: Call,
+    run: (ended: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
     if (this.#isStopping) throw etcdError('stopped');
     if (call.isCancelled()) throw cancelledError();
     if (this.#open.size >= this.#options.maxStreams) {
@@ -131,7 +150,9 @@ export class OpenCalls {
     if (call.needsLeader && isStream(method)) this.#needLeader.add(end);
     call.onClose(() => end(cancelledError()));
     const leftMs = call.expiresAt - this.#clock.now();
-    const cancelTimer = Number.isFinite(leftMs) ? this.#clock.after(leftMs, () => end(deadlineError())) : null;
+    const cancelTimer = Number.isFinite(leftMs)
+      ? this.#clock.after(leftMs, () => end(deadlineError()))
+      : null;
     try {
       return await run(ended.signal);
     } finally {
@@ -142,7 +163,10 @@ export class OpenCalls {
     }
   }
 
-  /** Ends all streams and waits for locks, with an error after which clients try another node. Waiters keep their keys. */
+  /**
+   * Ends all streams and waits for locks, with an error after which clients try another node.
+   * Waiters keep their keys.
+   */
   stop(): void {
     this.#isStopping = true;
     const error = etcdError('stopped');

@@ -1,8 +1,15 @@
-/** The port for etcd's clients. The first bytes of a connection show whether it is TLS, gRPC or HTTP/1. */
+/**
+ * The port for etcd's clients. The first bytes of a connection show whether it is TLS, gRPC or
+ * HTTP/1.
+ */
 
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
-import { createServer as createTlsServer, type TLSSocket, type Server as TlsServer } from 'node:tls';
+import {
+  createServer as createTlsServer,
+  type TLSSocket,
+  type Server as TlsServer,
+} from 'node:tls';
 import { LIMITS } from '../../../base/limits.ts';
 import { pause } from '../../../base/wait.ts';
 import type { EtcdApiStatus } from '../../replica/status.ts';
@@ -32,13 +39,19 @@ export interface EtcdPortOptions extends EtcdApiOptions {
   /** Where clients reach this port. */
   readonly url: string;
   readonly tls: TlsCredentials | null;
-  readonly authenticator: Pick<HandshakeAuthenticator, 'roleOf' | 'nameOf' | 'limitsOf' | 'judgePage'>;
+  readonly authenticator: Pick<
+    HandshakeAuthenticator,
+    'roleOf' | 'nameOf' | 'limitsOf' | 'judgePage'
+  >;
   readonly admission: CallAdmission;
   /** The pages of the node's first port. This port serves their `/metrics`. */
   readonly pages: HttpPageHandler;
 }
 
-/** Time for a connection to log in. Clients log in with their first call, and keep idle connections to other members. */
+/**
+ * Time for a connection to log in. Clients log in with their first call, and keep idle connections
+ * to other members.
+ */
 export const LOGIN_MS = 30_000;
 const KEEP_ALIVE_MS = 30_000;
 const CHECK_EVERY_MS = 500;
@@ -50,8 +63,9 @@ const HTTP2_PREFACE = 'PRI';
 export class EtcdPort {
   readonly #options: EtcdPortOptions;
   readonly #api: EtcdApi;
-  readonly #listener = createServer({ noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS }, (socket) =>
-    this.#accept(socket),
+  readonly #listener = createServer(
+    { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS },
+    (socket) => this.#accept(socket),
   );
   readonly #tls: TlsServer | null;
   readonly #grpc: GrpcServer;
@@ -73,12 +87,15 @@ export class EtcdPort {
     this.#refused = new RefusedClients(options.log);
     this.#budget = new RequestBudget(options.log);
     this.#grpc = new GrpcServer(api, this.#budget);
-    this.#http = process.getBuiltinModule('node:http').createServer({ maxHeaderSize: LIMITS.headerBytes, keepAliveTimeout: 0 });
+    this.#http = process
+      .getBuiltinModule('node:http')
+      .createServer({ maxHeaderSize: LIMITS.headerBytes, keepAliveTimeout: 0 });
     const { authenticator, pages, service } = options;
     const node = {
       alarms: () => alarmsOf(service.status()),
       hasLeader: () => service.leader() !== null,
-      isLearner: () => service.members().some(({ id, role }) => id === options.self && role === 'learner'),
+      isLearner: () =>
+        service.members().some(({ id, role }) => id === options.self && role === 'learner'),
       canRead: () => api.isHealthy(),
     };
     const gateway: GatewayParts = {
@@ -96,15 +113,24 @@ export class EtcdPort {
       else void serveGateway(gateway, connection, request, response);
     });
     // A client that offers both is not a gRPC client, and the gateway speaks HTTP/1 only.
-    const choice = { ALPNProtocols: ['http/1.1', 'h2'], requestCert: true, rejectUnauthorized: false };
-    this.#tls = options.tls && createTlsServer({ ...options.tls, ...choice }, (socket) => this.#onSecure(socket));
+    const choice = {
+      ALPNProtocols: ['http/1.1', 'h2'],
+      requestCert: true,
+      rejectUnauthorized: false,
+    };
+    this.#tls =
+      options.tls &&
+      createTlsServer({ ...options.tls, ...choice }, (socket) => this.#onSecure(socket));
     this.#tls?.on('tlsClientError', (_, socket) => socket.destroy());
   }
 
   /** Rejects with the system's error, such as EADDRINUSE. */
   async listen(): Promise<void> {
     const { host, port, log, tls } = this.#options;
-    await once(this.#listener.listen({ ...(host === '::' ? {} : { host }), port, backlog: backlogFor(tls) }), 'listening');
+    await once(
+      this.#listener.listen({ ...(host === '::' ? {} : { host }), port, backlog: backlogFor(tls) }),
+      'listening',
+    );
     this.#listener.on('error', (error) => log('error', 'server error', { error: error.message }));
     this.#timer = setInterval(() => {
       this.#refused.checkAll();
@@ -131,7 +157,8 @@ export class EtcdPort {
   /** Call it after the authenticator has the new tokens. */
   replaceCredentials(tls: TlsCredentials | null): void {
     if (tls !== null) this.#tls?.setSecureContext(tls);
-    for (const connection of this.#connections.values()) if (connection.hasOutdatedToken) connection.destroy();
+    for (const connection of this.#connections.values())
+      if (connection.hasOutdatedToken) connection.destroy();
   }
 
   /** Accepts no more connections, sends GOAWAY, and ends the streams. Other calls finish. */
@@ -146,7 +173,10 @@ export class EtcdPort {
     return ![...this.#connections.values()].some(({ isActive }) => isActive);
   }
 
-  /** Calls that are still open get a status before their connection closes. They may have been proposed. */
+  /**
+   * Calls that are still open get a status before their connection closes. They may have been
+   * proposed.
+   */
   async close(): Promise<void> {
     clearInterval(this.#timer);
     this.#closed.abort();
@@ -154,7 +184,8 @@ export class EtcdPort {
     if (this.#connections.size > 0) {
       // The calls that the stopped replica has failed report their own errors first.
       await new Promise(setImmediate);
-      for (const connection of this.#connections.values()) connection.failOpenCalls(etcdError('timedOut'));
+      for (const connection of this.#connections.values())
+        connection.failOpenCalls(etcdError('timedOut'));
       await pause(FLUSH_MS);
     }
     for (const connection of this.#connections.values()) connection.destroy();
@@ -162,7 +193,15 @@ export class EtcdPort {
   }
 
   #accept(socket: Socket): void {
-    const { authenticator: tokens, admission, clients, clock, connections, host, needsLogin } = this.#options;
+    const {
+      authenticator: tokens,
+      admission,
+      clients,
+      clock,
+      connections,
+      host,
+      needsLogin,
+    } = this.#options;
     const peer = peerOf(socket);
     const rules = { tokens, clients, clock, needsLogin, needsTls: !isLoopbackHost(host) };
     admission.accepted();
@@ -183,7 +222,8 @@ export class EtcdPort {
       if (first === null) return this.#detectProtocol(socket);
       if (first.length < HTTP2_PREFACE.length) return void socket.destroy();
       socket.unshift(first);
-      if (first[0] !== TLS_HANDSHAKE) this.#serve(socket, first.toString('latin1') === HTTP2_PREFACE);
+      if (first[0] !== TLS_HANDSHAKE)
+        this.#serve(socket, first.toString('latin1') === HTTP2_PREFACE);
       else if (this.#tls === null) socket.destroy();
       else this.#tls.emit('connection', socket);
     });

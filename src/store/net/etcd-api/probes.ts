@@ -1,4 +1,7 @@
-/** The HTTP probes of etcd 3.6: `/health`, `/livez` and `/readyz`, with their parameters. They need no login. */
+/**
+ * The HTTP probes of etcd 3.6: `/health`, `/livez` and `/readyz`, with their parameters. They need
+ * no login.
+ */
 import { createJsonHttpPage, createTextHttpPage, type HttpPage } from '../http-pages.ts';
 
 export interface ProbedNode {
@@ -13,7 +16,8 @@ const TIMED_OUT = 'etcdserver: request timed out';
 
 /** Each check returns why it fails, or null. */
 const CHECKS = {
-  data_corruption: (node: ProbedNode) => (node.alarms().includes('CORRUPT') ? 'alarm activated: CORRUPT' : null),
+  data_corruption: (node: ProbedNode) =>
+    node.alarms().includes('CORRUPT') ? 'alarm activated: CORRUPT' : null,
   // The keys are in memory, so a node that answers can read them.
   serializable_read: () => null,
   linearizable_read: async (node: ProbedNode) => {
@@ -37,7 +41,11 @@ const CHECKS_BY_PATH = new Map(
 );
 
 /** Returns null if `path` is not a probe. */
-export async function answerProbe(node: ProbedNode, path: string, query: URLSearchParams): Promise<HttpPage | null> {
+export async function answerProbe(
+  node: ProbedNode,
+  path: string,
+  query: URLSearchParams,
+): Promise<HttpPage | null> {
   const excluded = query.getAll('exclude');
   if (path === '/health') {
     const reason = await findHealthProblem(node, excluded, query.get('serializable') === 'true');
@@ -54,7 +62,11 @@ export async function answerProbe(node: ProbedNode, path: string, query: URLSear
 }
 
 /** The reason in etcd's words; empty if the node is healthy. */
-async function findHealthProblem(node: ProbedNode, excluded: readonly string[], isSerializable: boolean): Promise<string> {
+async function findHealthProblem(
+  node: ProbedNode,
+  excluded: readonly string[],
+  isSerializable: boolean,
+): Promise<string> {
   const alarm = node.alarms().find((name) => !excluded.includes(name));
   if (alarm !== undefined) return `ALARM ${alarm}`;
   if (isSerializable) return '';

@@ -1,7 +1,15 @@
-/** Ranges and transactions that only read, from this node's own state. etcd has no pages, so they are gathered at one revision. */
+/**
+ * Ranges and transactions that only read, from this node's own state. etcd has no pages, so they
+ * are gathered at one revision.
+ */
 import { asRevision } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { RangeRequest, RangeResponse, TxnRequest, TxnResponse } from '../../etcd-proto/generated/messages.ts';
+import type {
+  RangeRequest,
+  RangeResponse,
+  TxnRequest,
+  TxnResponse,
+} from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import type { EtcdStep, EtcdTransaction, StoredKeyValue, StoredRange } from '../../kv/commands.ts';
 import { smallestKeyAfter } from '../../kv/key-order.ts';
@@ -18,7 +26,10 @@ const PAGE = { rows: LIMITS.rangeRows, bytes: Number.POSITIVE_INFINITY };
 export class Reading {
   readonly #store: () => ReadableStore;
   readonly #pace: PaceStep;
-  #limit: { readonly rows: number; readonly bytes: number } = { rows: LIMITS.etcdRangeRows, bytes: LIMITS.etcdRangeBytes };
+  #limit: { readonly rows: number; readonly bytes: number } = {
+    rows: LIMITS.etcdRangeRows,
+    bytes: LIMITS.etcdRangeBytes,
+  };
   /** What the ranges of this call have returned so far. */
   #rows = 0;
   #bytes = 0;
@@ -29,30 +40,52 @@ export class Reading {
   }
 
   async range(request: RangeRequest, operation: RangeOperation): Promise<Init<RangeResponse>> {
-    const { kvs, count, more, revision } = await this.#gather(operation, clamp(request.revision), null);
+    const { kvs, count, more, revision } = await this.#gather(
+      operation,
+      clamp(request.revision),
+      null,
+    );
     const { leaseIds } = this.#store();
     const convert = (rows: readonly StoredKeyValue[]) => rows.map((kv) => keyValueOf(kv, leaseIds));
-    const converted = kvs.length <= 1 ? convert(kvs) : (await mapSlices(kvs, sizeOf, this.#pace, convert)).flat();
+    const converted =
+      kvs.length <= 1 ? convert(kvs) : (await mapSlices(kvs, sizeOf, this.#pace, convert)).flat();
     return { header: { revision }, kvs: converted, count, more };
   }
 
   async transaction(request: TxnRequest, transaction: EtcdTransaction): Promise<Init<TxnResponse>> {
     const reply = await this.#pace(() =>
-      this.#store().readTransaction({ type: 'etcd-transaction', ...withoutOperations(transaction), request: null }),
+      this.#store().readTransaction({
+        type: 'etcd-transaction',
+        ...withoutOperations(transaction),
+        request: null,
+      }),
     );
     if (reply.type !== 'transaction') throw refusalError('reads-too-large');
     // Its response is encoded in one step.
     this.#limit = { rows: LIMITS.etcdTransactionRows, bytes: LIMITS.transactionReadBytes };
     const results = [];
-    for (const { request_range: range } of chosenRequests(request, [reply.succeeded, ...(reply.nested ?? [])])) {
+    for (const { request_range: range } of chosenRequests(request, [
+      reply.succeeded,
+      ...(reply.nested ?? []),
+    ])) {
       if (range === undefined) continue;
-      results.push({ type: 'range', ...(await this.#gather(rangeOf(range), clamp(range.revision), reply.revision)) } as const);
+      results.push({
+        type: 'range',
+        ...(await this.#gather(rangeOf(range), clamp(range.revision), reply.revision)),
+      } as const);
     }
     return txnResponseOf(request, { ...reply, results }, this.#store().leaseIds);
   }
 
-  /** `requested` is 0 for the newest revision. `seen` is that revision, if the call has seen it already. */
-  async #gather({ query, selection }: RangeOperation, requested: number, seen: number | null): Promise<StoredRange> {
+  /**
+   * `requested` is 0 for the newest revision. `seen` is that revision, if the call has seen it
+   * already.
+   */
+  async #gather(
+    { query, selection }: RangeOperation,
+    requested: number,
+    seen: number | null,
+  ): Promise<StoredRange> {
     const limit = query.limit || Number.POSITIVE_INFINITY;
     const keysOnly = query.keysOnly && selection?.sortBy !== 'value';
     let scan = selection === undefined ? query : { ...query, limit: 0, reverse: false, keysOnly };
@@ -67,7 +100,8 @@ export class Reading {
       if (requested > newest) throw etcdError('future-revision');
       const at = asRevision(requested || newest);
       const page = at === store.revision ? store.range(scan, PAGE) : store.rangeAt(scan, at, PAGE);
-      const matching = selection === undefined ? page.kvs : page.kvs.filter((kv) => isSelected(kv, selection));
+      const matching =
+        selection === undefined ? page.kvs : page.kvs.filter((kv) => isSelected(kv, selection));
       count ??= page.count;
       found += matching.length;
       rows.push(...matching);
@@ -100,13 +134,17 @@ export class Reading {
   #checkSize(): void {
     if (!this.#isTooLarge) return;
     const most = `${this.#limit.rows} keys and ${this.#limit.bytes / 2 ** 20} MiB`;
-    throw ownError('exhausted', `this response may hold ${most}: set a limit, and read the range in pages`);
+    throw ownError(
+      'exhausted',
+      `this response may hold ${most}: set a limit, and read the range in pages`,
+    );
   }
 }
 
 const sizeOf = (kv: StoredKeyValue): number => kv.key.length + kv.value.length;
 
 function withoutOperations({ compares, success, failure }: EtcdTransaction): EtcdTransaction {
-  const nested = (step: EtcdStep): EtcdStep[] => (step.type === 'nested' ? [{ type: 'nested', ...withoutOperations(step) }] : []);
+  const nested = (step: EtcdStep): EtcdStep[] =>
+    step.type === 'nested' ? [{ type: 'nested', ...withoutOperations(step) }] : [];
   return { compares, success: success.flatMap(nested), failure: failure.flatMap(nested) };
 }

@@ -1,9 +1,11 @@
 /**
- * Notices gRPC clients whose calls Node's HTTP/2 refuses, such as etcd's Go client 3.5.0 with its invalid `:authority`
- * (etcd-io/etcd#13192). Node has no option to accept these calls, and no event for them.
+ * Notices gRPC clients whose calls Node's HTTP/2 refuses, such as etcd's Go client 3.5.0 with its
+ * invalid `:authority` (etcd-io/etcd#13192). Node has no option to accept these calls, and no event
+ * for them.
  *
- * So the bytes of a connection are counted until its first call arrives. Settings and pings are answered with about as many
- * bytes as they have. A refused call has over 100 bytes and is answered with 13.
+ * So the bytes of a connection are counted until its first call arrives. Settings and pings are
+ * answered with about as many bytes as they have. A refused call has over 100 bytes and is answered
+ * with 13.
  */
 import type { Socket } from 'node:net';
 import type { EtcdApiStatus } from '../../replica/status.ts';
@@ -46,7 +48,9 @@ export class RefusedClients {
   }
 
   status(): Pick<EtcdApiStatus, 'refusedClient'> {
-    return this.#last === null || performance.now() - this.#last.at > REMEMBER_MS ? {} : { refusedClient: this.#last.address };
+    return this.#last === null || performance.now() - this.#last.at > REMEMBER_MS
+      ? {}
+      : { refusedClient: this.#last.address };
   }
 
   #check(address: string, socket: Socket): void {

@@ -1,24 +1,33 @@
 /**
  * Bounds the memory of all requests on the port, from their first byte until their answer.
  *
- * A transport calls `reserve` when it knows the size of a request, and reads no further until the reservation is granted. The
- * client is then held back by the window of its HTTP/2 stream or of its TCP connection, so nothing is refused. The transport calls
- * `complete` when it has the whole request, and `release` after the answer. Connections that wait take turns.
+ * A transport calls `reserve` when it knows the size of a request, and reads no further until the
+ * reservation is granted. The client is then held back by the window of its HTTP/2 stream or of its
+ * TCP connection, so nothing is refused. The transport calls `complete` when it has the whole
+ * request, and `release` after the answer. Connections that wait take turns.
  */
 import { LIMITS } from '../../../base/limits.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 
-/** Twice what admission control runs at once for a connection, so that the next requests arrive meanwhile. */
+/**
+ * Twice what admission control runs at once for a connection, so that the next requests arrive
+ * meanwhile.
+ */
 export const CONNECTION_BYTES = 2 * LIMITS.inflightPerConnectionBytes;
 export const BUDGET_BYTES = 4 * CONNECTION_BYTES;
-/** Each connection may hold this much in any case, so that small calls are served beside a flood. */
+/**
+ * Each connection may hold this much in any case, so that small calls are served beside a flood.
+ */
 const GUARANTEED_BYTES = 64 * 1_024;
 const STALLED_MS = LIMITS.requestDeadlineMs;
 
 export interface Reservation {
   readonly bytes: number;
   readonly isGranted: boolean;
-  /** `bytes` is the true size, which is smaller if the request was compressed or had no stated length. */
+  /**
+   * `bytes` is the true size, which is smaller if the request was compressed or had no stated
+   * length.
+   */
   complete(bytes: number): void;
   /** Also withdraws a reservation that is not granted yet. Further calls do nothing. */
   release(): void;
@@ -48,7 +57,10 @@ export class RequestBudget {
   readonly #accounts = new WeakMap<Sender, Account>();
   /** In the order in which they are served. */
   readonly #waiting = new Set<Account>();
-  /** The accounts that were granted a request lately. `closeStalled` removes those whose requests are complete. */
+  /**
+   * The accounts that were granted a request lately. `closeStalled` removes those whose requests
+   * are complete.
+   */
   readonly #reading = new Set<Account>();
   #bytes = 0;
 
@@ -65,12 +77,16 @@ export class RequestBudget {
     const account = this.#accountOf(sender);
     const claim: Claim = { bytes, state: 'waiting', onGranted };
     const isGuaranteed = account.bytes + bytes <= GUARANTEED_BYTES;
-    if (isGuaranteed || (this.#waiting.size === 0 && this.#fits(account, claim))) this.#grant(account, claim);
+    if (isGuaranteed || (this.#waiting.size === 0 && this.#fits(account, claim)))
+      this.#grant(account, claim);
     else this.#enqueue(account, claim);
     return new BudgetReservation(claim, (state, size) => this.#settle(account, claim, state, size));
   }
 
-  /** Closes the connections that have stopped in the middle of a request while others wait. Call it regularly. */
+  /**
+   * Closes the connections that have stopped in the middle of a request while others wait. Call it
+   * regularly.
+   */
   closeStalled(now: number): void {
     for (const account of this.#reading) {
       if (account.reading === 0) {
@@ -78,7 +94,8 @@ export class RequestBudget {
         continue;
       }
       const { socket } = account.sender;
-      if (account.progress?.bytesRead !== socket.bytesRead) account.progress = { bytesRead: socket.bytesRead, at: now };
+      if (account.progress?.bytesRead !== socket.bytesRead)
+        account.progress = { bytesRead: socket.bytesRead, at: now };
       const othersWait = this.#waiting.size > (this.#waiting.has(account) ? 1 : 0);
       if (!othersWait || now - account.progress.at < STALLED_MS) continue;
       this.#log(
@@ -135,7 +152,10 @@ export class RequestBudget {
     if (account.waiting.size === 0) this.#waiting.delete(account);
   }
 
-  /** Stops at the first request for which the port has no room, so that smaller ones do not starve it. */
+  /**
+   * Stops at the first request for which the port has no room, so that smaller ones do not starve
+   * it.
+   */
   #serve(): void {
     for (const account of this.#waiting) {
       const [claim] = account.waiting;

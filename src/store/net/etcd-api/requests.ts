@@ -1,4 +1,6 @@
-/** Checks etcd's requests and turns them into the store's queries and commands. Throws EtcdError. */
+/**
+ * Checks etcd's requests and turns them into the store's queries and commands. Throws EtcdError.
+ */
 import { isUtf8 } from 'node:buffer';
 import { bytesToText } from '../../../base/byte-text.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -31,11 +33,32 @@ export type RangeOperation = Extract<EtcdOperation, { type: 'range' }>;
 
 /** No revision or version gets this far. */
 const NEVER = Number.MAX_SAFE_INTEGER;
-const SORT_TARGETS = { KEY: 'key', VERSION: 'version', CREATE: 'create-revision', MOD: 'mod-revision', VALUE: 'value' } as const;
+const SORT_TARGETS = {
+  KEY: 'key',
+  VERSION: 'version',
+  CREATE: 'create-revision',
+  MOD: 'mod-revision',
+  VALUE: 'value',
+} as const;
 const SORT_ORDERS = { NONE: false, ASCEND: false, DESCEND: true } as const;
-const RESULTS = { EQUAL: 'equal', NOT_EQUAL: 'not-equal', GREATER: 'greater', LESS: 'less' } as const;
-const TARGETS = { VERSION: 'version', CREATE: 'create_revision', MOD: 'mod_revision', VALUE: 'value', LEASE: 'lease' } as const;
-const NUMBER_TARGETS = { version: 'version', create_revision: 'create-revision', mod_revision: 'mod-revision' } as const;
+const RESULTS = {
+  EQUAL: 'equal',
+  NOT_EQUAL: 'not-equal',
+  GREATER: 'greater',
+  LESS: 'less',
+} as const;
+const TARGETS = {
+  VERSION: 'version',
+  CREATE: 'create_revision',
+  MOD: 'mod_revision',
+  VALUE: 'value',
+  LEASE: 'lease',
+} as const;
+const NUMBER_TARGETS = {
+  version: 'version',
+  create_revision: 'create-revision',
+  mod_revision: 'mod-revision',
+} as const;
 
 /** A count or a revision as the store takes it. */
 export function clamp(value: Int64): number {
@@ -47,7 +70,8 @@ export function meaningOf<Name extends string, Meaning>(
   table: Record<Name, Meaning>,
   value: Name | number,
 ): Meaning {
-  if (typeof value === 'number') throw ownError('invalid', `${field} has the unknown value ${value}`);
+  if (typeof value === 'number')
+    throw ownError('invalid', `${field} has the unknown value ${value}`);
   return table[value];
 }
 
@@ -63,7 +87,10 @@ export function rangeOf(request: RangeRequest): RangeOperation {
   const sortBy = meaningOf('sort_target', SORT_TARGETS, request.sort_target);
   const created = spanOf(request.min_create_revision, request.max_create_revision);
   const modified = spanOf(request.min_mod_revision, request.max_mod_revision);
-  const isPlain = sortBy === 'key' && created[0] + modified[0] === 0 && Math.min(created[1], modified[1]) === NEVER;
+  const isPlain =
+    sortBy === 'key' &&
+    created[0] + modified[0] === 0 &&
+    Math.min(created[1], modified[1]) === NEVER;
   return isPlain || query.countOnly
     ? { type: 'range', query }
     : { type: 'range', query, selection: { sortBy, created, modified } };
@@ -73,7 +100,10 @@ function spanOf(least: Int64, most: Int64): RowSelection['created'] {
   return [clamp(least), most === 0 ? NEVER : clamp(most)];
 }
 
-function checkedBounds({ key, range_end }: Pick<RangeRequest, 'key' | 'range_end'>): KeyRangeBounds {
+function checkedBounds({
+  key,
+  range_end,
+}: Pick<RangeRequest, 'key' | 'range_end'>): KeyRangeBounds {
   if (key.length === 0) throw etcdError('emptyKey');
   return boundsOf(key, range_end);
 }
@@ -83,21 +113,30 @@ export function commandOf(request: TxnRequest): KvCommand {
   const { compares, success, failure } = transactionOf(request);
   const [only] = success;
   if (compares.length + failure.length === 0 && success.length === 1) {
-    if (only?.type === 'put' && !('publicLease' in only || 'keepsValue' in only || 'keepsLease' in only)) {
-      if (typeof only.value === 'string') return { type: 'put', key: only.key, value: only.value, request: null };
+    if (
+      only?.type === 'put' &&
+      !('publicLease' in only || 'keepsValue' in only || 'keepsLease' in only)
+    ) {
+      if (typeof only.value === 'string')
+        return { type: 'put', key: only.key, value: only.value, request: null };
       return { type: 'transaction', compares: [], success: [only], failure: [], request: null };
     }
-    if (only?.type === 'delete') return { type: 'transaction', compares: [], success: [only], failure: [], request: null };
+    if (only?.type === 'delete')
+      return { type: 'transaction', compares: [], success: [only], failure: [], request: null };
   }
   const command = { type: 'etcd-transaction', compares, success, failure, request: null } as const;
   // The history differs between nodes, so they would not all get the same result.
   if (allRequests(request).some(({ request_range }) => (request_range?.revision ?? 0) > 0))
-    throw ownError('unimplemented', 'a transaction that writes cannot read at a revision: read that range by itself');
+    throw ownError(
+      'unimplemented',
+      'a transaction that writes cannot read at a revision: read that range by itself',
+    );
   return command;
 }
 
 export function transactionOf(request: TxnRequest): EtcdTransaction {
-  if (countItems(request, LIMITS.transactionOperations) > LIMITS.etcdTransactionItems) throw etcdError('tooManyOperations');
+  if (countItems(request, LIMITS.transactionOperations) > LIMITS.etcdTransactionItems)
+    throw etcdError('tooManyOperations');
   const transaction = translate(request);
   if (mayChangeTwice(transaction)) throw etcdError('duplicate-key');
   return transaction;
@@ -107,12 +146,16 @@ export function transactionOf(request: TxnRequest): EtcdTransaction {
 function countItems({ compare, success, failure }: TxnRequest, max: number): number {
   const longest = Math.max(compare.length, success.length, failure.length);
   if (longest > max) throw etcdError('tooManyOperations');
-  const sizes = [...success, ...failure].map(({ request_txn }) => 1 + (request_txn ? countItems(request_txn, max - longest) : 0));
+  const sizes = [...success, ...failure].map(
+    ({ request_txn }) => 1 + (request_txn ? countItems(request_txn, max - longest) : 0),
+  );
   return sizes.reduce((sum, size) => sum + size, compare.length);
 }
 
 export function allRequests({ success, failure }: TxnRequest): readonly RequestOp[] {
-  return [...success, ...failure].flatMap((op) => (op.request_txn === undefined ? op : allRequests(op.request_txn)));
+  return [...success, ...failure].flatMap((op) =>
+    op.request_txn === undefined ? op : allRequests(op.request_txn),
+  );
 }
 
 function translate({ compare, success, failure }: TxnRequest): EtcdTransaction {
@@ -125,11 +168,15 @@ function translate({ compare, success, failure }: TxnRequest): EtcdTransaction {
 
 function mayChangeTwice({ success, failure }: EtcdTransaction): boolean {
   return [success, failure].some(
-    (steps) => changesTwice(steps) || steps.some((step) => step.type === 'nested' && mayChangeTwice(step)),
+    (steps) =>
+      changesTwice(steps) || steps.some((step) => step.type === 'nested' && mayChangeTwice(step)),
   );
 }
 
-/** Whether two steps may change the same key. The two branches of a nested transaction exclude each other. */
+/**
+ * Whether two steps may change the same key. The two branches of a nested transaction exclude each
+ * other.
+ */
 function changesTwice(steps: readonly EtcdStep[]): boolean {
   if (steps.length < 2) return false;
   const groups = steps.map((step) => (step.type === 'nested' ? allOperations(step) : [step]));
@@ -137,20 +184,25 @@ function changesTwice(steps: readonly EtcdStep[]): boolean {
     other.type === 'put' ? other.key === key : other.type === 'delete' && isInRange(key, other);
   return groups.some((group) =>
     group.some(
-      (put) => put.type === 'put' && groups.some((others) => others !== group && others.some((it) => changes(it, put.key))),
+      (put) =>
+        put.type === 'put' &&
+        groups.some((others) => others !== group && others.some((it) => changes(it, put.key))),
     ),
   );
 }
 
 /** `prev_kv` is a read before the change. */
 function stepsOf(op: RequestOp): readonly EtcdStep[] {
-  if (Object.keys(op).length !== 1) throw ownError('invalid', 'each operation of a transaction needs exactly one request');
+  if (Object.keys(op).length !== 1)
+    throw ownError('invalid', 'each operation of a transaction needs exactly one request');
   if (op.request_range !== undefined) return [rangeOf(op.request_range)];
   if (op.request_txn !== undefined) return [{ type: 'nested', ...translate(op.request_txn) }];
   const request = (op.request_put ?? op.request_delete_range) as PutRequest | DeleteRangeRequest;
-  const change = 'value' in request ? putOf(request) : ({ type: 'delete', ...checkedBounds(request) } as const);
+  const change =
+    'value' in request ? putOf(request) : ({ type: 'delete', ...checkedBounds(request) } as const);
   if (!request.prev_kv) return [change];
-  const bounds = change.type === 'put' ? { start: change.key, end: smallestKeyAfter(change.key) } : change;
+  const bounds =
+    change.type === 'put' ? { start: change.key, end: smallestKeyAfter(change.key) } : change;
   return [{ type: 'range', query: rangeQueryOf(bounds) }, change];
 }
 
@@ -159,7 +211,8 @@ function putOf({ key, value, lease, ignore_value, ignore_lease }: PutRequest): E
   if (ignore_value && value.length > 0) throw etcdError('valueProvided');
   if (ignore_lease && lease !== 0) throw etcdError('leaseProvided');
   if (value.length > LIMITS.etcdValueBytes) throw etcdError('tooLarge');
-  if (key.length > LIMITS.keyBytes) throw ownError('invalid', `a key has at most ${LIMITS.keyBytes} bytes`);
+  if (key.length > LIMITS.keyBytes)
+    throw ownError('invalid', `a key has at most ${LIMITS.keyBytes} bytes`);
   return {
     type: 'put',
     key: bytesToText(key),
@@ -180,12 +233,19 @@ function comparisonOf(compare: Compare): EtcdComparison {
   const keys = end === smallestKeyAfter(key) ? { key } : { key, end };
   const result = meaningOf('result', RESULTS, compare.result);
   const field = meaningOf('target', TARGETS, compare.target);
-  if (field === 'value') return { ...keys, result, target: field, operand: storedValueOf(compare.value ?? Buffer.of()) };
+  if (field === 'value')
+    return { ...keys, result, target: field, operand: storedValueOf(compare.value ?? Buffer.of()) };
   const operand = compare[field] ?? 0;
-  if (field === 'lease') return { ...keys, result, target: 'public-lease', operand: String(operand) };
+  if (field === 'lease')
+    return { ...keys, result, target: 'public-lease', operand: String(operand) };
   const target = NUMBER_TARGETS[field];
   if (operand >= 0) return { ...keys, result, target, operand: clamp(operand) };
-  return { ...keys, result: result === 'greater' || result === 'not-equal' ? 'not-equal' : 'equal', target, operand: NEVER };
+  return {
+    ...keys,
+    result: result === 'greater' || result === 'not-equal' ? 'not-equal' : 'equal',
+    target,
+    operand: NEVER,
+  };
 }
 
 /** Throws if a request for keys is invalid. etcd reports that before it checks permissions. */

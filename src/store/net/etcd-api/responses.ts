@@ -30,9 +30,14 @@ export interface TransactionOutcome {
 }
 
 /** The operations that ran, given whether the comparisons held. Consumes `outcomes`. */
-export function chosenRequests(request: etcd.TxnRequest, outcomes: boolean[]): readonly etcd.RequestOp[] {
+export function chosenRequests(
+  request: etcd.TxnRequest,
+  outcomes: boolean[],
+): readonly etcd.RequestOp[] {
   const branch = outcomes.shift() === true ? request.success : request.failure;
-  return branch.flatMap((op) => (op.request_txn === undefined ? op : chosenRequests(op.request_txn, outcomes)));
+  return branch.flatMap((op) =>
+    op.request_txn === undefined ? op : chosenRequests(op.request_txn, outcomes),
+  );
 }
 
 export function txnResponseOf(
@@ -52,14 +57,21 @@ export function txnResponseOf(
   };
   const rowsOf = (result: TransactionOperationResult) =>
     result.type === 'range' ? result.kvs.map((kv) => keyValueOf(kv, leases)) : [];
-  const respond = ({ request_txn, request_put, request_delete_range }: etcd.RequestOp): Init<etcd.ResponseOp> => {
+  const respond = ({
+    request_txn,
+    request_put,
+    request_delete_range,
+  }: etcd.RequestOp): Init<etcd.ResponseOp> => {
     if (request_txn !== undefined) return { response_txn: { header: {}, ...walk(request_txn) } };
     const before = (request_put ?? request_delete_range)?.prev_kv === true ? rowsOf(next()) : [];
     const result = next();
     const header = { revision };
     if (result.type === 'put') return { response_put: { header, prev_kv: before[0] } };
-    if (result.type === 'delete') return { response_delete_range: { header, deleted: result.deleted, prev_kvs: before } };
-    return { response_range: { header, kvs: rowsOf(result), more: result.more, count: result.count } };
+    if (result.type === 'delete')
+      return { response_delete_range: { header, deleted: result.deleted, prev_kvs: before } };
+    return {
+      response_range: { header, kvs: rowsOf(result), more: result.more, count: result.count },
+    };
   };
   const walk = ({ success, failure }: etcd.TxnRequest): Init<etcd.TxnResponse> => {
     const succeeded = outcomes.shift() === true;

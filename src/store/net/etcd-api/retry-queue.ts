@@ -5,8 +5,9 @@ const TICK_MS = 20;
 const MAX_WAIT_MS = 1_000;
 
 /**
- * Holds the calls that the leader had no room for. Each call that succeeds has made room, and wakes the call that has waited
- * longest. While none succeeds, a timer wakes one call at a time, because each attempt encodes its request again.
+ * Holds the calls that the leader had no room for. Each call that succeeds has made room, and wakes
+ * the call that has waited longest. While none succeeds, a timer wakes one call at a time, because
+ * each attempt encodes its request again.
  */
 export class RetryQueue {
   readonly #waiting: { readonly since: number; readonly wake: () => void }[] = [];

@@ -3,7 +3,10 @@ import { LIMITS } from '../../../base/limits.ts';
 /** Runs a step now, or after other work of the node. */
 export type PaceStep = <Result>(step: () => Result) => Result | Promise<Result>;
 
-/** Maps the rows of a range in paced slices: in one step, the largest range would take longer than an election timeout. */
+/**
+ * Maps the rows of a range in paced slices: in one step, the largest range would take longer than
+ * an election timeout.
+ */
 export async function mapSlices<Row, Part>(
   rows: readonly Row[],
   sizeOf: (row: Row) => number,
@@ -15,7 +18,8 @@ export async function mapSlices<Row, Part>(
   let bytes = 0;
   for (const [at, row] of rows.entries()) {
     bytes += sizeOf(row);
-    if (at + 1 < rows.length && at + 1 - from < LIMITS.rangeRows && bytes < LIMITS.rangeBytes) continue;
+    if (at + 1 < rows.length && at + 1 - from < LIMITS.rangeRows && bytes < LIMITS.rangeBytes)
+      continue;
     const slice = rows.slice(from, at + 1);
     await pace(() => void parts.push(map(slice)));
     from = at + 1;

@@ -29,7 +29,10 @@ interface StreamParts {
   readonly locks: LockService;
   readonly header: (revision?: ResponseHeader['revision']) => ResponseHeader;
   readonly count: (method: MethodName, call: Call) => void;
-  readonly renew: (request: RequestOf<'LeaseKeepAlive'>, call: Call) => Promise<Init<ResponseOf<'LeaseKeepAlive'>>>;
+  readonly renew: (
+    request: RequestOf<'LeaseKeepAlive'>,
+    call: Call,
+  ) => Promise<Init<ResponseOf<'LeaseKeepAlive'>>>;
 }
 
 /** The methods that are streams: watches, renewals of leases, and observers of elections. */
@@ -48,17 +51,24 @@ export class EtcdStreams {
   /** Resolves when the stream is to end without an error. */
   async serve(method: StreamMethod, stream: Stream<StreamMethod>, call: Call): Promise<void> {
     await this.#parts.open.admitStream(method);
-    if (call.needsLeader && !this.#parts.open.seesLeader()) await this.#parts.open.waitForElection();
+    if (call.needsLeader && !this.#parts.open.seesLeader())
+      await this.#parts.open.waitForElection();
     if (call.needsLeader && this.#parts.service.leader() === null) throw etcdError('noLeader');
     // The deadline ends the stream as a whole, and does not apply to each of its messages.
-    const each = { ...call, needsLeader: false, expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false };
+    const each = {
+      ...call,
+      needsLeader: false,
+      expiresAt: Number.POSITIVE_INFINITY,
+      isCancelled: () => false,
+    };
     await this.#parts.open.run(method, call, async (ended) => {
       if (method === 'Observe') return this.#observe(stream as Stream<'Observe'>, each, ended);
       const { promise, resolve, reject } = Promise.withResolvers<void>();
       const cleanups: (() => void)[] = [];
       const life = { cleanups, reject, ended };
       ended.addEventListener('abort', () => reject(ended.reason));
-      if (method === 'LeaseKeepAlive') this.#keepAlive(stream as Stream<'LeaseKeepAlive'>, each, life).then(resolve, reject);
+      if (method === 'LeaseKeepAlive')
+        this.#keepAlive(stream as Stream<'LeaseKeepAlive'>, each, life).then(resolve, reject);
       else this.#watch(stream as Stream<'Watch'>, each, life).catch(reject);
       await promise.finally(() => {
         for (const cleanup of cleanups.splice(0)) cleanup();
@@ -72,19 +82,26 @@ export class EtcdStreams {
         call.connection.admitMessage(async () => this.#parts.count('Observe', call)),
       );
       if (!this.#parts.access.allows('Observe', request, call)) throw etcdError('denied');
-      const send = (revision: number, kv: KeyValue): void => stream.send({ header: this.#parts.header(revision), kv });
+      const send = (revision: number, kv: KeyValue): void =>
+        stream.send({ header: this.#parts.header(revision), kv });
       return this.#parts.locks.observe(request, call, ended, stream, send);
     }
     throw ownError('unimplemented', 'this method takes exactly one request');
   }
 
   /** Renewals run together, and are answered in the order of their requests. */
-  async #keepAlive(stream: Stream<'LeaseKeepAlive'>, call: Call, { reject, ended }: StreamLife): Promise<void> {
+  async #keepAlive(
+    stream: Stream<'LeaseKeepAlive'>,
+    call: Call,
+    { reject, ended }: StreamLife,
+  ): Promise<void> {
     const { connection, link } = call;
     const unanswered: Promise<void>[] = [];
     for await (const request of stream.requests) {
       const renew = () => connection.admitMessage(() => this.#parts.renew(request, call));
-      const renewed = link.isFaulty ? receiveMessage(call, 'LeaseKeepAlive', request, renew) : renew();
+      const renewed = link.isFaulty
+        ? receiveMessage(call, 'LeaseKeepAlive', request, renew)
+        : renew();
       const answered = Promise.all([renewed, unanswered.at(-1)]).then(([response]) => {
         void unanswered.shift();
         stream.send(response);
@@ -97,7 +114,11 @@ export class EtcdStreams {
   }
 
   /** As in etcd, the watches continue after the client has sent its last request. */
-  async #watch(stream: Stream<'Watch'>, call: Call, { cleanups, reject, ended }: StreamLife): Promise<void> {
+  async #watch(
+    stream: Stream<'Watch'>,
+    call: Call,
+    { cleanups, reject, ended }: StreamLife,
+  ): Promise<void> {
     const watches = new WatchStream(this.#parts.service, this.#parts.watches, {
       get bufferedBytes() {
         return stream.bufferedBytes;
@@ -107,7 +128,11 @@ export class EtcdStreams {
       send: (revision, response) => {
         stream.send({ ...response, header: this.#parts.header(revision) });
         const changed = call.link.holdsCalls ? response.events?.[0]?.kv : undefined;
-        if (changed) void call.link.noteEvent({ ...toClientRequest('Watch', { key: changed.key }), method: 'watch-event' });
+        if (changed)
+          void call.link.noteEvent({
+            ...toClientRequest('Watch', { key: changed.key }),
+            method: 'watch-event',
+          });
       },
       fail: reject,
     });
@@ -120,12 +145,17 @@ export class EtcdStreams {
     let isNotifying = false;
     const answerProgress = async (): Promise<void> => {
       isAnswering = true;
-      for (; watches.owesProgress && isOpen(); await sleep(clock, TICK_MS)) watches.answerProgress();
+      for (; watches.owesProgress && isOpen(); await sleep(clock, TICK_MS))
+        watches.answerProgress();
       isAnswering = false;
     };
     const notifyProgress = async (): Promise<void> => {
       isNotifying = true;
-      for (await sleep(clock, PROGRESS_MS, ended); !ended.aborted; await sleep(clock, PROGRESS_MS, ended))
+      for (
+        await sleep(clock, PROGRESS_MS, ended);
+        !ended.aborted;
+        await sleep(clock, PROGRESS_MS, ended)
+      )
         watches.notifyProgress();
     };
     const receive = async (request: RequestOf<'Watch'>): Promise<void> => {
@@ -135,15 +165,21 @@ export class EtcdStreams {
         if (isOpen()) watches.receive(request, this.#parts.access.allows('Watch', request, call));
       });
       if (watches.owesProgress && !isAnswering) answerProgress().catch(reject);
-      if (request.create_request?.progress_notify === true && !isNotifying) notifyProgress().catch(reject);
+      if (request.create_request?.progress_notify === true && !isNotifying)
+        notifyProgress().catch(reject);
     };
     for await (const request of stream.requests) {
       const { key, range_end } = request.create_request ?? {};
       // Clients match the responses by their order, so no request may overtake a held one.
-      if (call.link.holdsCalls && key !== undefined) await receiveMessage(call, 'Watch', { key }, () => receive(request));
+      if (call.link.holdsCalls && key !== undefined)
+        await receiveMessage(call, 'Watch', { key }, () => receive(request));
       // Later requests are read meanwhile, so that their delays overlap.
       else if (call.link.isFaulty)
-        call.link.pass('requests', (key?.length ?? 0) + (range_end?.length ?? 0), () => void receive(request).catch(reject));
+        call.link.pass(
+          'requests',
+          (key?.length ?? 0) + (range_end?.length ?? 0),
+          () => void receive(request).catch(reject),
+        );
       else await receive(request);
       await hasRoom(this.#parts.clock, stream, ended);
     }
@@ -163,10 +199,17 @@ function receiveMessage<Result>(
   request: object,
   run: () => Promise<Result>,
 ): Promise<Result> {
-  return connection.receive(link, 0, () => (link.holdsCalls ? link.runHeld(toClientRequest(method, request), run) : run()));
+  return connection.receive(link, 0, () =>
+    link.holdsCalls ? link.runHeld(toClientRequest(method, request), run) : run(),
+  );
 }
 
 /** No more requests are read from a client that does not read the responses. */
-async function hasRoom(clock: Clock, stream: Pick<Stream<StreamMethod>, 'bufferedBytes'>, ended: AbortSignal): Promise<void> {
-  while (stream.bufferedBytes > LIMITS.fullConnectionBytes && !ended.aborted) await sleep(clock, TICK_MS);
+async function hasRoom(
+  clock: Clock,
+  stream: Pick<Stream<StreamMethod>, 'bufferedBytes'>,
+  ended: AbortSignal,
+): Promise<void> {
+  while (stream.bufferedBytes > LIMITS.fullConnectionBytes && !ended.aborted)
+    await sleep(clock, TICK_MS);
 }

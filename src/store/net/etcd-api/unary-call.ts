@@ -1,4 +1,7 @@
-/** The path of a call with one response, on both transports: injected faults, admission control, and the method itself. */
+/**
+ * The path of a call with one response, on both transports: injected faults, admission control, and
+ * the method itself.
+ */
 import type { MethodName, RequestOf } from '../../etcd-proto/services.ts';
 import type { EtcdApi } from './api.ts';
 import { type Call, checkWanted, waitsForTurn } from './call.ts';
@@ -19,7 +22,8 @@ export interface UnaryRequest {
 export async function answerUnary(api: EtcdApi, call: Call, request: UnaryRequest): Promise<void> {
   const { connection, link } = call;
   const { method, reservation } = request;
-  const arrive = (delayMs: number) => admit(api, delayMs === 0 ? call : delayed(call, method, delayMs), request);
+  const arrive = (delayMs: number) =>
+    admit(api, delayMs === 0 ? call : delayed(call, method, delayMs), request);
   let lost: LostReply | null;
   try {
     lost = await (link.isFaulty ? connection.receive(link, reservation.bytes, arrive) : arrive(0));
@@ -37,30 +41,54 @@ interface LostReply {
 }
 
 /**
- * A timeout counts from the arrival of its request, and a cancellation travels behind the request. So a delayed call is run in any
- * case. Only a waiter for a lock lasts long enough for the cancellation to reach it.
+ * A timeout counts from the arrival of its request, and a cancellation travels behind the request.
+ * So a delayed call is run in any case. Only a waiter for a lock lasts long enough for the
+ * cancellation to reach it.
  */
 function delayed(call: Call, method: MethodName, delayMs: number): Call {
-  return { ...call, expiresAt: call.expiresAt + delayMs, isCancelled: () => waitsForTurn(method) && call.isCancelled() };
+  return {
+    ...call,
+    expiresAt: call.expiresAt + delayMs,
+    isCancelled: () => waitsForTurn(method) && call.isCancelled(),
+  };
 }
 
 function admit(api: EtcdApi, call: Call, request: UnaryRequest): Promise<LostReply | null> {
   const { method, reservation } = request;
-  if (!waitsForTurn(method)) return call.connection.admit(reservation.bytes, () => run(api, call, request));
-  // A waiter gives up its place and its memory, or enough waiters would keep out the call that unlocks.
-  return call.connection.admit(reservation.bytes, async () => reservation.release()).then(() => run(api, call, request));
+  if (!waitsForTurn(method))
+    return call.connection.admit(reservation.bytes, () => run(api, call, request));
+  // A waiter gives up its place and its memory, or enough waiters would keep out the call that
+  // unlocks.
+  return call.connection
+    .admit(reservation.bytes, async () => reservation.release())
+    .then(() => run(api, call, request));
 }
 
-function runHeld(api: EtcdApi, call: Call, method: MethodName, request: RequestOf<MethodName>): Promise<object> {
+function runHeld(
+  api: EtcdApi,
+  call: Call,
+  method: MethodName,
+  request: RequestOf<MethodName>,
+): Promise<object> {
   const heldAt = call.clock.now();
-  const arrive = (): Promise<object> => api.unary(method, request, delayed(call, method, call.clock.now() - heldAt));
+  const arrive = (): Promise<object> =>
+    api.unary(method, request, delayed(call, method, call.clock.now() - heldAt));
   return call.link.runHeld(toClientRequest(method, request), arrive);
 }
 
-async function run(api: EtcdApi, call: Call, { method, decode, encode, send }: UnaryRequest): Promise<LostReply | null> {
+async function run(
+  api: EtcdApi,
+  call: Call,
+  { method, decode, encode, send }: UnaryRequest,
+): Promise<LostReply | null> {
   checkWanted(call);
-  const response = await (call.link.holdsCalls ? runHeld(api, call, method, decode()) : api.unary(method, decode(), call));
-  const timedOut = call.link.isFaulty && isWrite(method, decode()) ? call.link.loseReply(toClientWrite(method, decode())) : null;
+  const response = await (call.link.holdsCalls
+    ? runHeld(api, call, method, decode())
+    : api.unary(method, decode(), call));
+  const timedOut =
+    call.link.isFaulty && isWrite(method, decode())
+      ? call.link.loseReply(toClientWrite(method, decode()))
+      : null;
   if (timedOut !== null) return { timedOut };
   send(await api.encode(response, call.connection, encode));
   return null;

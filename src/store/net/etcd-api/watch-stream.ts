@@ -1,9 +1,18 @@
-/** One stream of etcd's watches. The node's watch registry finds the changes; this file gives them etcd's form. */
+/**
+ * One stream of etcd's watches. The node's watch registry finds the changes; this file gives them
+ * etcd's form.
+ */
 
 import { textToBytes } from '../../../base/byte-text.ts';
 import { RpcError } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
-import type { Event, Int64, WatchCreateRequest, WatchRequest, WatchResponse } from '../../etcd-proto/generated/messages.ts';
+import type {
+  Event,
+  Int64,
+  WatchCreateRequest,
+  WatchRequest,
+  WatchResponse,
+} from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import type { KeyChange } from '../../kv/change.ts';
 import type { ReadonlyLeaseTable } from '../../kv/lease-table.ts';
@@ -26,7 +35,10 @@ export interface WatchOutput {
 
 interface Watch {
   readonly followed: FollowedRange;
-  /** The first revision that the client asked for; 0 for none. Clients resume from reported progress, so none is lower. */
+  /**
+   * The first revision that the client asked for; 0 for none. Clients resume from reported
+   * progress, so none is lower.
+   */
   readonly start: number;
   readonly notifiesProgress: boolean;
   /** Whether it had no events since the last interval of progress. */
@@ -47,7 +59,11 @@ export class WatchStream {
   #nextId = 0;
   #owesProgress = false;
 
-  constructor(service: Pick<NodeKvService, 'peek'>, registry: Pick<WatchRegistry, 'follow'>, output: WatchOutput) {
+  constructor(
+    service: Pick<NodeKvService, 'peek'>,
+    registry: Pick<WatchRegistry, 'follow'>,
+    output: WatchOutput,
+  ) {
     this.#service = service;
     this.#registry = registry;
     this.#output = output;
@@ -61,14 +77,20 @@ export class WatchStream {
     return this.#owesProgress;
   }
 
-  receive({ create_request, cancel_request, progress_request }: WatchRequest, isAllowed = true): void {
+  receive(
+    { create_request, cancel_request, progress_request }: WatchRequest,
+    isAllowed = true,
+  ): void {
     if (create_request !== undefined) this.#create(create_request, isAllowed);
     else if (cancel_request !== undefined) this.#cancel(cancel_request.watch_id, {});
     else if (progress_request !== undefined) this.#owesProgress = true;
     this.answerProgress();
   }
 
-  /** Answers a request for progress once it is true of every watch: the client takes the revision as seen by all. */
+  /**
+   * Answers a request for progress once it is true of every watch: the client takes the revision as
+   * seen by all.
+   */
   answerProgress(): void {
     if (!this.#owesProgress) return;
     const { revision } = this.#service.peek();
@@ -82,7 +104,8 @@ export class WatchStream {
     if (this.#output.bufferedBytes > LIMITS.fullConnectionBytes) return;
     const { revision } = this.#service.peek();
     for (const [id, watch] of this.#watches) {
-      if (watch.notifiesProgress && watch.isQuiet && hasReached(watch, revision)) this.#output.send(revision, { watch_id: id });
+      if (watch.notifiesProgress && watch.isQuiet && hasReached(watch, revision))
+        this.#output.send(revision, { watch_id: id });
       watch.isQuiet = true;
     }
   }
@@ -91,14 +114,23 @@ export class WatchStream {
     const { revision } = this.#service.peek();
     const reason = isAllowed ? (this.#problemOf(request) ?? this.#open(request, revision)) : DENIED;
     if (reason !== null)
-      this.#output.send(revision, { watch_id: NO_WATCH, created: true, canceled: true, cancel_reason: reason });
+      this.#output.send(revision, {
+        watch_id: NO_WATCH,
+        created: true,
+        canceled: true,
+        cancel_reason: reason,
+      });
   }
 
   #problemOf({ key, range_end: end, watch_id: id, filters }: WatchCreateRequest): string | null {
-    if (end.length > 0 && !isOpenEnd(end) && Buffer.compare(key, end) >= 0) return 'mvcc: watcher range is empty';
-    if (id !== 0 && this.#watches.has(id)) return 'mvcc: duplicate watch ID provided on the WatchStream';
+    if (end.length > 0 && !isOpenEnd(end) && Buffer.compare(key, end) >= 0)
+      return 'mvcc: watcher range is empty';
+    if (id !== 0 && this.#watches.has(id))
+      return 'mvcc: duplicate watch ID provided on the WatchStream';
     if (id < 0) return 'raftkv-tui: watch_id must not be negative';
-    return filters.some((filter) => typeof filter === 'number') ? 'raftkv-tui: filters has an unknown value' : null;
+    return filters.some((filter) => typeof filter === 'number')
+      ? 'raftkv-tui: filters has an unknown value'
+      : null;
   }
 
   /** Returns the reason if the node has no room for the watch. */
@@ -116,24 +148,37 @@ export class WatchStream {
         changed: (changes, upTo) => this.#send(id, request, changes, upTo),
         ended: (compactedBelow) =>
           compactedBelow === null
-            ? this.#output.fail(ownError('unavailable', 'this node has stopped serving; see: raftkv-tui doctor'))
+            ? this.#output.fail(
+                ownError('unavailable', 'this node has stopped serving; see: raftkv-tui doctor'),
+              )
             : this.#cancel(id, { compact_revision: compactedBelow + 1 }),
       });
-      this.#watches.set(id, { followed, start, notifiesProgress: request.progress_notify, isQuiet: true });
+      this.#watches.set(id, {
+        followed,
+        start,
+        notifiesProgress: request.progress_notify,
+        isQuiet: true,
+      });
       this.#output.send(revision, { watch_id: id, created: true });
       if (first !== null) this.#send(id, request, [first], from);
     } catch (error) {
-      if (error instanceof RpcError && error.kind === 'OVERLOADED') return `raftkv-tui: ${error.message}`;
+      if (error instanceof RpcError && error.kind === 'OVERLOADED')
+        return `raftkv-tui: ${error.message}`;
       if (!(error instanceof RpcError) || error.kind !== 'COMPACTED') throw error;
       this.#output.send(revision, { watch_id: id, created: true });
-      this.#output.send(revision, { watch_id: id, canceled: true, compact_revision: (error.data.compactedBelow ?? 0) + 1 });
+      this.#output.send(revision, {
+        watch_id: id,
+        canceled: true,
+        compact_revision: (error.data.compactedBelow ?? 0) + 1,
+      });
     }
     return null;
   }
 
   /**
-   * etcd's Go client resumes a watch without events at the revision of its creation, which has often written the watched key. If that
-   * put is the only change that the history has dropped, the key itself supplies the event.
+   * etcd's Go client resumes a watch without events at the revision of its creation, which has
+   * often written the watched key. If that put is the only change that the history has dropped, the
+   * key itself supplies the event.
    */
   #findDroppedPut(range: KeyRangeBounds, from: number, needsPrevious: boolean): SentChange | null {
     const store = this.#service.peek();
@@ -152,19 +197,31 @@ export class WatchStream {
 
   #cancel(id: Int64, reason: Init<WatchResponse>): void {
     this.#watches.get(id)?.followed.close();
-    if (this.#watches.delete(id)) this.#output.send(this.#service.peek().revision, { watch_id: id, canceled: true, ...reason });
+    if (this.#watches.delete(id))
+      this.#output.send(this.#service.peek().revision, { watch_id: id, canceled: true, ...reason });
   }
 
-  /** The header has the revision up to which events were sent, not the newest: some clients resume from it. */
-  #send(id: Int64, { filters, prev_kv, fragment }: WatchCreateRequest, changes: readonly SentChange[], upTo: number): void {
+  /**
+   * The header has the revision up to which events were sent, not the newest: some clients resume
+   * from it.
+   */
+  #send(
+    id: Int64,
+    { filters, prev_kv, fragment }: WatchCreateRequest,
+    changes: readonly SentChange[],
+    upTo: number,
+  ): void {
     const { leaseIds } = this.#service.peek();
     const omitted = filters.map((filter) => meaningOf('filters', FILTERS, filter));
-    const events = changes.filter(({ type }) => !omitted.includes(type)).map((change) => eventOf(change, prev_kv, leaseIds));
+    const events = changes
+      .filter(({ type }) => !omitted.includes(type))
+      .map((change) => eventOf(change, prev_kv, leaseIds));
     const watch = this.#watches.get(id);
     if (watch === undefined || events.length === 0) return;
     watch.isQuiet = false;
     const parts = fragment ? fragmentsOf(events) : [events];
-    for (const part of parts) this.#output.send(upTo, { watch_id: id, events: part, fragment: part !== parts.at(-1) });
+    for (const part of parts)
+      this.#output.send(upTo, { watch_id: id, events: part, fragment: part !== parts.at(-1) });
   }
 }
 
@@ -172,17 +229,29 @@ function hasReached({ followed, start }: Watch, revision: number): boolean {
   return start <= revision && followed.sentUpTo() >= revision;
 }
 
-function eventOf(change: SentChange, hasPrevious: boolean, leases: ReadonlyLeaseTable): Init<Event> {
-  const prev_kv = hasPrevious && change.previous !== null ? keyValueOf(change.previous, leases) : undefined;
+function eventOf(
+  change: SentChange,
+  hasPrevious: boolean,
+  leases: ReadonlyLeaseTable,
+): Init<Event> {
+  const prev_kv =
+    hasPrevious && change.previous !== null ? keyValueOf(change.previous, leases) : undefined;
   if (change.type === 'put') return { kv: keyValueOf(change.kv, leases), prev_kv };
-  return { type: 'DELETE', kv: { key: textToBytes(change.key), mod_revision: change.revision }, prev_kv };
+  return {
+    type: 'DELETE',
+    kv: { key: textToBytes(change.key), mod_revision: change.revision },
+    prev_kv,
+  };
 }
 
 function fragmentsOf(events: readonly Init<Event>[]): readonly Init<Event>[][] {
   const parts: Init<Event>[][] = [];
   let room = 0;
   for (const event of events) {
-    const bytes = [event.kv, event.prev_kv].reduce((sum, kv) => sum + (kv?.key?.length ?? 0) + (kv?.value?.length ?? 0) + 64, 0);
+    const bytes = [event.kv, event.prev_kv].reduce(
+      (sum, kv) => sum + (kv?.key?.length ?? 0) + (kv?.value?.length ?? 0) + 64,
+      0,
+    );
     if (bytes > room) {
       parts.push([]);
       room = LIMITS.recordBytes;

@@ -1,6 +1,10 @@
 /** Recognizes writes among etcd's calls, for the table of clients and for lost replies. */
 import { bytesToText } from '../../../base/byte-text.ts';
-import type { DeleteRangeResponse, TxnRequest, TxnResponse } from '../../etcd-proto/generated/messages.ts';
+import type {
+  DeleteRangeResponse,
+  TxnRequest,
+  TxnResponse,
+} from '../../etcd-proto/generated/messages.ts';
 import type { Init } from '../../etcd-proto/schema.ts';
 import type { MethodName } from '../../etcd-proto/services.ts';
 import type { ClientWrite, WriteMethod } from '../../fault/client-write.ts';
@@ -35,13 +39,20 @@ export function isWrite(method: MethodName, request: unknown): boolean {
 export function toClientWrite(method: MethodName, request: unknown): ClientWrite {
   const changes =
     method === 'Txn'
-      ? allRequests(request as TxnRequest).flatMap((op) => op.request_put ?? op.request_delete_range ?? [])
+      ? allRequests(request as TxnRequest).flatMap(
+          (op) => op.request_put ?? op.request_delete_range ?? [],
+        )
       : [request as KeyFields];
-  const keys = changes.flatMap(({ key, name, leader }: KeyFields) => key ?? name ?? leader?.key ?? []);
+  const keys = changes.flatMap(
+    ({ key, name, leader }: KeyFields) => key ?? name ?? leader?.key ?? [],
+  );
   return { method: WRITES[method] ?? 'txn', keys: keys.map((key) => bytesToText(key)) };
 }
 
-/** Whether the revision in the response is the call's own. A call that changes nothing reports that of another. */
+/**
+ * Whether the revision in the response is the call's own. A call that changes nothing reports that
+ * of another.
+ */
 export function hasChangedKeys(method: MethodName, response: object): boolean {
   if (method === 'Txn') return hasChanges(response);
   return method === 'Put' || (method === 'DeleteRange' && hasDeleted(response));
@@ -51,6 +62,9 @@ const hasDeleted = ({ deleted = 0 }: Init<DeleteRangeResponse> = {}): boolean =>
 
 function hasChanges({ responses = [] }: Init<TxnResponse> = {}): boolean {
   return responses.some(
-    (op) => op.response_put !== undefined || hasDeleted(op.response_delete_range) || hasChanges(op.response_txn),
+    (op) =>
+      op.response_put !== undefined ||
+      hasDeleted(op.response_delete_range) ||
+      hasChanges(op.response_txn),
   );
 }

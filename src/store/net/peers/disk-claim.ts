@@ -1,11 +1,17 @@
-/** Builds the claim with which a node describes its disk in a handshake. disk-judge.ts judges it on the other side. */
+/**
+ * Builds the claim with which a node describes its disk in a handshake. disk-judge.ts judges it on
+ * the other side.
+ */
 import { crc32 } from 'node:zlib';
 import type { NodeId } from '../../../base/brand.ts';
 import type { LogEntry } from '../../raft/stored-state.ts';
 import type { DiskClaim, DiskHistory } from './disk-messages.ts';
 
 export interface DiskFacts
-  extends Pick<DiskClaim, 'committed' | 'halt' | 'last' | 'life' | 'lineage' | 'process' | 'state' | 'url'> {
+  extends Pick<
+    DiskClaim,
+    'committed' | 'halt' | 'last' | 'life' | 'lineage' | 'process' | 'state' | 'url'
+  > {
   readonly history: DiskHistory;
   /** Whether the node is a voter in the newest configuration of its own log. */
   readonly isVoter: boolean;
@@ -17,10 +23,18 @@ export interface DiskFacts
   readonly lastEntry: Pick<LogEntry, 'data' | 'index' | 'term' | 'time'> | undefined;
 }
 
-export function createDiskClaim({ history, isVoter, isFirstStart, servesWith, lastEntry, ...facts }: DiskFacts): DiskClaim {
-  // A learner needs no repair, but its new disk lacks what the former one had. Only the process that found the disk empty
-  // knows that no later disk exists.
-  const isNewLearner = facts.state === 'whole' && !isVoter && history.beganEmpty && history.runs.length === 1;
+export function createDiskClaim({
+  history,
+  isVoter,
+  isFirstStart,
+  servesWith,
+  lastEntry,
+  ...facts
+}: DiskFacts): DiskClaim {
+  // A learner needs no repair, but its new disk lacks what the former one had. Only the process
+  // that found the disk empty knows that no later disk exists.
+  const isNewLearner =
+    facts.state === 'whole' && !isVoter && history.beganEmpty && history.runs.length === 1;
   return {
     ...history,
     ...facts,

@@ -1,6 +1,7 @@
 /**
- * What peers report to each other about their disks: a claim in the handshake, a refusal in its response, and reports on the open
- * connection. Older releases ignore all three (docs/decisions/0017-one-disk.md).
+ * What peers report to each other about their disks: a claim in the handshake, a refusal in its
+ * response, and reports on the open connection. Older releases ignore all three
+ * (docs/decisions/0017-one-disk.md).
  */
 import { z } from 'zod';
 import { compiledWhenHot } from '../../../base/compiled-schema.ts';
@@ -16,8 +17,8 @@ export const DISK_HEADERS = {
   /** Replaces the header with the node's name, so that older releases refuse a halted node too. */
   haltedNode: 'x-raftkv-halted-node',
   /**
-   * Tells an outdated node that it was dialled at its member's address, and that the cluster holds all its data. The value is the
-   * id of its process, or 1 for release 0.4.0.
+   * Tells an outdated node that it was dialled at its member's address, and that the cluster holds
+   * all its data. The value is the id of its process, or 1 for release 0.4.0.
    */
   mayRefill: 'x-raftkv-may-refill',
 } as const;
@@ -30,7 +31,10 @@ const urlSchema = () => z.string().max(1_024);
 const position = { term: nonNegativeIntSchema, index: nonNegativeIntSchema };
 const diskState = () => z.enum(['empty', 'repairing', 'whole']);
 
-/** A term and an index of the log. On one disk, what was promised only grows: first by term, then by index. */
+/**
+ * A term and an index of the log. On one disk, what was promised only grows: first by term, then by
+ * index.
+ */
 export interface DiskPosition {
   readonly term: number;
   readonly index: number;
@@ -44,8 +48,13 @@ export const diskHistorySchema = lazyValue(() =>
     disk: idSchema(),
     /** False if the id was given to existing data, as after an upgrade. */
     beganEmpty: z.boolean(),
-    /** The newest starts of the node with this disk, oldest first, and the position of the disk at each. */
-    runs: z.array(z.object({ number: nonNegativeIntSchema, id: idSchema(), ...position })).max(MAX_RUNS),
+    /**
+     * The newest starts of the node with this disk, oldest first, and the position of the disk at
+     * each.
+     */
+    runs: z
+      .array(z.object({ number: nonNegativeIntSchema, id: idSchema(), ...position }))
+      .max(MAX_RUNS),
   }),
 );
 export type DiskHistory = z.infer<ReturnType<typeof diskHistorySchema>>;
@@ -55,7 +64,10 @@ const claimSchema = lazyValue(() =>
     process: idSchema(),
     url: urlSchema(),
     state: diskState(),
-    /** The term and the last index in memory, which are never below anything that the disk has promised. */
+    /**
+     * The term and the last index in memory, which are never below anything that the disk has
+     * promised.
+     */
     last: z.object(position),
     /** The last committed entry. */
     committed: z.object(position),
@@ -64,10 +76,15 @@ const claimSchema = lazyValue(() =>
     life: idSchema().optional(),
     /** Whether the node has a leader, and has committed an entry of its term. */
     isServing: z.boolean().optional(),
-    /** Whether the disk is empty and its cluster was confirmed as new, so that it votes without asking the members. */
+    /**
+     * Whether the disk is empty and its cluster was confirmed as new, so that it votes without
+     * asking the members.
+     */
     isFirstStart: z.boolean().optional(),
     /** Absent if it is compacted. Only a halted node adds the checksum of its data. */
-    lastEntry: z.object({ ...position, time: z.number(), checksum: z.number().optional() }).optional(),
+    lastEntry: z
+      .object({ ...position, time: z.number(), checksum: z.number().optional() })
+      .optional(),
     // Release 0.5.0 does not send these either.
     lineage: lineageSchema().optional(),
     /** The leader of a node that serves. */
@@ -76,7 +93,10 @@ const claimSchema = lazyValue(() =>
 );
 export type DiskClaim = z.infer<ReturnType<typeof claimSchema>>;
 
-/** Whether the sender runs release 0.4.0, which knows no lives, and stores a halt for good when a peer refuses it with a cause. */
+/**
+ * Whether the sender runs release 0.4.0, which knows no lives, and stores a halt for good when a
+ * peer refuses it with a cause.
+ */
 export const storesVerdicts = (claim: DiskClaim): boolean => claim.isServing === undefined;
 
 const refusalSchema = lazyValue(() =>
@@ -110,17 +130,25 @@ const reportValidator = compiledWhenHot(reportSchema);
 
 const REPORT_START = '{"jsonrpc":"2.0","method":"peer.disk","params":';
 
-export const encodeDiskHeader = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url');
-export const decodeHeader = <T>(schema: z.ZodType<T>, header: unknown): T | null => parse(schema, textOf(header));
-export const decodeDiskClaim = (header: unknown): DiskClaim | null => decodeHeader(claimValidator(), header);
-export const decodeDiskRefusal = (header: unknown): DiskRefusal | null => decodeHeader(refusalSchema(), header);
+export const encodeDiskHeader = (value: object): string =>
+  Buffer.from(JSON.stringify(value)).toString('base64url');
+export const decodeHeader = <T>(schema: z.ZodType<T>, header: unknown): T | null =>
+  parse(schema, textOf(header));
+export const decodeDiskClaim = (header: unknown): DiskClaim | null =>
+  decodeHeader(claimValidator(), header);
+export const decodeDiskRefusal = (header: unknown): DiskRefusal | null =>
+  decodeHeader(refusalSchema(), header);
 
-export const encodeDiskReport = (report: DiskReport): string => `${REPORT_START}${JSON.stringify(report)}}`;
+export const encodeDiskReport = (report: DiskReport): string =>
+  `${REPORT_START}${JSON.stringify(report)}}`;
 /** Returns null for any other frame. */
 export const decodeDiskReport = (frame: string): DiskReport | null =>
-  frame.startsWith(REPORT_START) ? parse(reportValidator(), frame.slice(REPORT_START.length, -1)) : null;
+  frame.startsWith(REPORT_START)
+    ? parse(reportValidator(), frame.slice(REPORT_START.length, -1))
+    : null;
 
-const textOf = (header: unknown): string => (typeof header === 'string' ? Buffer.from(header, 'base64url').toString() : '');
+const textOf = (header: unknown): string =>
+  typeof header === 'string' ? Buffer.from(header, 'base64url').toString() : '';
 
 function parse<T>(schema: z.ZodType<T>, text: string): T | null {
   try {

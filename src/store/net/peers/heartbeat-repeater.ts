@@ -1,11 +1,13 @@
 /**
- * Keeps a node that is busy with clients in touch with its peers. During a long turn of the event loop (../long-turn.ts), a
- * leader repeats its last append request without the entries, and a follower its last append reply. Otherwise the followers would
- * elect another leader, or the leader would step down. Raft tolerates late duplicates, so they affect only the timeouts: they
- * acknowledge no new entry, confirm no new read and extend no leader lease. A node that hangs serves no client and repeats
- * nothing.
+ * Keeps a node that is busy with clients in touch with its peers. During a long turn of the event
+ * loop (../long-turn.ts), a leader repeats its last append request without the entries, and a
+ * follower its last append reply. Otherwise the followers would elect another leader, or the leader
+ * would step down. Raft tolerates late duplicates, so they affect only the timeouts: they
+ * acknowledge no new entry, confirm no new read and extend no leader lease. A node that hangs
+ * serves no client and repeats nothing.
  *
- * A follower also repeats its last reply while a large message is arriving, since the leader's heartbeats are queued after it.
+ * A follower also repeats its last reply while a large message is arriving, since the leader's
+ * heartbeats are queued after it.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { AppendReply, AppendRequest, RaftMessage, RaftStatus } from '../../raft/messages.ts';
@@ -20,17 +22,23 @@ export interface HeartbeatRepeaterOptions {
   readonly status: () => Pick<RaftStatus, 'role' | 'term' | 'leader'> | null;
 }
 
-/** Repeating ends after this many election timeouts. A node whose own loop sends nothing for so long should be replaced. */
+/**
+ * Repeating ends after this many election timeouts. A node whose own loop sends nothing for so long
+ * should be replaced.
+ */
 const MAX_AGE_TIMEOUTS = 20;
 
 /**
- * Wraps the replica's transport. `send` remembers the last append request or reply for each peer. After `start`, the code that
- * serves clients calls `repeatIfLate` between two pieces of its work.
+ * Wraps the replica's transport. `send` remembers the last append request or reply for each peer.
+ * After `start`, the code that serves clients calls `repeatIfLate` between two pieces of its work.
  */
 export class HeartbeatRepeater implements RaftTransport {
   readonly #inner: RaftTransport;
   readonly #options: HeartbeatRepeaterOptions;
-  readonly #lastSent = new Map<NodeId, { readonly message: AppendRequest | AppendReply; readonly sentAt: number }>();
+  readonly #lastSent = new Map<
+    NodeId,
+    { readonly message: AppendRequest | AppendReply; readonly sentAt: number }
+  >();
   #repeatedAt = Number.NEGATIVE_INFINITY;
   #stopListening = (): void => {};
 
@@ -57,7 +65,10 @@ export class HeartbeatRepeater implements RaftTransport {
     this.#inner.flush?.();
   }
 
-  /** Called while a message of `peer` is arriving. If that is the leader, it gets one reply in each heartbeat interval. */
+  /**
+   * Called while a message of `peer` is arriving. If that is the leader, it gets one reply in each
+   * heartbeat interval.
+   */
   repeatReply(peer: NodeId): void {
     const { clock, heartbeatMs } = this.#options;
     const last = this.#lastSent.get(peer);
@@ -77,7 +88,8 @@ export class HeartbeatRepeater implements RaftTransport {
     for (const [peer, { message, sentAt }] of this.#lastSent) {
       const isOutdated = now - sentAt > MAX_AGE_TIMEOUTS * electionMs;
       if (message.term !== status?.term || isOutdated) this.#lastSent.delete(peer);
-      else if (message.type === 'append-request' && status.role === 'leader') this.#inner.send({ ...message, entries: [] });
+      else if (message.type === 'append-request' && status.role === 'leader')
+        this.#inner.send({ ...message, entries: [] });
       else if (message.type === 'append-reply' && status.leader === peer) this.#inner.send(message);
     }
     this.flush();

@@ -1,9 +1,11 @@
 /**
- * A summary of the committed history on a disk, which outlives the compaction of the log (docs/decisions/0017-one-disk.md).
+ * A summary of the committed history on a disk, which outlives the compaction of the log
+ * (docs/decisions/0017-one-disk.md).
  *
- * It has one span for each recent term. Each span is a fact about the history by itself, so a lineage with gaps knows less, but
- * nothing false. Two copies of a cluster may reach the same term at the same index, so a span also has a name: a checksum of the
- * first entry after the leader's no-op, which includes the time of that entry.
+ * It has one span for each recent term. Each span is a fact about the history by itself, so a
+ * lineage with gaps knows less, but nothing false. Two copies of a cluster may reach the same term
+ * at the same index, so a span also has a name: a checksum of the first entry after the leader's
+ * no-op, which includes the time of that entry.
  */
 import { crc32 } from 'node:zlib';
 import { asLogIndex, type LogIndex, type Term } from '../../../base/brand.ts';
@@ -38,7 +40,12 @@ export function areInConflict(own: Lineage, other: Lineage = []): boolean {
 export function cutAfter(lineage: Lineage, index: number): Lineage {
   return lineage
     .filter(([, first]) => first <= index)
-    .map(([term, first, last, name]) => [term, first, Math.min(last, index), first < index ? name : null]);
+    .map(([term, first, last, name]) => [
+      term,
+      first,
+      Math.min(last, index),
+      first < index ? name : null,
+    ]);
 }
 
 /** Joins two lineages of one history. */
@@ -47,20 +54,31 @@ export function merge(own: Lineage, other: Lineage): Lineage {
   for (const span of [...own, ...other]) {
     const [term, first, last, name] = span;
     const [, knownFirst, knownLast, knownName] = spans.get(term) ?? span;
-    spans.set(term, [term, Math.min(first, knownFirst), Math.max(last, knownLast), knownName ?? name]);
+    spans.set(term, [
+      term,
+      Math.min(first, knownFirst),
+      Math.max(last, knownLast),
+      knownName ?? name,
+    ]);
   }
   return [...spans.values()].sort(([one], [another]) => one - another).slice(-MAX_SPANS);
 }
 
-/** Adds what the log has committed. If the two disagree, files of different folders were mixed, and the log is right. */
+/**
+ * Adds what the log has committed. If the two disagree, files of different folders were mixed, and
+ * the log is right.
+ */
 export function extend(known: Lineage, log: CommittedLog): Lineage {
   const read = readSpans(log);
   return merge(areInConflict(known, read) ? [] : known, read).map((span, place, spans) => {
     const [term, first, last, name] = span;
     const beginsTerm = first === lastIndexOf(spans.slice(0, place)) + 1;
     const isReadable = first >= log.compactedIndex && first < Math.min(last, log.commitIndex);
-    const [entry] = name === null && beginsTerm && isReadable ? log.entries(asLogIndex(first + 1), 1) : [];
-    return entry === undefined ? span : [term, first, last, crc32(entry.data, crc32(`${entry.index} ${entry.time}`))];
+    const [entry] =
+      name === null && beginsTerm && isReadable ? log.entries(asLogIndex(first + 1), 1) : [];
+    return entry === undefined
+      ? span
+      : [term, first, last, crc32(entry.data, crc32(`${entry.index} ${entry.time}`))];
   });
 }
 

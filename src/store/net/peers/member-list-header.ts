@@ -1,4 +1,7 @@
-/** Encodes a node's voter list as a header of the peer handshake (docs/decisions/0011-member-lists.md). */
+/**
+ * Encodes a node's voter list as a header of the peer handshake
+ * (docs/decisions/0011-member-lists.md).
+ */
 import { asLogIndex, asNodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { VoterList } from '../../raft/member-list.ts';
@@ -12,14 +15,20 @@ export function encodeMemberListHttpHeader({ since, voters }: VoterList): string
   return `${since} ${voters.map(encodeURIComponent).join(',')}`;
 }
 
-/** Decodes the handshake header with a peer's voter list. Returns null if it is missing, as from release 0.1.0, or invalid. */
+/**
+ * Decodes the handshake header with a peer's voter list. Returns null if it is missing, as from
+ * release 0.1.0, or invalid.
+ */
 export function decodeMemberListHttpHeader(header: unknown): VoterList | null {
   const [, since, names] = TEXT.exec(typeof header === 'string' ? header : '') ?? [];
   if (since === undefined || names === undefined) return null;
   const voters = names.split(',');
   if (voters.length > LIMITS.maxNodes) return null;
   try {
-    return { since: asLogIndex(Number(since)), voters: voters.map((name) => asNodeId(decodeURIComponent(name))) };
+    return {
+      since: asLogIndex(Number(since)),
+      voters: voters.map((name) => asNodeId(decodeURIComponent(name))),
+    };
   } catch {
     return null;
   }

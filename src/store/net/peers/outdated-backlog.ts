@@ -3,7 +3,10 @@ import type { RaftMessage } from '../../raft/messages.ts';
 
 /** A link of 1 Mbit/s carries this much in a quarter of a second. */
 const LARGE_UNITS = 32 * 1_024;
-/** How much longer than two idle round trips a message may wait. It is well below an election timeout. */
+/**
+ * How much longer than two idle round trips a message may wait. It is well below an election
+ * timeout.
+ */
 const MAX_WAIT_MS = 150;
 
 export interface OutdatedBacklogOptions {
@@ -15,11 +18,12 @@ export interface OutdatedBacklogOptions {
 }
 
 /**
- * Notices when a former leader's votes and replies wait behind the entries or snapshot pieces of its past term. Those bytes cannot
- * be taken back from the operating system, so only a new connection gets past them.
+ * Notices when a former leader's votes and replies wait behind the entries or snapshot pieces of
+ * its past term. Those bytes cannot be taken back from the operating system, so only a new
+ * connection gets past them.
  *
- * `PeerSocket` calls `sent` after each message. The first one of a later term is followed by a ping, whose pong shows that the
- * connection is clear.
+ * `PeerSocket` calls `sent` after each message. The first one of a later term is followed by a
+ * ping, whose pong shows that the connection is clear.
  */
 export class OutdatedBacklog {
   readonly #options: OutdatedBacklogOptions;
@@ -27,7 +31,8 @@ export class OutdatedBacklog {
   #term = 0;
   #units = 0;
   #idleRoundTripMs: number | null = null;
-  #probe: { readonly text: string; readonly cancel: CancelTimer; message: RaftMessage } | null = null;
+  #probe: { readonly text: string; readonly cancel: CancelTimer; message: RaftMessage } | null =
+    null;
 
   constructor(options: OutdatedBacklogOptions) {
     this.#options = options;
@@ -60,7 +65,9 @@ export class OutdatedBacklog {
 
   #startProbe(message: RaftMessage): void {
     const { clock, onBlocked, ping } = this.#options;
-    const cancel = clock.inBackground(MAX_WAIT_MS + 2 * (this.#idleRoundTripMs ?? 0), () => onBlocked(probe.message));
+    const cancel = clock.inBackground(MAX_WAIT_MS + 2 * (this.#idleRoundTripMs ?? 0), () =>
+      onBlocked(probe.message),
+    );
     const probe = { text: `after term ${this.#term}`, cancel, message };
     this.#probe = probe;
     this.#units = 0;
@@ -71,5 +78,7 @@ export class OutdatedBacklog {
 /** Null for a message that does not replicate a leader's log. */
 function dataUnitsOf(message: RaftMessage): number | null {
   if (message.type === 'install-snapshot') return message.data.length;
-  return message.type === 'append-request' ? message.entries.reduce((sum, { data }) => sum + data.length, 0) : null;
+  return message.type === 'append-request'
+    ? message.entries.reduce((sum, { data }) => sum + data.length, 0)
+    : null;
 }

@@ -1,6 +1,6 @@
 /**
- * Keeps each member to one process and one disk: remembers how far each peer's disk has come, and refuses second and older copies
- * (docs/decisions/0017-one-disk.md).
+ * Keeps each member to one process and one disk: remembers how far each peer's disk has come, and
+ * refuses second and older copies (docs/decisions/0017-one-disk.md).
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
@@ -19,9 +19,15 @@ import {
 import { type DiskPosition, type DiskReport, isAtLeast } from './disk-messages.ts';
 import type { Lineage } from './lineage.ts';
 
-/** Two processes are copies once both were heard for this long. A process that has ended may leave unread messages. */
+/**
+ * Two processes are copies once both were heard for this long. A process that has ended may leave
+ * unread messages.
+ */
 const OVERLAP_MS = 2_000;
-/** The most that counts between two handshakes, because this node may have been paused with those messages still unread. */
+/**
+ * The most that counts between two handshakes, because this node may have been paused with those
+ * messages still unread.
+ */
 const MAX_OVERLAP_STEP_MS = 1_000;
 /** A refused copy dials about once a second. */
 const COPY_SHOWN_MS = 10_000;
@@ -32,7 +38,10 @@ export interface PeerDisksOptions {
   readonly lineage: () => Lineage;
   /** The member's address in the log, or else in node.json. */
   readonly memberUrl: (peer: NodeId) => string;
-  /** Called when `known` should be saved immediately: a peer has begun a new run, or its connection has ended. */
+  /**
+   * Called when `known` should be saved immediately: a peer has begun a new run, or its connection
+   * has ended.
+   */
   readonly onMilestone: () => void;
   /** Called with each report of a peer, and with null when its connection has ended. */
   readonly onReport: (peer: NodeId, report: DiskReport | null) => void;
@@ -85,13 +94,23 @@ export class PeerDisks {
       member: addressOf(evidence.holder?.applicant ?? evidence.known ?? applicant),
     };
     const isProven = hasOverlap || (verdict.isOlder === true && earlier !== undefined);
-    this.#noteRefusal(peer, earlier, { process: processOf(applicant), overlapMs, copy: isProven ? copy : null });
+    this.#noteRefusal(peer, earlier, {
+      process: processOf(applicant),
+      overlapMs,
+      copy: isProven ? copy : null,
+    });
     return verdict;
   }
 
   evidenceOn(peer: NodeId): Evidence {
     const { lineage, memberUrl } = this.#options;
-    return { peer, known: this.#known.get(peer), memberUrl: memberUrl(peer), holder: this.holderOf(peer), lineage: lineage() };
+    return {
+      peer,
+      known: this.#known.get(peer),
+      memberUrl: memberUrl(peer),
+      holder: this.holderOf(peer),
+      lineage: lineage(),
+    };
   }
 
   /** Called for an accepted connection. It replaces the member's earlier one. */
@@ -135,8 +154,8 @@ export class PeerDisks {
   }
 
   /**
-   * The process of a peer that is connected and was heard lately. A process reports only while this node is connected to it, so a
-   * clone that cannot be reached never holds the name.
+   * The process of a peer that is connected and was heard lately. A process reports only while this
+   * node is connected to it, so a clone that cannot be reached never holds the name.
    */
   holderOf(peer: NodeId): AdmittedProcess | null {
     const admitted = this.#admitted.get(peer);
@@ -156,7 +175,8 @@ export class PeerDisks {
       const before = this.#known.get(peer);
       const adopted = adoptDisk(before, applicant, position);
       // A new connection of the same run may report less than the run has acknowledged.
-      const isSameRun = before?.run != null && before.run.id === adopted.run?.id && isAtLeast(before, position);
+      const isSameRun =
+        before?.run != null && before.run.id === adopted.run?.id && isAtLeast(before, position);
       admitted.disk = isSameRun ? { ...adopted, term: before.term, index: before.index } : adopted;
       this.#known.set(peer, admitted.disk);
       this.#options.onMilestone();
@@ -167,13 +187,20 @@ export class PeerDisks {
   }
 
   #recent(peer: NodeId): readonly Refusal[] {
-    return (this.#refused.get(peer) ?? []).filter(({ lastAt }) => this.#options.now() - lastAt < COPY_SHOWN_MS);
+    return (this.#refused.get(peer) ?? []).filter(
+      ({ lastAt }) => this.#options.now() - lastAt < COPY_SHOWN_MS,
+    );
   }
 
   #noteRefusal(peer: NodeId, earlier: Refusal | undefined, refusal: Omit<Refusal, 'lastAt'>): void {
     const noted = { ...refusal, lastAt: this.#options.now() };
     const recent = this.#recent(peer);
-    this.#refused.set(peer, earlier === undefined ? [...recent, noted] : recent.map((each) => (each === earlier ? noted : each)));
+    this.#refused.set(
+      peer,
+      earlier === undefined
+        ? [...recent, noted]
+        : recent.map((each) => (each === earlier ? noted : each)),
+    );
   }
 }
 

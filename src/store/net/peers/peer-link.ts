@@ -1,9 +1,10 @@
 /**
- * The outgoing connection of this node to one peer. It carries Raft messages in one direction; the peer replies over its own.
+ * The outgoing connection of this node to one peer. It carries Raft messages in one direction; the
+ * peer replies over its own.
  *
- * `PeerTransport` creates a link for each peer and calls `dialNow`. From then until `close`, the link dials again whenever an
- * attempt fails or the connection breaks, with a growing delay. `send` queues nothing while there is no connection, because Raft
- * repeats what it needs.
+ * `PeerTransport` creates a link for each peer and calls `dialNow`. From then until `close`, the
+ * link dials again whenever an attempt fails or the connection breaks, with a growing delay. `send`
+ * queues nothing while there is no connection, because Raft repeats what it needs.
  */
 
 import type { IncomingHttpHeaders } from 'node:http';
@@ -19,7 +20,11 @@ import { describeDialFailure } from '../connect-problem.ts';
 import { PEER_HANDSHAKE_HEADERS, REFUSAL_KIND_HEADER } from '../handshake-authenticator.ts';
 import type { NetworkLogger } from '../rpc/rpc-handler.ts';
 import { DISK_HEADERS } from './disk-messages.ts';
-import { decodeMemberListHttpHeader, encodeMemberListHttpHeader, MEMBER_LIST_HTTP_HEADER } from './member-list-header.ts';
+import {
+  decodeMemberListHttpHeader,
+  encodeMemberListHttpHeader,
+  MEMBER_LIST_HTTP_HEADER,
+} from './member-list-header.ts';
 import { PeerSocket, type PeerSocketOptions } from './peer-socket.ts';
 
 export interface PeerAddress {
@@ -30,7 +35,10 @@ export interface PeerAddress {
 export interface DiskHandshake {
   readonly isHalted: boolean;
   headers(peer: NodeId, url: string): Readonly<Record<string, string>>;
-  /** Called with a peer's refusal, and with whether this node was halted when it dialled. Returns whether that peer has halted. */
+  /**
+   * Called with a peer's refusal, and with whether this node was halted when it dialled. Returns
+   * whether that peer has halted.
+   */
   refusedBy(peer: NodeId, headers: IncomingHttpHeaders, wasHalted: boolean): 'halted' | 'serving';
 }
 
@@ -38,7 +46,10 @@ export interface PeerLinkOptions extends Pick<PeerSocketOptions, 'host' | 'isCut
   readonly self: NodeId;
   readonly peer: PeerAddress;
   readonly clusterId: string;
-  /** Whether this node withholds its vote while a leader's read lease may be valid. The peer must do the same. */
+  /**
+   * Whether this node withholds its vote while a leader's read lease may be valid. The peer must do
+   * the same.
+   */
   readonly leases?: boolean;
   readonly token: string;
   readonly tls: { readonly ca: string; readonly cert: string; readonly key: string } | null;
@@ -51,7 +62,10 @@ export interface PeerLinkOptions extends Pick<PeerSocketOptions, 'host' | 'isCut
   readonly disks?: DiskHandshake | undefined;
   /** Returns the URLs of this node that the handshake announces. */
   readonly ownUrls: () => readonly string[];
-  /** Returns this node's voter list, which is sent to the peer in the handshake. Absent: none is sent. */
+  /**
+   * Returns this node's voter list, which is sent to the peer in the handshake. Absent: none is
+   * sent.
+   */
   readonly memberList?: () => VoterList;
   /** Called when the peer has refused this node's connection, with the peer's voter list. */
   readonly onPeerMembers?: (peer: NodeId, list: VoterList) => void;
@@ -77,7 +91,10 @@ export class PeerLink {
   #isDialling = false;
   #cancelRetry: CancelTimer | null = null;
   #retryMs = FIRST_RETRY_MS;
-  /** The last failure that was logged as a warning, so that it is not repeated; null after a success. */
+  /**
+   * The last failure that was logged as a warning, so that it is not repeated; null after a
+   * success.
+   */
   #lastProblem: string | null = null;
   #refusal: Refusal | null = null;
   #failure: Failure | null = null;
@@ -88,7 +105,10 @@ export class PeerLink {
   #announcedUrls: readonly string[] = [];
   #dialledUrl: string | null = null;
   #failures = 0;
-  /** The message for whose sake the last connection was ended. It is sent again if the next attempt succeeds. */
+  /**
+   * The message for whose sake the last connection was ended. It is sent again if the next attempt
+   * succeeds.
+   */
   #blocked: RaftMessage | null = null;
 
   constructor(options: PeerLinkOptions) {
@@ -138,12 +158,18 @@ export class PeerLink {
     return this.#socket?.bufferedBytes ?? 0;
   }
 
-  /** Sends a Raft message to the peer. Returns false if the connection is closed or full; the message is then dropped. */
+  /**
+   * Sends a Raft message to the peer. Returns false if the connection is closed or full; the
+   * message is then dropped.
+   */
   send(message: RaftMessage): boolean {
     return this.#socket?.send(message) ?? false;
   }
 
-  /** Skips the wait for the next retry. Called at the start, and when the peer has just connected to this node. */
+  /**
+   * Skips the wait for the next retry. Called at the start, and when the peer has just connected to
+   * this node.
+   */
   dialNow(): void {
     this.#retryMs = FIRST_RETRY_MS;
     if (this.#isDialling || this.isOpen || this.#stop.signal.aborted) return;
@@ -155,10 +181,14 @@ export class PeerLink {
 
   /** Sends an encoded report about this node's disk, unless this connection has carried it. */
   report(frame: string): void {
-    if (frame !== this.#lastReport && this.#socket?.sendReport(frame) === true) this.#lastReport = frame;
+    if (frame !== this.#lastReport && this.#socket?.sendReport(frame) === true)
+      this.#lastReport = frame;
   }
 
-  /** Called while a large message of the peer is arriving. The peer's pongs on this connection may be queued after it. */
+  /**
+   * Called while a large message of the peer is arriving. The peer's pongs on this connection may
+   * be queued after it.
+   */
   keepAlive(): void {
     this.#socket?.keepAlive();
   }
@@ -176,7 +206,18 @@ export class PeerLink {
 
   /** Opens the connection to the peer. Never rejects: after a failure, it is tried again later. */
   async #dial(): Promise<void> {
-    const { host, self, peer, clusterId, leases = false, memberList, token, tls, log, disks } = this.#options;
+    const {
+      host,
+      self,
+      peer,
+      clusterId,
+      leases = false,
+      memberList,
+      token,
+      tls,
+      log,
+      disks,
+    } = this.#options;
     const wasHalted = disks?.isHalted === true;
     const blocked = this.#blocked;
     this.#blocked = null;
@@ -188,7 +229,9 @@ export class PeerLink {
       [PEER_HANDSHAKE_HEADERS.target]: peer.id,
       [PEER_HANDSHAKE_HEADERS.leases]: leases ? 'on' : 'off',
       [PEER_HANDSHAKE_HEADERS.urls]: this.#options.ownUrls().map(toHeaderUrl).join(' '),
-      ...(memberList === undefined ? {} : { [MEMBER_LIST_HTTP_HEADER]: encodeMemberListHttpHeader(memberList()) }),
+      ...(memberList === undefined
+        ? {}
+        : { [MEMBER_LIST_HTTP_HEADER]: encodeMemberListHttpHeader(memberList()) }),
     };
     let haltReason: string | null = null;
     const onRefused = (reason: string, answered: IncomingHttpHeaders): void => {
@@ -197,7 +240,15 @@ export class PeerLink {
     };
     try {
       await host.dial(
-        { url: this.#dialledUrl, node: peer.id, token, headers, tls, onRefused, signal: this.#stop.signal },
+        {
+          url: this.#dialledUrl,
+          node: peer.id,
+          token,
+          headers,
+          tls,
+          onRefused,
+          signal: this.#stop.signal,
+        },
         (socket) => {
           this.#socket = new PeerSocket(socket, {
             host,
@@ -238,23 +289,34 @@ export class PeerLink {
     this.#reportFailure(haltReason ?? errorMessageOf(error));
   }
 
-  /** Failed attempts go through all known URLs: the peer, or the whole cluster, may have moved while this node was down. */
+  /**
+   * Failed attempts go through all known URLs: the peer, or the whole cluster, may have moved while
+   * this node was down.
+   */
   #nextUrl(): string {
     const first = this.#options.peer.url;
     const urls = [...new Set([this.#newUrl ?? first, ...this.#announcedUrls, first])];
     return urls[this.#failures % urls.length] ?? first;
   }
 
-  /** A new reason becomes a warning only after several retries, because the peer may still be starting. */
+  /**
+   * A new reason becomes a warning only after several retries, because the peer may still be
+   * starting.
+   */
   #reportFailure(problem: string): void {
-    const isNew = this.#refusal === null && problem !== this.#lastProblem && this.#retryMs >= MAX_RETRY_MS;
+    const isNew =
+      this.#refusal === null && problem !== this.#lastProblem && this.#retryMs >= MAX_RETRY_MS;
     if (isNew) this.#lastProblem = problem;
-    this.#options.log(isNew ? 'warn' : 'debug', 'cannot reach a peer', { peer: this.#options.peer.id, problem });
+    this.#options.log(isNew ? 'warn' : 'debug', 'cannot reach a peer', {
+      peer: this.#options.peer.id,
+      problem,
+    });
   }
 
   #onRefused(reason: string, headers: IncomingHttpHeaders): void {
     const { log, onPeerMembers, peer } = this.#options;
-    if (reason !== this.#refusal?.refusal) log('warn', 'a peer refused the connection', { peer: peer.id, reason });
+    if (reason !== this.#refusal?.refusal)
+      log('warn', 'a peer refused the connection', { peer: peer.id, reason });
     const refusalKind = headers[REFUSAL_KIND_HEADER]?.toString().slice(0, MAX_KIND_LENGTH);
     this.#refusal = { refusal: reason, ...(refusalKind !== undefined && { refusalKind }) };
     const list = decodeMemberListHttpHeader(headers[MEMBER_LIST_HTTP_HEADER]);
@@ -269,7 +331,10 @@ export class PeerLink {
     this.#retryLater();
   }
 
-  /** Delays grow by half each time, with jitter, so that two nodes that restart together do not retry together. */
+  /**
+   * Delays grow by half each time, with jitter, so that two nodes that restart together do not
+   * retry together.
+   */
   #retryLater(): void {
     if (this.#stop.signal.aborted || this.#cancelRetry !== null || this.isOpen) return;
     const delayMs = this.#retryMs * (0.5 + this.#options.random.next());

@@ -1,4 +1,6 @@
-/** A connection between two nodes: Raft messages as JSON-RPC 2.0 notifications over one WebSocket. */
+/**
+ * A connection between two nodes: Raft messages as JSON-RPC 2.0 notifications over one WebSocket.
+ */
 
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -17,20 +19,30 @@ export interface PeerHost extends DialHost {
   readonly onClientWork: typeof onClientWork;
 }
 
-export interface PeerSocketOptions extends Pick<ConnectionLivenessOptions, 'isCut' | 'onRoundTrip' | 'pingText'> {
+export interface PeerSocketOptions
+  extends Pick<ConnectionLivenessOptions, 'isCut' | 'onRoundTrip' | 'pingText'> {
   readonly host: PeerHost;
   readonly self: NodeId;
   readonly peer: NodeId;
   readonly pingMs: number;
   readonly log: NetworkLogger;
-  /** Called with each valid Raft message that names this peer as its sender. Without it, received messages are ignored. */
+  /**
+   * Called with each valid Raft message that names this peer as its sender. Without it, received
+   * messages are ignored.
+   */
   readonly onMessage?: (message: RaftMessage) => void;
   /** Called when bytes of a frame have arrived, and the rest is still on its way. */
   readonly onPart?: () => void;
   readonly onReport?: (report: DiskReport) => void;
-  /** Called with each frame, part of a frame and ping from the peer. `isReport`: the frame is a report about its disk. */
+  /**
+   * Called with each frame, part of a frame and ping from the peer. `isReport`: the frame is a
+   * report about its disk.
+   */
   readonly onHeard?: (isReport: boolean) => void;
-  /** Called before the connection is ended because this message waits behind the entries of a past term. */
+  /**
+   * Called before the connection is ended because this message waits behind the entries of a past
+   * term.
+   */
   readonly onBlocked?: (message: RaftMessage) => void;
   readonly onClose: (why: string) => void;
 }
@@ -38,14 +50,20 @@ export interface PeerSocketOptions extends Pick<ConnectionLivenessOptions, 'isCu
 const POLICY_VIOLATION = 1008;
 const UNSUPPORTED_DATA = 1003;
 
-/** Exchanges Raft messages with a peer over an open WebSocket. From then on, only this object may use the socket. */
+/**
+ * Exchanges Raft messages with a peer over an open WebSocket. From then on, only this object may
+ * use the socket.
+ */
 export class PeerSocket {
   readonly #socket: FrameSocket;
   readonly #options: PeerSocketOptions;
   readonly #writer: FrameWriter;
   readonly #liveness: LivenessMonitor;
   readonly #backlog: OutdatedBacklog;
-  /** The last message sent to the peer, if it was an append reply. While it is still unsent, a newer reply may replace it. */
+  /**
+   * The last message sent to the peer, if it was an append reply. While it is still unsent, a newer
+   * reply may replace it.
+   */
   #lastReply: AppendReply | null = null;
   #whyAborted: string | null = null;
   #pingText = '';
@@ -56,7 +74,8 @@ export class PeerSocket {
     const { host, peer, pingMs, log } = options;
     this.#socket = socket;
     this.#options = options;
-    // One acknowledgement can free a follower's whole window, which takes too long to send in one turn.
+    // One acknowledgement can free a follower's whole window, which takes too long to send in one
+    // turn.
     this.#writer = new FrameWriter(socket, host.clock, LIMITS.turnBytes, true);
     this.#backlog = new OutdatedBacklog({
       clock: host.clock,
@@ -81,7 +100,8 @@ export class PeerSocket {
       },
       () => this.#notePart(),
     );
-    // A protocol error of the peer is only logged: the socket then closes, which is handled by the listener for `close`.
+    // A protocol error of the peer is only logged: the socket then closes, which is handled by the
+    // listener for `close`.
     socket.on('error', (error) => log('debug', 'socket error', { peer, error: error.message }));
     socket.on('close', () => {
       this.#liveness.stop();
@@ -128,7 +148,10 @@ export class PeerSocket {
     return this.#liveness.rttMs;
   }
 
-  /** Sends a Raft message to the peer. Returns false if the connection is closed or its buffer is full. */
+  /**
+   * Sends a Raft message to the peer. Returns false if the connection is closed or its buffer is
+   * full.
+   */
   send(message: RaftMessage): boolean {
     if (!this.isOpen) return false;
     this.#socket.raft?.send(message);
@@ -141,13 +164,17 @@ export class PeerSocket {
     const text = encodeRaftFrame(message);
     if (this.bufferedBytes + text.length > LIMITS.peerSendBufferBytes) return false;
     const reply = message.type === 'append-reply' ? message : null;
-    const isReplacement = reply !== null && this.#lastReply !== null && supersedes(reply, this.#lastReply);
+    const isReplacement =
+      reply !== null && this.#lastReply !== null && supersedes(reply, this.#lastReply);
     if (!(isReplacement && this.#writer.replaceLast(text))) this.#writer.write(text);
     this.#lastReply = reply;
     return true;
   }
 
-  /** Sends an encoded report about this node's disk, unless the connection is closed or its buffer is full. */
+  /**
+   * Sends an encoded report about this node's disk, unless the connection is closed or its buffer
+   * is full.
+   */
   sendReport(frame: string): boolean {
     if (!this.isOpen || this.bufferedBytes > LIMITS.peerSendBufferBytes) return false;
     this.#lastReply = null;
@@ -155,7 +182,10 @@ export class PeerSocket {
     return true;
   }
 
-  /** Closes the connection to the peer with a closing handshake. The socket is terminated if the peer does not answer in time. */
+  /**
+   * Closes the connection to the peer with a closing handshake. The socket is terminated if the
+   * peer does not answer in time.
+   */
   close(code?: number, reason?: string): void {
     flushQueuedWebSocketFrames();
     this.#socket.close(code, reason);
@@ -173,7 +203,8 @@ export class PeerSocket {
     // Raft messages that arrive after this node has closed the connection are ignored.
     if (!this.isOpen) return;
     const { onMessage, onReport, self, peer, log } = this.#options;
-    const report = text === this.#lastReport?.text ? this.#lastReport.report : decodeDiskReport(text);
+    const report =
+      text === this.#lastReport?.text ? this.#lastReport.report : decodeDiskReport(text);
     this.#noteFrame(report !== null);
     if (report !== null) {
       this.#lastReport = { text, report };
@@ -182,8 +213,8 @@ export class PeerSocket {
     }
     const frame = decodeRaftFrame(text, peer, self);
     if (!frame.ok) {
-      // After an invalid message, the connection to the peer is closed: the peer runs the same program and would repeat the
-      // message.
+      // After an invalid message, the connection to the peer is closed: the peer runs the same
+      // program and would repeat the message.
       log('warn', 'bad message from a peer', { peer, problem: frame.problem });
       this.close(POLICY_VIOLATION, 'bad message');
       return;

@@ -36,7 +36,10 @@ export interface PeerTransportOptions {
   readonly disks?: DiskGate;
   readonly self: NodeId;
   readonly clusterId: string;
-  /** Whether this node withholds its vote while a leader's read lease may be valid. All members must do the same. */
+  /**
+   * Whether this node withholds its vote while a leader's read lease may be valid. All members must
+   * do the same.
+   */
   readonly leases?: boolean;
   readonly token: string;
   readonly peers: readonly PeerAddress[];
@@ -49,23 +52,44 @@ export interface PeerTransportOptions {
   readonly onPeerSending?: (peer: NodeId) => void;
   /** Called for a message that is not sent, because its connection is down or full. */
   readonly onDrop?: (message: RaftMessage) => void;
-  /** Called when this node's outgoing connection to a peer is open, so that Raft messages can be sent to it. */
+  /**
+   * Called when this node's outgoing connection to a peer is open, so that Raft messages can be
+   * sent to it.
+   */
   readonly onPeerOpen?: (peer: NodeId) => void;
-  /** Called when this node's connections with a peer are open in both directions. `peers` is the number of such peers. */
+  /**
+   * Called when this node's connections with a peer are open in both directions. `peers` is the
+   * number of such peers.
+   */
   readonly onReached?: (peers: number) => void;
-  /** Called when the connection with a peer breaks. Further losses are reported only after a connection has opened again. */
+  /**
+   * Called when the connection with a peer breaks. Further losses are reported only after a
+   * connection has opened again.
+   */
   readonly onPeerClosed?: (peer: NodeId) => void;
-  /** Returns this node's voter list, which the peers compare with theirs. Without it, no list is sent. */
+  /**
+   * Returns this node's voter list, which the peers compare with theirs. Without it, no list is
+   * sent.
+   */
   readonly memberList?: () => VoterList;
   /** Called when a peer has refused this node's connection, with the peer's voter list. */
   readonly onPeerMembers?: (peer: NodeId, list: VoterList) => void;
   /** Returns the URLs that this node announces, with the one from node.json first. */
   readonly ownUrls?: () => readonly string[];
-  /** Called when a new connection proves that a node, perhaps this one, is at the URL that its own node.json names. */
+  /**
+   * Called when a new connection proves that a node, perhaps this one, is at the URL that its own
+   * node.json names.
+   */
   readonly onLocated?: (node: NodeId, url: string) => void;
-  /** Interval in milliseconds at which the latency of the connection to each peer is measured. Default 1,000. */
+  /**
+   * Interval in milliseconds at which the latency of the connection to each peer is measured.
+   * Default 1,000.
+   */
   readonly pingMs?: number;
-  /** How long this node stays connected to a removed member, so that it learns of its removal. Default 5,000. */
+  /**
+   * How long this node stays connected to a removed member, so that it learns of its removal.
+   * Default 5,000.
+   */
   readonly farewellMs?: number;
   /** Whether an injected fault drops everything that this node sends to the peer. */
   readonly isCut?: (peer: NodeId) => boolean;
@@ -77,20 +101,32 @@ export interface PeerTransportOptions {
 
 const PING_MS = 1_000;
 const REPORT_MS = 250;
-/** The text in the pings of a node without file descriptors. Older releases ignore the text of a ping. */
+/**
+ * The text in the pings of a node without file descriptors. Older releases ignore the text of a
+ * ping.
+ */
 const OUT_OF_FILES = 'out-of-files';
 
 interface Peer {
   readonly link: PeerLink;
   incoming: PeerSocket | null;
-  /** When the peer last sent a message or a ping over its own connection; at first, when it was added. */
+  /**
+   * When the peer last sent a message or a ping over its own connection; at first, when it was
+   * added.
+   */
   heardAt: number;
   route: PeerRoute | null;
   /** Admitted without being a member in this node's log, which lags. */
   isGuest: boolean;
-  /** Whether the loss of the peer's connection was already reported. Reset when a connection opens again. */
+  /**
+   * Whether the loss of the peer's connection was already reported. Reset when a connection opens
+   * again.
+   */
   lossReported: boolean;
-  /** Cancels the timer that disconnects a peer that was removed from the cluster; null while it is a member. */
+  /**
+   * Cancels the timer that disconnects a peer that was removed from the cluster; null while it is a
+   * member.
+   */
   cancelFarewell: CancelTimer | null;
 }
 
@@ -120,7 +156,10 @@ export class PeerTransport implements RaftTransport {
     }
   }
 
-  /** Connects this node to all peers. Call it once this node accepts connections, because the peers connect back immediately. */
+  /**
+   * Connects this node to all peers. Call it once this node accepts connections, because the peers
+   * connect back immediately.
+   */
   start(): void {
     this.#started = true;
     if (this.#options.disks !== undefined)
@@ -135,7 +174,9 @@ export class PeerTransport implements RaftTransport {
     for (const { link } of this.#peers.values()) link.dialNow();
   }
 
-  /** Takes the members of the current configuration with their URLs. This node may be among them. */
+  /**
+   * Takes the members of the current configuration with their URLs. This node may be among them.
+   */
   replaceMembers(members: ReadonlyMap<NodeId, string>): void {
     if (this.#closed) return;
     for (const [id, url] of members) {
@@ -159,16 +200,23 @@ export class PeerTransport implements RaftTransport {
     return this.#peers.get(id)?.link.openUrl ?? null;
   }
 
-  /** Drops the message if the connection is down or its buffer is full. Raft tolerates lost messages. */
+  /**
+   * Drops the message if the connection is down or its buffer is full. Raft tolerates lost
+   * messages.
+   */
   send(message: RaftMessage): void {
     const { self, log } = this.#options;
     assert(message.to !== self, 'a node sends no message to itself', () => message);
     const peer = this.#peers.get(message.to);
     if (peer?.link.send(message) !== true) this.#options.onDrop?.(message);
-    // A node that catches up also greets the members of old configurations, which may have been removed since.
+    // A node that catches up also greets the members of old configurations, which may have been
+    // removed since.
     if (peer === undefined && message.type !== 'hello' && !this.#unreachable.has(message.to)) {
       this.#unreachable.add(message.to);
-      log('warn', `${message.to} is a member, but node.json has no address for it: add it to \`members\``);
+      log(
+        'warn',
+        `${message.to} is a member, but node.json has no address for it: add it to \`members\``,
+      );
     }
   }
 
@@ -176,7 +224,10 @@ export class PeerTransport implements RaftTransport {
     flushQueuedWebSocketFrames();
   }
 
-  /** Called after the handshake has verified the peer's id. Replaces an older connection from this peer. */
+  /**
+   * Called after the handshake has verified the peer's id. Replaces an older connection from this
+   * peer.
+   */
   accept(id: NodeId, socket: FrameSocket, route: PeerRoute | null = null): void {
     const peer = this.#peers.get(id) ?? this.#addGuest(id, route?.urls[0]);
     if (peer === undefined || this.#closed) {
@@ -204,7 +255,8 @@ export class PeerTransport implements RaftTransport {
       },
       pingText: () => (this.#options.isOutOfFiles?.() === true ? OUT_OF_FILES : ''),
       onHeard: (isReport) => {
-        // Link faults do not drop the reports about disks, so a report does not show that the link works.
+        // Link faults do not drop the reports about disks, so a report does not show that the link
+        // works.
         if (!isReport) peer.heardAt = this.#clock.now();
         if (admitted) admitted.heardAt = this.#clock.now();
       },
@@ -222,7 +274,8 @@ export class PeerTransport implements RaftTransport {
     peer.lossReported = false;
     this.#reportReached(id, peer);
     replaced?.terminate();
-    // The peer has just connected, so it is alive: this node connects back without waiting for its next retry.
+    // The peer has just connected, so it is alive: this node connects back without waiting for its
+    // next retry.
     peer.link.dialNow();
   }
 
@@ -241,7 +294,10 @@ export class PeerTransport implements RaftTransport {
     }));
   }
 
-  /** Ends the connections with one peer, or with all. The links keep dialling, so that the peers judge this node again. */
+  /**
+   * Ends the connections with one peer, or with all. The links keep dialling, so that the peers
+   * judge this node again.
+   */
   disconnect(only?: NodeId): void {
     for (const [id, { incoming, link }] of this.#peers) {
       if (only !== undefined && id !== only) continue;
@@ -256,12 +312,16 @@ export class PeerTransport implements RaftTransport {
     if (sameUrl(link?.openUrl ?? '', url)) link?.hangUp();
   }
 
-  /** Reports this node's disk to the peers that it is connected with in both directions, and that have sent a claim. */
+  /**
+   * Reports this node's disk to the peers that it is connected with in both directions, and that
+   * have sent a claim.
+   */
   report(): void {
     const report = this.#options.disks?.report();
     if (report === undefined) return;
     const frame = encodeDiskReport(report);
-    for (const peer of this.#peers.values()) if (isReached(peer) && peer.route?.claim) peer.link.report(frame);
+    for (const peer of this.#peers.values())
+      if (isReached(peer) && peer.route?.claim) peer.link.report(frame);
   }
 
   close(): void {
@@ -304,7 +364,15 @@ export class PeerTransport implements RaftTransport {
   }
 
   #createLink(peer: PeerAddress): PeerLink {
-    const { self, clusterId, leases = false, memberList, onPeerMembers, random, log } = this.#options;
+    const {
+      self,
+      clusterId,
+      leases = false,
+      memberList,
+      onPeerMembers,
+      random,
+      log,
+    } = this.#options;
     const options = this.#options;
     return new PeerLink({
       host: this.#host,

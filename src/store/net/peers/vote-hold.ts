@@ -1,9 +1,11 @@
 /**
- * Keeps a starting node out of elections until each peer has answered its first handshake or could not be reached. Otherwise an
- * outdated disk could elect a leader with a near peer before the refusal of a distant one has arrived.
+ * Keeps a starting node out of elections until each peer has answered its first handshake or could
+ * not be reached. Otherwise an outdated disk could elect a leader with a near peer before the
+ * refusal of a distant one has arrived.
  *
- * The transport passes every message through `receive`, which holds back votes and requests for votes. It calls `dialEnded` after
- * each attempt to connect, and `release` after `MAX_VOTE_HOLD_MS` at the latest.
+ * The transport passes every message through `receive`, which holds back votes and requests for
+ * votes. It calls `dialEnded` after each attempt to connect, and `release` after `MAX_VOTE_HOLD_MS`
+ * at the latest.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { RaftMessage } from '../../raft/messages.ts';
@@ -22,7 +24,10 @@ export class VoteHold {
   }
 
   receive(message: RaftMessage): void {
-    if (this.#awaitedPeers.size > 0 && (message.type === 'vote-request' || message.type === 'vote-reply'))
+    if (
+      this.#awaitedPeers.size > 0 &&
+      (message.type === 'vote-request' || message.type === 'vote-reply')
+    )
       this.#heldMessages.push(message);
     else this.#deliver(message);
   }

@@ -1,8 +1,9 @@
 /**
- * Admission control for all clients of a node. Calls that cannot be served soon wait as undecoded frames. Those that have
- * waited too long are refused with OVERLOADED, within a share of the node's time. Further data stays in the socket buffers of
- * the system, so that the senders' TCP windows fill. The calls started in one turn of the event loop are limited, so that
- * timers and peers are served in between. Connections take turns, so that a quiet one is served beside a flood.
+ * Admission control for all clients of a node. Calls that cannot be served soon wait as undecoded
+ * frames. Those that have waited too long are refused with OVERLOADED, within a share of the node's
+ * time. Further data stays in the socket buffers of the system, so that the senders' TCP windows
+ * fill. The calls started in one turn of the event loop are limited, so that timers and peers are
+ * served in between. Connections take turns, so that a quiet one is served beside a flood.
  */
 import { asMillis } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -14,14 +15,21 @@ import { flushQueuedWebSocketFrames } from './frame-writer.ts';
 
 export interface CallAdmissionLimits {
   /**
-   * Least and greatest limit for the client calls in flight over all connections of a node. In between, the limit is the number
-   * of calls that the node has recently completed in `targetMs`. More calls at once would not be answered sooner (Little's law).
+   * Least and greatest limit for the client calls in flight over all connections of a node. In
+   * between, the limit is the number of calls that the node has recently completed in `targetMs`.
+   * More calls at once would not be answered sooner (Little's law).
    */
   readonly calls: readonly [least: number, most: number];
   readonly targetMs: number;
-  /** Calls in flight guaranteed to each connection under overload, so that a console can inspect a busy node. */
+  /**
+   * Calls in flight guaranteed to each connection under overload, so that a console can inspect a
+   * busy node.
+   */
   readonly reservedCalls: number;
-  /** Calls started in one turn of the event loop; a last batch may exceed it. Reduced while turns exceed `turnMs`. */
+  /**
+   * Calls started in one turn of the event loop; a last batch may exceed it. Reduced while turns
+   * exceed `turnMs`.
+   */
   readonly turnFrames: number;
   readonly turnMs: number;
   /** The calls of a frame that has waited this long for admission are refused as OVERLOADED. */
@@ -51,14 +59,22 @@ export class CallAdmission {
   readonly overloads: OverloadCounter;
   readonly #bounds: CallAdmissionLimits;
   readonly #clock: Pick<ReplicaClock, 'now' | 'soon' | 'after'>;
-  /** Client connections with frames that wait for admission, in the order in which they are served. */
+  /**
+   * Client connections with frames that wait for admission, in the order in which they are served.
+   */
   readonly #waiting: ConnectionQueue[] = [];
   #calls = 0;
   #maxCalls: number;
-  /** Number of client calls that have ended since `#endedSince`, from which the limit for calls in flight is computed. */
+  /**
+   * Number of client calls that have ended since `#endedSince`, from which the limit for calls in
+   * flight is computed.
+   */
   #ended = 0;
   #endedSince: number;
-  /** Calls that each turn may start, adapted to how long turns take. `#framesLeft` is what is left in this turn. */
+  /**
+   * Calls that each turn may start, adapted to how long turns take. `#framesLeft` is what is left
+   * in this turn.
+   */
   #turnFrames: number;
   #framesLeft: number;
   #turnBytes = 0;
@@ -67,7 +83,10 @@ export class CallAdmission {
   #hasAccepted = false;
   #refusing = false;
   #refusedAt = 0;
-  /** Milliseconds that this overloaded node may still spend on refusing calls; below 0 if the last refusals took longer. */
+  /**
+   * Milliseconds that this overloaded node may still spend on refusing calls; below 0 if the last
+   * refusals took longer.
+   */
   #refusalBudgetMs = 0;
   /** Milliseconds that were spent on refusing calls in this turn of the event loop. */
   #refusalMs = 0;
@@ -102,12 +121,17 @@ export class CallAdmission {
     return this.#clock.now();
   }
 
-  /** Calls `run` after `delayMs`, once this node has read everything that its sockets held by then. */
+  /**
+   * Calls `run` after `delayMs`, once this node has read everything that its sockets held by then.
+   */
   afterReading(delayMs: number, run: () => void): void {
     this.#clock.after(asMillis(delayMs), () => this.#clock.soon(run));
   }
 
-  /** Whether a connection may start a call now. If so, the call is counted as started in this turn of the event loop. */
+  /**
+   * Whether a connection may start a call now. If so, the call is counted as started in this turn
+   * of the event loop.
+   */
   admits(queue: ConnectionQueue): boolean {
     if (this.#framesLeft <= 0 || !this.#hasRoom(queue)) return false;
     this.#framesLeft -= 1;
@@ -115,7 +139,10 @@ export class CallAdmission {
     return true;
   }
 
-  /** Keeps the next turn short. Node accepts one connection in each turn, so long turns would starve those that wait for it. */
+  /**
+   * Keeps the next turn short. Node accepts one connection in each turn, so long turns would starve
+   * those that wait for it.
+   */
   accepted(): void {
     this.#hasAccepted = true;
   }
@@ -129,7 +156,8 @@ export class CallAdmission {
 
   began(calls: number, bytes: number): void {
     this.#calls += calls;
-    // A frame's first call was counted when the frame was admitted; the further calls of a batch are counted now.
+    // A frame's first call was counted when the frame was admitted; the further calls of a batch
+    // are counted now.
     this.#framesLeft -= Math.max(0, calls - 1);
     this.#turnBytes += bytes;
     if (this.#turnBytes < LIMITS.turnBytes) return;
@@ -145,10 +173,15 @@ export class CallAdmission {
   }
 
   #hasRoom(queue: ConnectionQueue): boolean {
-    return queue.hasRoom() && (this.#calls < this.#maxCalls || queue.calls < this.#bounds.reservedCalls);
+    return (
+      queue.hasRoom() && (this.#calls < this.#maxCalls || queue.calls < this.#bounds.reservedCalls)
+    );
   }
 
-  /** A turn is measured from its first frame to the start of the next turn, so it includes the responses. */
+  /**
+   * A turn is measured from its first frame to the start of the next turn, so it includes the
+   * responses.
+   */
   #scheduleTurn(since?: number): void {
     if (this.#turnScheduled) return;
     this.#turnScheduled = true;
@@ -162,7 +195,10 @@ export class CallAdmission {
     this.#turnScheduled = false;
     this.#adapt(now - this.#turnSince - this.#refusalMs);
     this.#countEnded(now);
-    this.#framesLeft = Math.min(this.#turnFrames, this.#hasAccepted ? ACCEPTING_TURN_FRAMES : Number.POSITIVE_INFINITY);
+    this.#framesLeft = Math.min(
+      this.#turnFrames,
+      this.#hasAccepted ? ACCEPTING_TURN_FRAMES : Number.POSITIVE_INFINITY,
+    );
     this.#hasAccepted = false;
     this.#turnBytes = 0;
     if (this.#waiting.length > 0) this.#serveWaiting(now);
@@ -178,14 +214,20 @@ export class CallAdmission {
     this.#endedSince = now;
   }
 
-  /** Adjusts the calls per turn to the duration of the last one: the cost of a call is known only afterwards. */
+  /**
+   * Adjusts the calls per turn to the duration of the last one: the cost of a call is known only
+   * afterwards.
+   */
   #adapt(tookMs: number): void {
     const { turnFrames, turnMs } = this.#bounds;
     if (tookMs > 2 * turnMs) this.#turnFrames = Math.max(MIN_TURN_FRAMES, this.#turnFrames >> 1);
     else if (tookMs < 2 * turnMs) this.#turnFrames = Math.min(turnFrames, this.#turnFrames * 2);
   }
 
-  /** Serves waiting frames, one of each connection in turn, until this turn of the event loop has started enough calls. */
+  /**
+   * Serves waiting frames, one of each connection in turn, until this turn of the event loop has
+   * started enough calls.
+   */
   #serveWaiting(since: number): void {
     for (let passedOver = 0; this.#framesLeft > 0 && passedOver < this.#waiting.length; ) {
       const queue = this.#waiting.shift();
@@ -215,7 +257,8 @@ export class CallAdmission {
       const earnedMs = (now - this.#refusedAt) * refusalShare;
       this.#refusalBudgetMs = Math.min(turnMs * refusalShare, this.#refusalBudgetMs + earnedMs);
       if (this.#refusalBudgetMs > 0) this.#refuseLate(now);
-      // The refusals are sent immediately so that the measured time includes it: sending them takes as long as creating them.
+      // The refusals are sent immediately so that the measured time includes it: sending them takes
+      // as long as creating them.
       flushQueuedWebSocketFrames();
       const spentMs = this.#clock.now() - now;
       this.#refusalBudgetMs -= spentMs;
@@ -243,8 +286,9 @@ export class CallAdmission {
   }
 
   /**
-   * Selects the connections whose waiting frames will be served in the next turn, so they are not refused. It stops when the turn
-   * is full, since reading from these connections is paused meanwhile.
+   * Selects the connections whose waiting frames will be served in the next turn, so they are not
+   * refused. It stops when the turn is full, since reading from these connections is paused
+   * meanwhile.
    */
   #nextTurn(): ReadonlySet<ConnectionQueue> {
     const queues = new Set<ConnectionQueue>();

@@ -1,5 +1,6 @@
 /**
- * Runs the calls that one connection receives, with the server part of the library json-rpc-2.0, and serializes the responses.
+ * Runs the calls that one connection receives, with the server part of the library json-rpc-2.0,
+ * and serializes the responses.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -8,7 +9,12 @@ import { type ErrorData, type ErrorKind, RpcError } from '../../../base/errors.t
 import { estimateJsonUnits } from '../../../base/json-size.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { weightOf } from '../../wire/batch-methods.ts';
-import type { InvalidJsonRpcRequest, JsonRpcId, JsonRpcRequest, ParsedRpcFrame } from '../../wire/guard.ts';
+import type {
+  InvalidJsonRpcRequest,
+  JsonRpcId,
+  JsonRpcRequest,
+  ParsedRpcFrame,
+} from '../../wire/guard.ts';
 import { isWriteMethod } from '../../wire/methods.ts';
 import { toClientRequest } from './client-request.ts';
 import { toClientWrite } from './client-write.ts';
@@ -20,9 +26,13 @@ const SMALL_RESPONSE_UNITS = 1_024;
 
 export type RpcCallFrame = Extract<ParsedRpcFrame, { readonly type: 'calls' }>;
 
-export interface CallDispatcherOptions extends Pick<RpcSocketOptions, 'handlers' | 'link' | 'log' | 'onBug'> {
+export interface CallDispatcherOptions
+  extends Pick<RpcSocketOptions, 'handlers' | 'link' | 'log' | 'onBug'> {
   readonly context: RpcCallContext;
-  /** Whether the caller accepts the responses to a batch one by one, instead of as one array (JSON-RPC 2.0 §6). */
+  /**
+   * Whether the caller accepts the responses to a batch one by one, instead of as one array
+   * (JSON-RPC 2.0 §6).
+   */
   readonly answersSingly: boolean;
   /** Sends a response to the caller. With `joins` it may be combined with others in one frame. */
   readonly reply: (text: string, joins: boolean) => void;
@@ -36,15 +46,17 @@ export class CallDispatcher {
 
   constructor(options: CallDispatcherOptions) {
     this.#options = options;
-    // Replaces the default error listener of the library json-rpc-2.0, which would print received text with console.warn over the
-    // terminal's content.
+    // Replaces the default error listener of the library json-rpc-2.0, which would print received
+    // text with console.warn over the terminal's content.
     this.#server = new JSONRPCServer<RpcCallContext>({ errorListener: () => {} });
     this.#server.mapErrorToJSONRPCErrorResponse = (id, error) => this.#failure(id, error);
     this.#server.handleMethodNotFound = ({ id }) =>
       Promise.resolve(id === undefined ? null : errorResponse(id, 'METHOD_NOT_FOUND'));
   }
 
-  /** `onEnd` is called with the weight of the calls that have just ended, repeatedly until all have. */
+  /**
+   * `onEnd` is called with the weight of the calls that have just ended, repeatedly until all have.
+   */
   dispatch({ calls, batch, refused = [] }: RpcCallFrame, onEnd: (calls: number) => void): void {
     const { link } = this.#options;
     if (link !== undefined) link.counters.calls += totalWeight(calls);
@@ -57,7 +69,10 @@ export class CallDispatcher {
       void this.#server.receive(call, this.#options.context).then((response) => {
         onEnd(weightOf(call));
         if (response === null) return;
-        const lost = link?.isFaulty && isCommitted(call, response) ? link.loseReply(toClientWrite(call)) : null;
+        const lost =
+          link?.isFaulty && isCommitted(call, response)
+            ? link.loseReply(toClientWrite(call))
+            : null;
         if (lost === null) this.#reply(response, true);
         else void lost.then(() => this.#reply(timedOut(response), true));
       });
@@ -87,22 +102,31 @@ export class CallDispatcher {
     const { link } = this.#options;
     this.#server.addMethod(method, (params, context) => {
       const request = link?.holdsCalls ? toClientRequest(method, params) : null;
-      return link && request ? link.runHeld(request, () => handler(params, context)) : handler(params, context);
+      return link && request
+        ? link.runHeld(request, () => handler(params, context))
+        : handler(params, context);
     });
   }
 
-  async #answerBatch(calls: readonly JsonRpcRequest[], refused: readonly InvalidJsonRpcRequest[]): Promise<void> {
-    const responses = calls.length === 0 ? null : await this.#server.receive([...calls], this.#options.context);
+  async #answerBatch(
+    calls: readonly JsonRpcRequest[],
+    refused: readonly InvalidJsonRpcRequest[],
+  ): Promise<void> {
+    const responses =
+      calls.length === 0 ? null : await this.#server.receive([...calls], this.#options.context);
     const all = [responses ?? [], refused.map(refusalOf)].flat(2);
     const { link } = this.#options;
-    const hasCommitted = (call: JsonRpcRequest): boolean => all.some((each) => each.id === call.id && isCommitted(call, each));
+    const hasCommitted = (call: JsonRpcRequest): boolean =>
+      all.some((each) => each.id === call.id && isCommitted(call, each));
     let lost: Promise<void> | null = null;
-    if (link?.isFaulty) for (const call of calls.filter(hasCommitted)) lost ??= link.loseReply(toClientWrite(call));
+    if (link?.isFaulty)
+      for (const call of calls.filter(hasCommitted)) lost ??= link.loseReply(toClientWrite(call));
     if (lost !== null) {
       const errors = all.map(timedOut);
       void lost.then(() => this.#reply(errors, false));
     }
-    // The response to a JSON-RPC batch is an array, even if only one call gets a response. A batch of notifications gets none.
+    // The response to a JSON-RPC batch is an array, even if only one call gets a response. A batch
+    // of notifications gets none.
     else if (all.length > 0) this.#reply(withinFrame(all), false);
   }
 
@@ -120,9 +144,13 @@ export class CallDispatcher {
     reply(text, joins);
   }
 
-  /** An RpcError is sent as it is. Any other error is a bug: the caller gets only an incident id, which is logged. */
+  /**
+   * An RpcError is sent as it is. Any other error is a bug: the caller gets only an incident id,
+   * which is logged.
+   */
   #failure(id: JsonRpcId | null, error: unknown): JSONRPCErrorResponse {
-    const isRedirect = error instanceof RpcError && error.kind === 'NOT_LEADER' && error.data.leader != null;
+    const isRedirect =
+      error instanceof RpcError && error.kind === 'NOT_LEADER' && error.data.leader != null;
     if (this.#options.link !== undefined && !isRedirect) this.#options.link.counters.errors += 1;
     if (error instanceof RpcError) return errorResponse(id, error.kind, error.data);
     const incident = randomUUID();
@@ -138,7 +166,10 @@ export function totalWeight(calls: readonly JsonRpcRequest[]): number {
   return calls.reduce((sum, call) => sum + weightOf(call), 0);
 }
 
-/** Replaces the responses of a batch that do not fit into its one frame. Their calls have run, so the error is not definite. */
+/**
+ * Replaces the responses of a batch that do not fit into its one frame. Their calls have run, so
+ * the error is not definite.
+ */
 function withinFrame(responses: readonly JSONRPCResponse[]): readonly JSONRPCResponse[] {
   const detail = 'The responses of this batch do not fit into one frame: send this call by itself.';
   let roomBytes = LIMITS.replyFrameBytes - LIMITS.syntaxBytes;
@@ -153,13 +184,21 @@ function withinFrame(responses: readonly JSONRPCResponse[]): readonly JSONRPCRes
 const isCommitted = ({ method }: JsonRpcRequest, { error }: JSONRPCResponse): boolean =>
   error === undefined && isWriteMethod(method);
 
-const timedOut = ({ id }: JSONRPCResponse): JSONRPCErrorResponse => errorResponse(id, 'UNKNOWN_OUTCOME');
+const timedOut = ({ id }: JSONRPCResponse): JSONRPCErrorResponse =>
+  errorResponse(id, 'UNKNOWN_OUTCOME');
 
-function errorResponse(id: JsonRpcId | null, kind: ErrorKind, data: ErrorData = {}): JSONRPCErrorResponse {
+function errorResponse(
+  id: JsonRpcId | null,
+  kind: ErrorKind,
+  data: ErrorData = {},
+): JSONRPCErrorResponse {
   return buildRpcErrorResponse(id, kind, data) as JSONRPCErrorResponse;
 }
 
-/** Creates the error response to an invalid call in a JSON-RPC batch, whose other calls are answered normally. */
+/**
+ * Creates the error response to an invalid call in a JSON-RPC batch, whose other calls are answered
+ * normally.
+ */
 function refusalOf({ id, kind, detail }: InvalidJsonRpcRequest): JSONRPCErrorResponse {
   return errorResponse(id, kind, { detail });
 }

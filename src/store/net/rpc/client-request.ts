@@ -15,13 +15,20 @@ const READS: Readonly<Record<string, string>> = {
   'lease.list': 'lease-list',
 };
 
-/** Returns null for a call that concerns neither keys nor leases. Throws RpcError if the parameters are invalid. */
+/**
+ * Returns null for a call that concerns neither keys nor leases. Throws RpcError if the parameters
+ * are invalid.
+ */
 export function toClientRequest(method: string, params: object): ClientRequest | null {
   const isWrite = isWriteMethod(method);
   if (!isWrite && !Object.hasOwn(READS, method)) return null;
   const checked = Object(parseRpcParams(method as RpcMethodName, params));
   const { success = [], failure = [], leases = [], revision, ttlMs = 0 } = checked;
-  const steps: readonly { readonly type?: string; readonly lease?: number }[] = [checked, ...success, ...failure];
+  const steps: readonly { readonly type?: string; readonly lease?: number }[] = [
+    checked,
+    ...success,
+    ...failure,
+  ];
   const named = toClientWrite({ method, params: Object(params) });
   return {
     method: READS[method] ?? named.method,

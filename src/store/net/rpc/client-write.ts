@@ -14,7 +14,10 @@ type Target = Partial<Readonly<Record<'type' | 'key' | 'prefix' | 'start', strin
 type WriteParams = Target & Partial<Readonly<Record<'success' | 'failure', readonly Target[]>>>;
 
 /** The parameters must be known to be valid. */
-export function toClientWrite({ method, params }: Pick<JsonRpcRequest, 'method' | 'params'>): ClientWrite {
+export function toClientWrite({
+  method,
+  params,
+}: Pick<JsonRpcRequest, 'method' | 'params'>): ClientWrite {
   const { success = [], failure = [], ...own } = params as WriteParams;
   const changes = [...success, ...failure].filter(({ type }) => type !== 'get' && type !== 'range');
   const keys = [own, ...changes].flatMap(({ key, prefix, start }) => key ?? prefix ?? start ?? []);

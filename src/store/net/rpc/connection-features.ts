@@ -1,4 +1,7 @@
-/** Features that both ends of a connection exchange in the handshake: maximum frame size, and support for batches. */
+/**
+ * Features that both ends of a connection exchange in the handshake: maximum frame size, and
+ * support for batches.
+ */
 
 import type { IncomingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -9,7 +12,10 @@ import type { FrameSocket } from '../socket.ts';
 export const CLUSTER_HEADER = 'x-raftkv-cluster';
 /** In a refused handshake: which limit of connections the node has reached, as a sentence. */
 export const LIMIT_HEADER = 'x-raftkv-limit';
-/** In any answer to a client's handshake: a restore or a recovery has replaced the node's cluster, and the node is halted. */
+/**
+ * In any answer to a client's handshake: a restore or a recovery has replaced the node's cluster,
+ * and the node is halted.
+ */
 export const REPLACED_HEADER = 'x-raftkv-replaced';
 const FRAME_BYTES = 'x-raftkv-frame-bytes';
 const BATCH_CALLS = 'x-raftkv-batch-calls';
@@ -36,7 +42,10 @@ export const SERVER_FEATURE_HEADERS = {
 } as const;
 
 export interface ConnectionFeatures {
-  /** Whether the other end has reported any feature in the handshake, as all releases after 0.1.0 do. */
+  /**
+   * Whether the other end has reported any feature in the handshake, as all releases after 0.1.0
+   * do.
+   */
   readonly isAnnounced: boolean;
   /** The cluster of the other end; null for a client, and for a node before release 0.3.0. */
   readonly clusterId: string | null;
@@ -47,9 +56,9 @@ export interface ConnectionFeatures {
   /** Maximum size in bytes of a frame that the other end accepts; null if it did not report one. */
   readonly frameBytes: number | null;
   /**
-   * Maximum number of calls or responses that may be combined in one frame to the other end. Each call of such a batch
-   * is answered separately. 1 if the other end did not report a number: it gets batches only as responses to its own
-   * JSON-RPC 2.0 batches.
+   * Maximum number of calls or responses that may be combined in one frame to the other end. Each
+   * call of such a batch is answered separately. 1 if the other end did not report a number: it
+   * gets batches only as responses to its own JSON-RPC 2.0 batches.
    */
   readonly batchCalls: number;
   /** Maximum number of writes in one `kv.batch`; 1 if the other end does not have that method. */
@@ -60,9 +69,15 @@ export interface ConnectionFeatures {
   readonly sendsBinaryKeys: boolean;
   /** Whether the node has the method `node.noteFailedStart`. */
   readonly notesFailedStarts: boolean;
-  /** The number of unsent pongs beyond which the client ends the connection; null if it did not report one. */
+  /**
+   * The number of unsent pongs beyond which the client ends the connection; null if it did not
+   * report one.
+   */
   readonly pendingPongs: number | null;
-  /** The stream under the WebSocket, so that several frames can be sent in one system call; null if unknown. */
+  /**
+   * The stream under the WebSocket, so that several frames can be sent in one system call; null if
+   * unknown.
+   */
   readonly stream: Duplex | null;
   /** Whether this end has accepted the connection, and so sends its frames without a mask. */
   readonly isServer: boolean;
@@ -118,7 +133,10 @@ export function findFrameSizeProblem(socket: FrameSocket, bytes: number): string
   const { frameBytes } = connectionFeatures(socket);
   const max = frameBytes ?? LIMITS.assumedFrameBytes;
   if (bytes <= max) return null;
-  const reader = frameBytes === null ? 'this node runs an older release and accepts at most' : 'a node accepts at most';
+  const reader =
+    frameBytes === null
+      ? 'this node runs an older release and accepts at most'
+      : 'a node accepts at most';
   return `The call is ${bytes} bytes as JSON, where a control character counts as 6; ${reader} ${max}. One write is limited to ${LIMITS.recordBytes} bytes of keys and values.`;
 }
 

@@ -12,13 +12,18 @@ export interface ConnectionQueueCallbacks {
   readonly refuse: (frame: Buffer) => void;
   readonly bulk?: BulkRefusal;
   readonly pause: () => void;
-  /** Called when none of the connection's frames waits for admission, so that reading from it can resume. */
+  /**
+   * Called when none of the connection's frames waits for admission, so that reading from it can
+   * resume.
+   */
   readonly resume: () => void;
 }
 
 interface AdmissionController {
   readonly now: () => number;
-  /** Calls `run` after `delayMs`, once this node has read everything that its sockets held by then. */
+  /**
+   * Calls `run` after `delayMs`, once this node has read everything that its sockets held by then.
+   */
   readonly afterReading: (delayMs: number, run: () => void) => void;
   readonly admits: (queue: ConnectionQueue) => boolean;
   readonly enqueue: (queue: ConnectionQueue) => void;
@@ -26,7 +31,10 @@ interface AdmissionController {
   readonly ended: (calls: number) => void;
 }
 
-/** A sender needs this long to send new data after its TCP window has opened. Until then, data may be old. */
+/**
+ * A sender needs this long to send new data after its TCP window has opened. Until then, data may
+ * be old.
+ */
 const REFILL_MS = 10;
 /** After this many refusals, the next connection has its turn. */
 const MAX_BULK_FRAMES = 256;
@@ -38,7 +46,10 @@ export class ConnectionQueue {
   #next = 0;
   #calls = 0;
   #closed = false;
-  /** The time since which unread data may be in system buffers, which counts as waiting; null if they are known to be empty. */
+  /**
+   * The time since which unread data may be in system buffers, which counts as waiting; null if
+   * they are known to be empty.
+   */
   #unreadSince: number | null = null;
   #pauses = 0;
 
@@ -63,14 +74,17 @@ export class ConnectionQueue {
     return this.#handlers.hasRoom();
   }
 
-  /** Whether this connection's next frame may be served immediately. If not, it must be passed to `hold`. */
+  /**
+   * Whether this connection's next frame may be served immediately. If not, it must be passed to
+   * `hold`.
+   */
   admits(): boolean {
     return !this.#closed && !this.isWaiting && this.#controller.admits(this);
   }
 
   /**
-   * Stores a frame until it is admitted, and pauses reading from its connection. `waitsSince` is the time from which its
-   * wait counts, so a later time postpones its refusal.
+   * Stores a frame until it is admitted, and pauses reading from its connection. `waitsSince` is
+   * the time from which its wait counts, so a later time postpones its refusal.
    */
   hold(frame: Buffer, waitsSince: number = this.#unreadSince ?? this.#controller.now()): void {
     if (this.#closed) return;
@@ -98,7 +112,10 @@ export class ConnectionQueue {
     this.#unreadSince ??= this.#controller.now();
   }
 
-  /** After a while without another pause, all older data has been read, and new frames count as just arrived. */
+  /**
+   * After a while without another pause, all older data has been read, and new frames count as just
+   * arrived.
+   */
   resumed(): void {
     const pauses = this.#pauses;
     this.#controller.afterReading(REFILL_MS, () => {
@@ -106,7 +123,10 @@ export class ConnectionQueue {
     });
   }
 
-  /** Arrival time of this connection's oldest frame that waits for admission; infinity if none is waiting. */
+  /**
+   * Arrival time of this connection's oldest frame that waits for admission; infinity if none is
+   * waiting.
+   */
   get waitsSince(): number {
     return this.#frames[this.#next]?.arrivedAt ?? Number.POSITIVE_INFINITY;
   }
@@ -115,13 +135,21 @@ export class ConnectionQueue {
     this.#withNext(this.#handlers.serve);
   }
 
-  /** Refuses the next frame. If they can be refused in bulk, it also refuses those after it that have arrived by `arrivedBy`. */
+  /**
+   * Refuses the next frame. If they can be refused in bulk, it also refuses those after it that
+   * have arrived by `arrivedBy`.
+   */
   refuseNext(arrivedBy: number): void {
     const { bulk, refuse } = this.#handlers;
     const frames: Buffer[] = [];
     while (frames.length < MAX_BULK_FRAMES) {
       const waiting = this.#frames[this.#next + frames.length];
-      if (waiting === undefined || waiting.arrivedAt > arrivedBy || bulk?.accepts(waiting.frame) !== true) break;
+      if (
+        waiting === undefined ||
+        waiting.arrivedAt > arrivedBy ||
+        bulk?.accepts(waiting.frame) !== true
+      )
+        break;
       frames.push(waiting.frame);
     }
     if (frames.length === 0) this.#withNext(refuse);

@@ -1,4 +1,7 @@
-/** Decides whether the frames of one connection are served immediately or wait, and pauses the WebSocket for backpressure. */
+/**
+ * Decides whether the frames of one connection are served immediately or wait, and pauses the
+ * WebSocket for backpressure.
+ */
 
 import { LIMITS } from '../../../base/limits.ts';
 import type { FrameSocket } from '../socket.ts';
@@ -22,7 +25,10 @@ export class FrameAdmission {
   readonly #socket: FrameSocket;
   readonly #handlers: FrameAdmissionCallbacks;
   readonly #limits: ConnectionInflightLimits;
-  /** This connection's queue in the node-wide admission control; null if only the connection's own limits apply. */
+  /**
+   * This connection's queue in the node-wide admission control; null if only the connection's own
+   * limits apply.
+   */
   readonly #queue: ConnectionQueue | null;
   #calls = 0;
   #bytes = 0;
@@ -38,7 +44,12 @@ export class FrameAdmission {
     this.#limits = limits;
     const hasRoom = (): boolean => this.#calls < limits.calls && this.#bytes < limits.bytes;
     this.#queue =
-      controller?.join({ ...handlers, hasRoom, pause: () => socket.pause(), resume: () => this.#resume(hasRoom()) }) ?? null;
+      controller?.join({
+        ...handlers,
+        hasRoom,
+        pause: () => socket.pause(),
+        resume: () => this.#resume(hasRoom()),
+      }) ?? null;
   }
 
   get calls(): number {
@@ -46,13 +57,17 @@ export class FrameAdmission {
   }
 
   receive(frame: Buffer): void {
-    // A large frame always waits for the next turn of admission. Served here, it would share a turn of the event loop with the
-    // replication of its write, and with a second frame.
-    if (this.#queue === null || (frame.length <= LIMITS.turnBytes && this.#queue.admits())) this.#handlers.serve(frame);
+    // A large frame always waits for the next turn of admission. Served here, it would share a turn
+    // of the event loop with the replication of its write, and with a second frame.
+    if (this.#queue === null || (frame.length <= LIMITS.turnBytes && this.#queue.admits()))
+      this.#handlers.serve(frame);
     else this.#queue.hold(frame);
   }
 
-  /** Returns false above twice the limit, which a correct client never reaches, because reading pauses at the limit. */
+  /**
+   * Returns false above twice the limit, which a correct client never reaches, because reading
+   * pauses at the limit.
+   */
   begin(calls: number, bytes: number): boolean {
     const { calls: maxCalls, bytes: maxBytes } = this.#limits;
     if (this.#calls + calls > 2 * maxCalls || this.#bytes > 2 * maxBytes) return false;

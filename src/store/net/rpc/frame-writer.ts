@@ -1,13 +1,17 @@
 /**
- * Sends text frames. All frames written in one turn of the event loop are sent in one system call, and combined into as
- * few frames as the other end allows, because system calls and frames cost more than most RPC calls.
+ * Sends text frames. All frames written in one turn of the event loop are sent in one system call,
+ * and combined into as few frames as the other end allows, because system calls and frames cost
+ * more than most RPC calls.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { noteClientWork } from '../long-turn.ts';
 import type { FrameSocket } from '../socket.ts';
 import { type ConnectionFeatures, connectionFeatures } from './connection-features.ts';
 
-/** A text has no more JSON tokens than UTF-16 units, so a batch of this size is within any release's token limit. */
+/**
+ * A text has no more JSON tokens than UTF-16 units, so a batch of this size is within any release's
+ * token limit.
+ */
 const BATCH_UNITS = 10_000;
 const MANY_FRAMES = 16;
 const SMALL_FRAME_UNITS = 1_024;
@@ -22,11 +26,16 @@ interface Batch {
   units: number;
 }
 
-/** Connections with unsent frames, which are sent at the end of the current turn of the event loop. */
+/**
+ * Connections with unsent frames, which are sent at the end of the current turn of the event loop.
+ */
 const waiting = { peers: [] as FrameWriter[], clients: [] as FrameWriter[] };
 const lastWriters: (() => void)[] = [];
 
-/** `nextTick` runs after all promises that are already settled, so the calls or responses of a whole turn are sent together. */
+/**
+ * `nextTick` runs after all promises that are already settled, so the calls or responses of a whole
+ * turn are sent together.
+ */
 function scheduleFlush(): void {
   queueMicrotask(() => process.nextTick(flushQueuedWebSocketFrames));
 }
@@ -36,7 +45,10 @@ export function beforeFramesAreSent(write: () => void): void {
   if (lastWriters.push(write) === 1) scheduleFlush();
 }
 
-/** Sends the written frames of all connections immediately, instead of at the end of the current turn of the event loop. */
+/**
+ * Sends the written frames of all connections immediately, instead of at the end of the current
+ * turn of the event loop.
+ */
 export function flushQueuedWebSocketFrames(): void {
   for (const write of lastWriters) write();
   lastWriters.length = 0;
@@ -57,8 +69,16 @@ export class FrameWriter {
   #batches: Batch[] = [];
   #units = 0;
 
-  /** Once a flush has sent `turnUnits`, the remaining frames wait for the next turn of the event loop. */
-  constructor(socket: FrameSocket, clock: Clock, turnUnits: number = Number.POSITIVE_INFINITY, isPeer = false) {
+  /**
+   * Once a flush has sent `turnUnits`, the remaining frames wait for the next turn of the event
+   * loop.
+   */
+  constructor(
+    socket: FrameSocket,
+    clock: Clock,
+    turnUnits: number = Number.POSITIVE_INFINITY,
+    isPeer = false,
+  ) {
     this.#clock = clock;
     this.#socket = socket;
     this.#turnUnits = turnUnits;
@@ -66,18 +86,21 @@ export class FrameWriter {
     this.#features = connectionFeatures(socket);
   }
 
-  /** Bytes for this connection that were written but that the operating system has not yet accepted. */
+  /**
+   * Bytes for this connection that were written but that the operating system has not yet accepted.
+   */
   get bufferedBytes(): number {
     return this.#socket.bufferedAmount + this.#units;
   }
 
   /**
-   * Sends `text` at the end of the current turn of the event loop, in the order in which texts are written. With `joins` it may
-   * share a frame with other such texts: a request with requests, a response with responses. Texts that are unsent when the
-   * connection closes are lost.
+   * Sends `text` at the end of the current turn of the event loop, in the order in which texts are
+   * written. With `joins` it may share a frame with other such texts: a request with requests, a
+   * response with responses. Texts that are unsent when the connection closes are lost.
    */
   write(text: string, joins = false): void {
-    if (this.#batches.length === 0 && this.#queue.push(this) === 1 && lastWriters.length === 0) scheduleFlush();
+    if (this.#batches.length === 0 && this.#queue.push(this) === 1 && lastWriters.length === 0)
+      scheduleFlush();
     this.#units += text.length;
     const last = this.#batches.at(-1);
     if (joins && last?.takesMore === true && this.#hasRoom(last, text)) {
@@ -86,7 +109,10 @@ export class FrameWriter {
     } else this.#batches.push({ texts: [text], takesMore: joins, units: text.length });
   }
 
-  /** Replaces the last text that was written to this connection. Returns false if it was already sent. */
+  /**
+   * Replaces the last text that was written to this connection. Returns false if it was already
+   * sent.
+   */
   replaceLast(text: string): boolean {
     const last = this.#batches.at(-1);
     const replaced = last?.texts.pop();
@@ -109,11 +135,17 @@ export class FrameWriter {
   }
 
   flush(): void {
-    const frames = this.#takeBatches().map(({ texts }) => (texts.length === 1 ? `${texts[0]}` : `[${texts.join()}]`));
+    const frames = this.#takeBatches().map(({ texts }) =>
+      texts.length === 1 ? `${texts[0]}` : `[${texts.join()}]`,
+    );
     // No frame may follow the close frame.
     if (this.#socket.readyState !== this.#socket.OPEN) return;
     const { stream } = this.#features;
-    if (this.canSendEncoded && frames.length >= MANY_FRAMES && frames.every(({ length }) => length <= SMALL_FRAME_UNITS)) {
+    if (
+      this.canSendEncoded &&
+      frames.length >= MANY_FRAMES &&
+      frames.every(({ length }) => length <= SMALL_FRAME_UNITS)
+    ) {
       stream?.write(encodeSmallFrames(frames));
       return;
     }
@@ -125,7 +157,8 @@ export class FrameWriter {
   #takeBatches(): readonly Batch[] {
     const batches = this.#batches;
     let count = 0;
-    for (let units = 0; count < batches.length && units < this.#turnUnits; count += 1) units += batches[count]?.units ?? 0;
+    for (let units = 0; count < batches.length && units < this.#turnUnits; count += 1)
+      units += batches[count]?.units ?? 0;
     this.#batches = batches.splice(count);
     this.#units = this.#batches.reduce((sum, { units }) => sum + units, 0);
     if (this.#batches.length > 0) this.#clock.nextTurn(() => this.flush());
@@ -138,12 +171,15 @@ export class FrameWriter {
 }
 
 /**
- * Encodes a server's text frames into one buffer (RFC 6455 §5.2). `ws` writes two pieces for each frame, which is much of the cost
- * of a small response. Without compression it queues nothing itself, so the order of frames is kept (decision 26).
+ * Encodes a server's text frames into one buffer (RFC 6455 §5.2). `ws` writes two pieces for each
+ * frame, which is much of the cost of a small response. Without compression it queues nothing
+ * itself, so the order of frames is kept (decision 26).
  */
 function encodeSmallFrames(texts: readonly string[]): Buffer {
   const frames = texts.map((text) => ({ text, bytes: Buffer.byteLength(text) }));
-  const buffer = Buffer.allocUnsafe(frames.reduce((sum, { bytes }) => sum + bytes + MAX_HEADER_BYTES, 0));
+  const buffer = Buffer.allocUnsafe(
+    frames.reduce((sum, { bytes }) => sum + bytes + MAX_HEADER_BYTES, 0),
+  );
   let end = 0;
   for (const { bytes, text } of frames) {
     end = writeFrameHeader(buffer, end, bytes);
@@ -152,7 +188,9 @@ function encodeSmallFrames(texts: readonly string[]): Buffer {
   return buffer.subarray(0, end);
 }
 
-/** Writes the header of a server's text frame of less than 64 KiB, and returns the offset after it. */
+/**
+ * Writes the header of a server's text frame of less than 64 KiB, and returns the offset after it.
+ */
 export function writeFrameHeader(buffer: Buffer, offset: number, textBytes: number): number {
   buffer[offset] = FINAL_TEXT_FRAME;
   buffer[offset + 1] = Math.min(textBytes, EXTENDED_LENGTH);

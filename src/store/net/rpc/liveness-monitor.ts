@@ -4,11 +4,19 @@ import { connectionFeatures } from './connection-features.ts';
 
 /** Number of unanswered pings after which a connection counts as dead. */
 const MAX_MISSED_PINGS = 2;
-/** Maximum number of pings that the other end may send in `everyMs`. More are treated as a flood. */
+/**
+ * Maximum number of pings that the other end may send in `everyMs`. More are treated as a flood.
+ */
 const PINGS_PER_ROUND = 256;
-/** Far below that, since the rounds of the two ends are not aligned, and a busy end's round can be late. */
+/**
+ * Far below that, since the rounds of the two ends are not aligned, and a busy end's round can be
+ * late.
+ */
 const MARKERS_PER_ROUND = PINGS_PER_ROUND / 4;
-/** Weight of a newly measured round trip in the connection's running mean, as TCP does it (RFC 6298 §2). */
+/**
+ * Weight of a newly measured round trip in the connection's running mean, as TCP does it (RFC 6298
+ * §2).
+ */
 const WEIGHT = 1 / 8;
 const CUT_POLL_MS = 50;
 /** Bounds the memory for a client that sends frames, but answers no ping. */
@@ -19,14 +27,23 @@ export interface ConnectionLivenessOptions {
   readonly everyMs: number;
   /** Lengthens the interval, if it returns more than `everyMs`. */
   readonly leastMs?: (() => number) | undefined;
-  /** Whether to ping in each interval, to measure the round trip. Otherwise only after an interval of silence. */
+  /**
+   * Whether to ping in each interval, to measure the round trip. Otherwise only after an interval
+   * of silence.
+   */
   readonly measures: boolean;
-  /** While reading is paused, pongs cannot arrive, so silence does not prove that the connection is dead. */
+  /**
+   * While reading is paused, pongs cannot arrive, so silence does not prove that the connection is
+   * dead.
+   */
   readonly paused: () => boolean;
   readonly onDead: (why: string) => void;
   /** Called when bytes of a frame have arrived, and the rest is still on its way. */
   readonly onPart?: () => void;
-  /** Whether the link drops everything that this end sends, as under an injected fault. Pings then wait until it is healed. */
+  /**
+   * Whether the link drops everything that this end sends, as under an injected fault. Pings then
+   * wait until it is healed.
+   */
   readonly isCut?: (() => boolean) | undefined;
   /** Returns the text that the next ping carries. Default: none. */
   readonly pingText?: (() => string) | undefined;
@@ -44,8 +61,15 @@ export class LivenessMonitor {
   /** Number of pings that the other end has not answered since it was last heard from. */
   #unanswered = 0;
   #pings = 0;
-  /** The pings without a pong, oldest first. One at a time is timed, so that a stall counts as one late round trip. */
-  readonly #pending: { readonly text: string; readonly sentAt: number | null; readonly onRead?: () => void }[] = [];
+  /**
+   * The pings without a pong, oldest first. One at a time is timed, so that a stall counts as one
+   * late round trip.
+   */
+  readonly #pending: {
+    readonly text: string;
+    readonly sentAt: number | null;
+    readonly onRead?: () => void;
+  }[] = [];
   #sentMarkers = 0;
   #markersInRound = 0;
   #pingedAt = 0;
@@ -63,26 +87,40 @@ export class LivenessMonitor {
     this.#ping();
   }
 
-  /** Running mean of the connection's round-trip time in milliseconds; null before the first was measured. */
+  /**
+   * Running mean of the connection's round-trip time in milliseconds; null before the first was
+   * measured.
+   */
   get rttMs(): number | null {
     return this.#rttMs;
   }
 
-  /** Called for each received frame, which proves that the connection works: unanswered pings no longer count. */
+  /**
+   * Called for each received frame, which proves that the connection works: unanswered pings no
+   * longer count.
+   */
   heard(): void {
     this.#hasFrame = true;
     this.#heard = true;
   }
 
-  /** In a long turn of the event loop, this end answers no pings. Its own pings then show the other end that it is alive. */
+  /**
+   * In a long turn of the event loop, this end answers no pings. Its own pings then show the other
+   * end that it is alive.
+   */
   readonly pingIfLate = (busyMs: number): void => {
     const { everyMs } = this.#options;
-    if (busyMs >= everyMs / 2 && this.#options.clock.now() - this.#pingedAt >= everyMs) this.#ping();
+    if (busyMs >= everyMs / 2 && this.#options.clock.now() - this.#pingedAt >= everyMs)
+      this.#ping();
   };
 
-  /** Sends a numbered ping, and calls `onRead` at its pong. Returns false if the connection is closed or has had too many. */
+  /**
+   * Sends a numbered ping, and calls `onRead` at its pong. Returns false if the connection is
+   * closed or has had too many.
+   */
   sendMarker(onRead: () => void): boolean {
-    if (this.#socket.readyState !== this.#socket.OPEN || this.#markersInRound >= MARKERS_PER_ROUND) return false;
+    if (this.#socket.readyState !== this.#socket.OPEN || this.#markersInRound >= MARKERS_PER_ROUND)
+      return false;
     this.#markersInRound += 1;
     this.#sentMarkers += 1;
     const text = `marker ${this.#sentMarkers}`;
@@ -137,17 +175,26 @@ export class LivenessMonitor {
     this.#socket.ping(text);
   }
 
-  /** On a slow link, one large frame can take longer than the pings allow, and the answers to them are queued after it. */
+  /**
+   * On a slow link, one large frame can take longer than the pings allow, and the answers to them
+   * are queued after it.
+   */
   #onData(): void {
     this.#unanswered = 0;
     if (!this.#hasFrame) this.#options.onPart?.();
     this.#hasFrame = false;
   }
 
-  /** Pongs arrive in the order of their pings. One with another text answers a ping that the socket's owner has sent. */
+  /**
+   * Pongs arrive in the order of their pings. One with another text answers a ping that the
+   * socket's owner has sent.
+   */
   #pong(text: string): void {
     this.heard();
-    const answered = this.#pending.splice(0, this.#pending.findIndex((ping) => ping.text === text) + 1);
+    const answered = this.#pending.splice(
+      0,
+      this.#pending.findIndex((ping) => ping.text === text) + 1,
+    );
     for (const { onRead } of answered) onRead?.();
     const sentAt = answered.at(-1)?.sentAt ?? null;
     if (sentAt === null) return;
@@ -159,6 +206,7 @@ export class LivenessMonitor {
   #onPing(): void {
     this.heard();
     this.#pings += 1;
-    if (this.#pings > (PINGS_PER_ROUND * this.#roundMs) / this.#options.everyMs) this.#options.onDead('too many pings');
+    if (this.#pings > (PINGS_PER_ROUND * this.#roundMs) / this.#options.everyMs)
+      this.#options.onDead('too many pings');
   }
 }

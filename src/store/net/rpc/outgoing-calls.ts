@@ -1,12 +1,18 @@
 /**
- * Makes calls over one connection, with the client part of the library json-rpc-2.0. Each call ends with a response or
- * at its deadline.
+ * Makes calls over one connection, with the client part of the library json-rpc-2.0. Each call ends
+ * with a response or at its deadline.
  *
- * Only a window of calls is sent without a response; the others wait here, in order. TCP alone would push back only after
- * megabytes, and a node must read and answer all that its sockets hold, even calls whose callers have given up.
+ * Only a window of calls is sent without a response; the others wait here, in order. TCP alone
+ * would push back only after megabytes, and a node must read and answer all that its sockets hold,
+ * even calls whose callers have given up.
  */
 
-import { JSONRPCClient, type JSONRPCErrorResponse, type JSONRPCRequest, type JSONRPCResponse } from 'json-rpc-2.0';
+import {
+  JSONRPCClient,
+  type JSONRPCErrorResponse,
+  type JSONRPCRequest,
+  type JSONRPCResponse,
+} from 'json-rpc-2.0';
 import type { Clock } from '../../../base/clock.ts';
 import type { ErrorData, ErrorKind } from '../../../base/errors.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -20,14 +26,28 @@ export interface UnsentCallReason {
   readonly data: ErrorData;
 }
 
-export const CLOSED: UnsentCallReason = { kind: 'NO_QUORUM', data: { detail: 'The connection is closed; nothing was sent.' } };
-const NOT_RUN: UnsentCallReason = { kind: 'NO_QUORUM', data: { detail: 'The node stopped before it ran the call.' } };
-const UNREAD: UnsentCallReason = { kind: 'NO_QUORUM', data: { detail: 'Earlier calls got no response; nothing was sent.' } };
+export const CLOSED: UnsentCallReason = {
+  kind: 'NO_QUORUM',
+  data: { detail: 'The connection is closed; nothing was sent.' },
+};
+const NOT_RUN: UnsentCallReason = {
+  kind: 'NO_QUORUM',
+  data: { detail: 'The node stopped before it ran the call.' },
+};
+const UNREAD: UnsentCallReason = {
+  kind: 'NO_QUORUM',
+  data: { detail: 'Earlier calls got no response; nothing was sent.' },
+};
 const TIMED_OUT: UnsentCallReason = { kind: 'UNKNOWN_OUTCOME', data: {} };
-const CUT_OFF: UnsentCallReason = { kind: 'UNKNOWN_OUTCOME', data: { detail: 'The connection closed before the answer.' } };
+const CUT_OFF: UnsentCallReason = {
+  kind: 'UNKNOWN_OUTCOME',
+  data: { detail: 'The connection closed before the answer.' },
+};
 
 export class OutgoingCalls {
-  readonly #client = new JSONRPCClient((call: JSONRPCRequest) => this.#sendOrQueue(Number(call.id), JSON.stringify(call)));
+  readonly #client = new JSONRPCClient((call: JSONRPCRequest) =>
+    this.#sendOrQueue(Number(call.id), JSON.stringify(call)),
+  );
   readonly #send: (call: string) => UnsentCallReason | null;
   readonly #clock: Clock;
   readonly #overloads: OverloadCounter | undefined;
@@ -42,7 +62,11 @@ export class OutgoingCalls {
   #cancelTimer = (): void => {};
 
   /** `send` sends the text of a call. It returns null, or the reason why the call was not sent. */
-  constructor(send: (call: string) => UnsentCallReason | null, clock: Clock, overloads?: OverloadCounter) {
+  constructor(
+    send: (call: string) => UnsentCallReason | null,
+    clock: Clock,
+    overloads?: OverloadCounter,
+  ) {
     this.#overloads = overloads;
     this.#clock = clock;
     this.#send = send;
@@ -53,18 +77,23 @@ export class OutgoingCalls {
     return this.#deadlines.size;
   }
 
-  /** The result is not validated. Rejects with UNKNOWN_OUTCOME if a sent call has no response within `deadlineMs`. */
+  /**
+   * The result is not validated. Rejects with UNKNOWN_OUTCOME if a sent call has no response within
+   * `deadlineMs`.
+   */
   request(method: string, params: object, deadlineMs: number): Promise<unknown> {
     const id = this.#nextId;
     this.#nextId += 1;
     const deadline = this.#clock.now() + deadlineMs;
     this.#deadlines.set(id, deadline);
     this.#arm(deadline);
-    return this.#client.requestAdvanced({ jsonrpc: '2.0', id, method, params }).then(({ error, result }) => {
-      this.#deadlines.delete(id);
-      if (error !== undefined) throw rpcErrorFromResponse(error);
-      return result;
-    }) as Promise<unknown>;
+    return this.#client
+      .requestAdvanced({ jsonrpc: '2.0', id, method, params })
+      .then(({ error, result }) => {
+        this.#deadlines.delete(id);
+        if (error !== undefined) throw rpcErrorFromResponse(error);
+        return result;
+      }) as Promise<unknown>;
   }
 
   /** Counts a call that is not sent because the connection is full, and returns the reason. */
@@ -72,7 +101,10 @@ export class OutgoingCalls {
     return { kind: 'OVERLOADED', data: this.#overloads?.refuse('unsent') ?? OVERLOADS.unsent.data };
   }
 
-  /** Completes the call to which the received response belongs. Returns false if the call is unknown or has timed out. */
+  /**
+   * Completes the call to which the received response belongs. Returns false if the call is unknown
+   * or has timed out.
+   */
   settle(reply: JsonRpcResponse): boolean {
     const isAwaited = this.#deadlines.has(reply.id as number);
     this.#client.receive(reply as JSONRPCResponse);
@@ -84,7 +116,8 @@ export class OutgoingCalls {
   close(hasAnsweredAll = false): void {
     this.#cancelTimer();
     const unanswered = hasAnsweredAll ? NOT_RUN : CUT_OFF;
-    for (const id of this.#deadlines.keys()) this.#fail(id, this.#queued.delete(id) ? CLOSED : unanswered);
+    for (const id of this.#deadlines.keys())
+      this.#fail(id, this.#queued.delete(id) ? CLOSED : unanswered);
   }
 
   #sendOrQueue(id: number, call: string): void {
@@ -99,8 +132,8 @@ export class OutgoingCalls {
   }
 
   /**
-   * Refuses calls that have waited too long, as a node does. Not before a response has arrived: OVERLOADED would keep a client
-   * with a silent node.
+   * Refuses calls that have waited too long, as a node does. Not before a response has arrived:
+   * OVERLOADED would keep a client with a silent node.
    */
   #sendQueued(): void {
     const oldest = this.#clock.now() - LIMITS.maxCallWaitMs;
@@ -116,7 +149,9 @@ export class OutgoingCalls {
     if (deadline >= this.#timerAt) return;
     this.#cancelTimer();
     this.#timerAt = deadline;
-    this.#cancelTimer = this.#clock.after(Math.ceil(deadline - this.#clock.now()), () => this.#expire());
+    this.#cancelTimer = this.#clock.after(Math.ceil(deadline - this.#clock.now()), () =>
+      this.#expire(),
+    );
   }
 
   #expire(): void {

@@ -1,6 +1,7 @@
 /**
- * Refuses a flood of calls without decoding them. A plain call begins as a single call usually does, with the version, a number
- * as its id, and the method. Its refusal is a copy of that beginning, followed by an error that is always the same.
+ * Refuses a flood of calls without decoding them. A plain call begins as a single call usually
+ * does, with the version, a number as its id, and the method. Its refusal is a copy of that
+ * beginning, followed by an error that is always the same.
  */
 import { Buffer } from 'node:buffer';
 import { OVERLOADS } from '../../../base/overloads.ts';
@@ -13,18 +14,27 @@ const AFTER_ID = Buffer.from(',"method":');
 const MAX_ID_DIGITS = 15;
 const ZERO = 0x30;
 const NINE = 0x39;
-const ERROR = Buffer.from(`,"error":${JSON.stringify(buildRpcErrorResponse(0, 'OVERLOADED', OVERLOADS.admission.data).error)}}`);
+const ERROR = Buffer.from(
+  `,"error":${JSON.stringify(buildRpcErrorResponse(0, 'OVERLOADED', OVERLOADS.admission.data).error)}}`,
+);
 
 export function isPlainCall(frame: Buffer): boolean {
   if (!hasAt(frame, 0, BEFORE_ID)) return false;
   const end = findEndOfId(frame);
   const digits = end - BEFORE_ID.length;
-  return (digits === 1 || (digits > 1 && frame[BEFORE_ID.length] !== ZERO)) && hasAt(frame, end, AFTER_ID);
+  return (
+    (digits === 1 || (digits > 1 && frame[BEFORE_ID.length] !== ZERO)) &&
+    hasAt(frame, end, AFTER_ID)
+  );
 }
 
-/** Returns a server's WebSocket frames with the response OVERLOADED to each of these plain calls. */
+/**
+ * Returns a server's WebSocket frames with the response OVERLOADED to each of these plain calls.
+ */
 export function encodeRefusals(calls: readonly Buffer[]): Buffer {
-  const frames = Buffer.allocUnsafe(calls.length * (MAX_HEADER_BYTES + BEFORE_ID.length + MAX_ID_DIGITS + ERROR.length));
+  const frames = Buffer.allocUnsafe(
+    calls.length * (MAX_HEADER_BYTES + BEFORE_ID.length + MAX_ID_DIGITS + ERROR.length),
+  );
   let end = 0;
   for (const call of calls) {
     const copiedBytes = findEndOfId(call);
@@ -46,6 +56,7 @@ const isDigit = (byte: number): boolean => byte >= ZERO && byte <= NINE;
 
 /** For so few bytes, a loop is faster than Buffer's methods. */
 function hasAt(frame: Buffer, offset: number, expected: Buffer): boolean {
-  for (let at = 0; at < expected.length; at += 1) if (frame[offset + at] !== expected[at]) return false;
+  for (let at = 0; at < expected.length; at += 1)
+    if (frame[offset + at] !== expected[at]) return false;
   return true;
 }

@@ -1,6 +1,7 @@
 /**
- * The pings by which a node tells a client that its large call is still arriving. The pongs wait behind that call, and the package
- * `ws` ends a connection on which too many of them wait. So the node stops short of the client's limit.
+ * The pings by which a node tells a client that its large call is still arriving. The pongs wait
+ * behind that call, and the package `ws` ends a connection on which too many of them wait. So the
+ * node stops short of the client's limit.
  */
 import type { FrameSocket } from '../socket.ts';
 import { connectionFeatures } from './connection-features.ts';
@@ -10,9 +11,14 @@ export const RECEIVING = 'receiving';
 export const RECEIVING_EVERY_MS = 100;
 /** The default of `ws`, which clients up to release 0.7.0 have. */
 const ASSUMED_PENDING_PONGS = 60;
-/** Makes that limit last longer. Those clients look for another node after 500 ms without a ping. */
+/**
+ * Makes that limit last longer. Those clients look for another node after 500 ms without a ping.
+ */
 const SPARING_EVERY_MS = 300;
-/** These are left for the pings of `LivenessMonitor`, and last beyond the longest deadline of a call. */
+/**
+ * These are left for the pings of `LivenessMonitor`, and last beyond the longest deadline of a
+ * call.
+ */
 const RESERVED_PONGS = 15;
 
 export class ReceivingPings {
@@ -27,7 +33,9 @@ export class ReceivingPings {
   }
 
   get everyMs(): number {
-    return this.#unanswered > 0 && connectionFeatures(this.#socket).pendingPongs === null ? SPARING_EVERY_MS : RECEIVING_EVERY_MS;
+    return this.#unanswered > 0 && connectionFeatures(this.#socket).pendingPongs === null
+      ? SPARING_EVERY_MS
+      : RECEIVING_EVERY_MS;
   }
 
   send(): void {

@@ -7,7 +7,10 @@ import type { ClientLink } from '../clients/client-link.ts';
 import type { CallAdmission } from './call-admission.ts';
 import type { RemoteEndpointRole, RpcConnectionLimits } from './rpc-limits.ts';
 
-/** The connection over which a call came. Handlers use it to send messages after the response, such as the events of a watch. */
+/**
+ * The connection over which a call came. Handlers use it to send messages after the response, such
+ * as the events of a watch.
+ */
 export interface NotificationChannel {
   readonly bufferedBytes: number;
   notify(method: string, params: unknown): boolean;
@@ -24,8 +27,8 @@ export interface RpcCallContext {
 }
 
 /**
- * Handles an incoming RPC call. `params` are not validated: an object, or undefined. Returns the result or a promise of it;
- * throws an RpcError to respond with an error.
+ * Handles an incoming RPC call. `params` are not validated: an object, or undefined. Returns the
+ * result or a promise of it; throws an RpcError to respond with an error.
  */
 export type RpcHandler = (params: unknown, context: RpcCallContext) => unknown;
 
@@ -45,7 +48,10 @@ export interface RpcSocketOptions {
   readonly link?: ClientLink | undefined;
   readonly handlers: ReadonlyMap<string, RpcHandler>;
   readonly limits?: Partial<RpcConnectionLimits>;
-  /** Admission control shared by all client connections. Without it, only the connection's own limits apply. */
+  /**
+   * Admission control shared by all client connections. Without it, only the connection's own
+   * limits apply.
+   */
   readonly admission?: CallAdmission;
   /** Counts the calls of this end that a full connection refuses. Only a node counts them. */
   readonly overloads?: OverloadCounter;
@@ -53,6 +59,9 @@ export interface RpcSocketOptions {
   readonly pollMs?: (() => number) | undefined;
   readonly log: NetworkLogger;
   readonly onClose?: (code: number, reason: string) => void;
-  /** Called if a handler threw anything but an RpcError. The caller has received only INTERNAL and an incident id. */
+  /**
+   * Called if a handler threw anything but an RpcError. The caller has received only INTERNAL and
+   * an incident id.
+   */
   readonly onBug?: (error: unknown) => void;
 }

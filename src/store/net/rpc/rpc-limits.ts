@@ -1,8 +1,16 @@
 /** Limits of a connection by the role of its other end: peer, client or admin. */
 import { LIMITS } from '../../../base/limits.ts';
-import { CLIENT_FRAME_LIMITS, PEER_FRAME_LIMITS, RESPONSE_FRAME_LIMITS, type RpcFrameLimits } from '../../wire/guard.ts';
+import {
+  CLIENT_FRAME_LIMITS,
+  PEER_FRAME_LIMITS,
+  RESPONSE_FRAME_LIMITS,
+  type RpcFrameLimits,
+} from '../../wire/guard.ts';
 
-/** Role of a connection's other end: the role of its access token, or `server` if this program has opened the connection. */
+/**
+ * Role of a connection's other end: the role of its access token, or `server` if this program has
+ * opened the connection.
+ */
 export type RemoteEndpointRole = 'client' | 'admin' | 'peer' | 'server';
 
 export interface RpcConnectionLimits {

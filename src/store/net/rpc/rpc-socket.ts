@@ -1,9 +1,11 @@
 /**
- * A JSON-RPC 2.0 connection over a WebSocket. Both ends can make calls; sizes, rates and buffers are limited.
+ * A JSON-RPC 2.0 connection over a WebSocket. Both ends can make calls; sizes, rates and buffers
+ * are limited.
  *
- * An incoming frame first passes `FrameAdmission`, which serves, delays or refuses it. It is then parsed. Calls go to
- * `CallDispatcher`, which runs their handlers, and replies go to `OutgoingCalls`, which settles the promise of `request`. All
- * output passes `FrameWriter`. `LivenessMonitor` terminates a connection whose other end no longer answers pings.
+ * An incoming frame first passes `FrameAdmission`, which serves, delays or refuses it. It is then
+ * parsed. Calls go to `CallDispatcher`, which runs their handlers, and replies go to
+ * `OutgoingCalls`, which settles the promise of `request`. All output passes `FrameWriter`.
+ * `LivenessMonitor` terminates a connection whose other end no longer answers pings.
  */
 
 import { Buffer } from 'node:buffer';
@@ -23,7 +25,11 @@ import { CLOSED, OutgoingCalls, type UnsentCallReason } from './outgoing-calls.t
 import { encodeRefusals, isPlainCall } from './plain-refusals.ts';
 import { RECEIVING, RECEIVING_EVERY_MS, ReceivingPings } from './receiving-pings.ts';
 import type { RpcSocketOptions } from './rpc-handler.ts';
-import { type RemoteEndpointRole, type RpcConnectionLimits, rpcLimitsForRole } from './rpc-limits.ts';
+import {
+  type RemoteEndpointRole,
+  type RpcConnectionLimits,
+  rpcLimitsForRole,
+} from './rpc-limits.ts';
 import { buildRpcErrorResponse } from './wire-errors.ts';
 
 const GOING_AWAY = 1001;
@@ -34,7 +40,10 @@ const POLICY_VIOLATION = 1008;
 const UNSUPPORTED_DATA = 1003;
 const UNREAD = 'answers are not being read';
 
-/** Sends and receives JSON-RPC calls over an open WebSocket. From then on, only this object may use the socket. */
+/**
+ * Sends and receives JSON-RPC calls over an open WebSocket. From then on, only this object may use
+ * the socket.
+ */
 export class RpcSocket {
   readonly role: RemoteEndpointRole;
   readonly peer: NodeId | null;
@@ -84,7 +93,8 @@ export class RpcSocket {
       serve: (frame) => this.#parse(frame, (calls) => this.#serve(calls, frame.length)),
       refuse: (frame) => this.#parse(frame, (calls) => this.#refuseLateCalls(calls)),
       bulk: {
-        accepts: (frame) => this.#writer.canSendEncoded && this.link?.isFaulty !== true && isPlainCall(frame),
+        accepts: (frame) =>
+          this.#writer.canSendEncoded && this.link?.isFaulty !== true && isPlainCall(frame),
         refuse: (frames) => this.#refusePlainCalls(frames),
       },
     });
@@ -104,12 +114,17 @@ export class RpcSocket {
     return this.#socket.readyState === this.#socket.OPEN;
   }
 
-  /** Bytes for this connection that were written but that the operating system has not yet accepted. */
+  /**
+   * Bytes for this connection that were written but that the operating system has not yet accepted.
+   */
   get bufferedBytes(): number {
     return this.#writer.bufferedBytes + (this.link?.heldBytes ?? 0);
   }
 
-  /** Whether the other end reported features in the handshake. Clients of release 0.1.0 and other programs do not. */
+  /**
+   * Whether the other end reported features in the handshake. Clients of release 0.1.0 and other
+   * programs do not.
+   */
   get hasAnnouncedFeatures(): boolean {
     return connectionFeatures(this.#socket).isAnnounced;
   }
@@ -127,7 +142,10 @@ export class RpcSocket {
     return connectionFeatures(this.#socket).sendsBinaryKeys;
   }
 
-  /** The time since this end's calls have last advanced: a response has arrived, or a part of a large call or response. */
+  /**
+   * The time since this end's calls have last advanced: a response has arrived, or a part of a
+   * large call or response.
+   */
   get stalledMs(): number {
     return this.#options.clock.now() - this.#progressAt;
   }
@@ -142,14 +160,23 @@ export class RpcSocket {
   }
 
   /**
-   * Calls a method of the other end and resolves with the result, which is not validated. Rejects with an RpcError: the
-   * one that the other end has sent; UNKNOWN_OUTCOME if no response came within `deadlineMs` or the connection closed
-   * after sending; a definite kind if nothing was sent.
+   * Calls a method of the other end and resolves with the result, which is not validated. Rejects
+   * with an RpcError: the one that the other end has sent; UNKNOWN_OUTCOME if no response came
+   * within `deadlineMs` or the connection closed after sending; a definite kind if nothing was
+   * sent.
    */
-  request(method: string, params: object, deadlineMs: number = LIMITS.requestDeadlineMs): Promise<unknown> {
+  request(
+    method: string,
+    params: object,
+    deadlineMs: number = LIMITS.requestDeadlineMs,
+  ): Promise<unknown> {
     if (!this.isOpen) return Promise.reject(new RpcError(CLOSED.kind, CLOSED.data));
-    // The buffer is checked before the call is serialized, so that retries of large calls cost nothing while it is full.
-    if (this.#calls.size >= this.#limits.pendingRequests || this.bufferedBytes > this.#limits.sendBufferBytes)
+    // The buffer is checked before the call is serialized, so that retries of large calls cost
+    // nothing while it is full.
+    if (
+      this.#calls.size >= this.#limits.pendingRequests ||
+      this.bufferedBytes > this.#limits.sendBufferBytes
+    )
       return Promise.reject(new RpcError('OVERLOADED', this.#calls.refuse().data));
     return this.#calls.request(method, params, deadlineMs);
   }
@@ -159,19 +186,27 @@ export class RpcSocket {
     return this.#send(JSON.stringify({ jsonrpc: '2.0', method, params }), false);
   }
 
-  /** Calls `onRead` once the other end has read all that was sent so far. Returns false if no marker can be sent now. */
+  /**
+   * Calls `onRead` once the other end has read all that was sent so far. Returns false if no marker
+   * can be sent now.
+   */
   sendMarker(onRead: () => void): boolean {
     this.#writer.flush();
     return this.#liveness.sendMarker(onRead);
   }
 
-  /** Calls `listener` once when the connection has closed, or immediately if it is already closed. */
+  /**
+   * Calls `listener` once when the connection has closed, or immediately if it is already closed.
+   */
   whenClosed(listener: () => void): void {
     if (this.#socket.readyState === this.#socket.CLOSED) listener();
     else this.#closeListeners.push(listener);
   }
 
-  /** Closes the connection with a closing handshake. The socket is terminated if the other end does not answer in time. */
+  /**
+   * Closes the connection with a closing handshake. The socket is terminated if the other end does
+   * not answer in time.
+   */
   close(code = 1000, reason = ''): void {
     flushQueuedWebSocketFrames();
     this.#socket.close(code, reason);
@@ -187,7 +222,10 @@ export class RpcSocket {
     this.#refusal = { kind, onRefused };
   }
 
-  /** Closes the connection if every call that ran is answered, and tells that to the other end. Faults may hold answers back. */
+  /**
+   * Closes the connection if every call that ran is answered, and tells that to the other end.
+   * Faults may hold answers back.
+   */
   closeIfAnswered(): void {
     if (this.runningCalls === 0 && this.link?.isFaulty !== true) this.close(GOING_AWAY, DRAINED);
   }
@@ -202,23 +240,31 @@ export class RpcSocket {
       this.#liveness.heard();
       this.#partAt = null;
       if (isBinary) this.close(UNSUPPORTED_DATA, 'text frames only');
-      else if (this.link?.isFaulty) this.link.pass('requests', data.length, () => this.#admission.receive(data));
+      else if (this.link?.isFaulty)
+        this.link.pass('requests', data.length, () => this.#admission.receive(data));
       else this.#admission.receive(data);
     });
     if (role === 'server')
       this.#socket.on('ping', (text) => {
         if (text.toString() === RECEIVING) this.#progressAt = this.#options.clock.now();
       });
-    // A protocol error of the other end is only logged: the socket then closes, which is handled by the listener for `close`.
-    this.#socket.on('error', (error) => log('debug', 'socket error', { role, error: error.message }));
+    // A protocol error of the other end is only logged: the socket then closes, which is handled by
+    // the listener for `close`.
+    this.#socket.on('error', (error) =>
+      log('debug', 'socket error', { role, error: error.message }),
+    );
     this.#socket.on('close', (code, reason) => this.#onClosed(code, reason.toString()));
   }
 
-  /** A client's other requests are queued after its large call. Without a sign, it would give up and send the call again. */
+  /**
+   * A client's other requests are queued after its large call. Without a sign, it would give up and
+   * send the call again.
+   */
   #onPart(): void {
     const now = this.#options.clock.now();
     this.#partAt ??= now;
-    if (now - this.#partAt < (this.#receivingPings?.everyMs ?? RECEIVING_EVERY_MS) || !this.isOpen) return;
+    if (now - this.#partAt < (this.#receivingPings?.everyMs ?? RECEIVING_EVERY_MS) || !this.isOpen)
+      return;
     this.#partAt = now;
     if (this.role === 'server') this.#progressAt = now;
     else {
@@ -272,15 +318,28 @@ export class RpcSocket {
   }
 
   #refuseBadFrame(id: JsonRpcId | null, kind: ErrorKind, data: ErrorData, isFatal: boolean): void {
-    this.#options.log('debug', 'frame refused', { role: this.role, peer: this.peer, kind, ...data });
-    if (this.role === 'client' || this.role === 'admin') this.#reply(JSON.stringify(buildRpcErrorResponse(id, kind, data)), true);
+    this.#options.log('debug', 'frame refused', {
+      role: this.role,
+      peer: this.peer,
+      kind,
+      ...data,
+    });
+    if (this.role === 'client' || this.role === 'admin')
+      this.#reply(JSON.stringify(buildRpcErrorResponse(id, kind, data)), true);
     this.#countBadFrame(isFatal);
   }
 
-  /** Closes the connection after too many bad frames. For a peer or a server one is enough, because it would repeat the error. */
+  /**
+   * Closes the connection after too many bad frames. For a peer or a server one is enough, because
+   * it would repeat the error.
+   */
   #countBadFrame(isFatal: boolean): void {
     this.#badFrames += 1;
-    const mustClose = isFatal || this.role === 'peer' || this.role === 'server' || this.#badFrames > LIMITS.badFrames;
+    const mustClose =
+      isFatal ||
+      this.role === 'peer' ||
+      this.role === 'server' ||
+      this.#badFrames > LIMITS.badFrames;
     if (mustClose) this.close(POLICY_VIOLATION, 'bad frame');
   }
 
@@ -289,8 +348,9 @@ export class RpcSocket {
   }
 
   #sendCall(call: string): UnsentCallReason | null {
-    // Checks that a call is not too large for the server. The exact size is computed only for long calls, since a UTF-16 unit
-    // takes at most three bytes. Nodes make no calls to clients, so only calls to a server are checked.
+    // Checks that a call is not too large for the server. The exact size is computed only for long
+    // calls, since a UTF-16 unit takes at most three bytes. Nodes make no calls to clients, so only
+    // calls to a server are checked.
     const isSmall = call.length * 3 <= LIMITS.assumedFrameBytes || this.role !== 'server';
     const detail = isSmall ? null : findFrameSizeProblem(this.#socket, Buffer.byteLength(call));
     if (detail !== null) return { kind: 'TOO_LARGE', data: { detail } };
@@ -299,7 +359,8 @@ export class RpcSocket {
 
   #send(text: string, joins: boolean): boolean {
     if (!this.isOpen || this.bufferedBytes > this.#limits.sendBufferBytes) return false;
-    if (this.link?.isFaulty) this.link.pass('replies', text.length, () => this.#writer.write(text, joins));
+    if (this.link?.isFaulty)
+      this.link.pass('replies', text.length, () => this.#writer.write(text, joins));
     else this.#writer.write(text, joins);
     return true;
   }

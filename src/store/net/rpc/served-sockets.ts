@@ -1,9 +1,10 @@
 /**
  * The connections on which a node serves JSON-RPC, and how they end when it stops.
  *
- * After `announceStop`, new calls are refused with SHUTTING_DOWN, so clients turn to other nodes. The port is drained when the
- * earlier calls are answered and no further one has arrived for a moment. `close` then tells each client that the calls which are
- * still on their way have not run. Clients and nodes up to release 0.4.0 do not understand that, and rely on the quiet moment.
+ * After `announceStop`, new calls are refused with SHUTTING_DOWN, so clients turn to other nodes.
+ * The port is drained when the earlier calls are answered and no further one has arrived for a
+ * moment. `close` then tells each client that the calls which are still on their way have not run.
+ * Clients and nodes up to release 0.4.0 do not understand that, and rely on the quiet moment.
  */
 import type { Clock } from '../../../base/clock.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -49,7 +50,8 @@ export class ServedSockets {
       this.#busyAt = now;
       return false;
     }
-    const isQuiet = now - Math.max(this.#busyAt, this.#refusedAt) > QUIET_MS + this.#longestRoundTripMs();
+    const isQuiet =
+      now - Math.max(this.#busyAt, this.#refusedAt) > QUIET_MS + this.#longestRoundTripMs();
     // A client that knows no other node may keep calling.
     return isQuiet || now - Math.max(this.#busyAt, this.#announcedAt) > LIMITS.stopLingerMs;
   }
@@ -63,7 +65,10 @@ export class ServedSockets {
     for (const [socket, isForwarder] of this.#sockets) this.#applyRefusal(socket, isForwarder);
   }
 
-  /** Followers of every release repeat a forwarded call after NOT_LEADER, but pass SHUTTING_DOWN on to their client. */
+  /**
+   * Followers of every release repeat a forwarded call after NOT_LEADER, but pass SHUTTING_DOWN on
+   * to their client.
+   */
   #applyRefusal(socket: RpcSocket, isForwarder: boolean): void {
     if (this.#refused === 'none' || (this.#refused === 'forwarded' && !isForwarder)) return;
     socket.refuseCalls(isForwarder ? 'NOT_LEADER' : 'SHUTTING_DOWN', () => {

@@ -21,9 +21,13 @@ const NO_EPHEMERAL_PORT: StartProblem = {
 export const listPorts = ({ etcdApi, listen }: NodeConfig): readonly number[] =>
   etcdApi === undefined ? [listen.port] : [listen.port, etcdApi.port];
 
-export const hostNameOf = (url: string): string => URL.parse(url)?.hostname.replace(/^\[|\]$/g, '') ?? '';
+export const hostNameOf = (url: string): string =>
+  URL.parse(url)?.hostname.replace(/^\[|\]$/g, '') ?? '';
 
-export async function checkAddress(config: NodeConfig, ownPorts: readonly number[]): Promise<readonly StartProblem[]> {
+export async function checkAddress(
+  config: NodeConfig,
+  ownPorts: readonly number[],
+): Promise<readonly StartProblem[]> {
   const { host } = config.listen;
   const problems = [...compareWithMemberUrl(config)];
   for (const port of listPorts(config)) {
@@ -34,8 +38,15 @@ export async function checkAddress(config: NodeConfig, ownPorts: readonly number
       if (!problems.includes(NO_EPHEMERAL_PORT)) problems.push(NO_EPHEMERAL_PORT);
       continue;
     }
-    const remedy = REMEDIES[code] ?? 'check that listen.host is an address of this machine, or set it to 0.0.0.0';
-    problems.push({ topic: 'address', level: 'fatal', text: `it cannot listen on ${host} port ${port} (${code})`, remedy });
+    const remedy =
+      REMEDIES[code] ??
+      'check that listen.host is an address of this machine, or set it to 0.0.0.0';
+    problems.push({
+      topic: 'address',
+      level: 'fatal',
+      text: `it cannot listen on ${host} port ${port} (${code})`,
+      remedy,
+    });
   }
   return problems;
 }
@@ -46,7 +57,9 @@ function tryListening(host: string, port: number): Promise<string | null> {
     const server = createServer((socket) => socket.destroy());
     server.once('error', (error) => resolve(systemErrorCodeOf(error) ?? error.message));
     // As for the node's own port, `::` stands for all addresses, also on a machine without IPv6.
-    server.listen({ ...(host !== '::' && { host }), port }, () => server.close(() => resolve(null)));
+    server.listen({ ...(host !== '::' && { host }), port }, () =>
+      server.close(() => resolve(null)),
+    );
   });
 }
 
@@ -61,7 +74,9 @@ function compareWithMemberUrl({ id, listen, members }: NodeConfig): readonly Sta
 
 /** What the host names in these URLs mean on this machine. Never rejects. */
 export function resolveNames(urls: readonly string[], timeoutMs?: number): Promise<ResolvedName[]> {
-  const hosts = [...new Set(urls.map(hostNameOf))].filter((host) => host !== '' && isIP(host) === 0);
+  const hosts = [...new Set(urls.map(hostNameOf))].filter(
+    (host) => host !== '' && isIP(host) === 0,
+  );
   const resolveName = (host: string): Promise<ResolvedName> =>
     withinTimeout(resolveHost(host), timeoutMs).then(
       (found) => ({ host, ips: [...new Set(found.map(({ address }) => address))].sort() }),

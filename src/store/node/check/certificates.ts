@@ -1,6 +1,6 @@
 /**
- * Checks that a node's key, certificate and authority work together. The node shakes hands with itself in memory, so OpenSSL
- * judges chains, purposes, dates and key sizes as it does for a peer.
+ * Checks that a node's key, certificate and authority work together. The node shakes hands with
+ * itself in memory, so OpenSSL judges chains, purposes, dates and key sizes as it does for a peer.
  */
 import type { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -24,7 +24,11 @@ const problem = (level: StartProblem['level'], text: string, remedy = REPLACE): 
   remedy,
 });
 
-export async function checkCertificates({ config, etcdTls, tls }: LoadedNodeConfig): Promise<readonly StartProblem[]> {
+export async function checkCertificates({
+  config,
+  etcdTls,
+  tls,
+}: LoadedNodeConfig): Promise<readonly StartProblem[]> {
   const unusable = [...checkUsable('tls', tls), ...checkUsable('etcdApi.tls', etcdTls ?? null)];
   if (unusable.length > 0) return unusable;
   // The authority of that port signs its clients, and need not have signed its own certificate.
@@ -42,13 +46,31 @@ export async function checkCertificates({ config, etcdTls, tls }: LoadedNodeConf
   const names = own.subjectAltName ?? 'no subject alternative names';
   const host = hostNameOf(config.members.find(({ id }) => id === config.id)?.url ?? '');
   const problems = [...ofEtcd];
-  if (failure === null) problems.push(...checkExpiry('tls.certFile', chain.slice(1)), ...checkAuthorities('tls.caFile', tls.ca));
-  else problems.push(problem(level, `its certificate ${failure}: ${describeFailure(failure, chain, parseCertificates(tls.ca))}`));
+  if (failure === null)
+    problems.push(
+      ...checkExpiry('tls.certFile', chain.slice(1)),
+      ...checkAuthorities('tls.caFile', tls.ca),
+    );
+  else
+    problems.push(
+      problem(
+        level,
+        `its certificate ${failure}: ${describeFailure(failure, chain, parseCertificates(tls.ca))}`,
+      ),
+    );
   if (!names.split(', ').includes(`DNS:${config.id}`))
-    problems.push(problem(level, `its certificate lacks the name DNS:${config.id}, which peers require; it has ${names}`));
+    problems.push(
+      problem(
+        level,
+        `its certificate lacks the name DNS:${config.id}, which peers require; it has ${names}`,
+      ),
+    );
   else if ((isIP(host) === 0 ? own.checkHost(host) : own.checkIP(host)) === undefined)
     problems.push(
-      problem('note', `its certificate does not name ${host}, so clients refuse it at that address; it has ${names}`),
+      problem(
+        'note',
+        `its certificate does not name ${host}, so clients refuse it at that address; it has ${names}`,
+      ),
     );
   return problems;
 }
@@ -68,12 +90,22 @@ function shakeHands(files: TlsCredentials): Promise<string | null> {
   const options = { ...files, minVersion: 'TLSv1.3', rejectUnauthorized: false } as const;
   const [near, far] = duplexPair();
   return new Promise<string | null>((resolve) => {
-    const fail = (error: Error): void => resolve(`fails in a TLS 1.3 handshake (${systemErrorCodeOf(error) ?? error.message})`);
-    const client = connect({ ...options, socket: near, checkServerIdentity: () => undefined }).on('error', fail);
+    const fail = (error: Error): void =>
+      resolve(`fails in a TLS 1.3 handshake (${systemErrorCodeOf(error) ?? error.message})`);
+    const client = connect({ ...options, socket: near, checkServerIdentity: () => undefined }).on(
+      'error',
+      fail,
+    );
     const judge = (accepted: TLSSocket): void => {
       accepted.on('error', fail);
-      if (!client.authorized) resolve(`is refused as that of a server (${client.authorizationError})`);
-      else resolve(accepted.authorized ? null : `is refused as that of a client (${accepted.authorizationError})`);
+      if (!client.authorized)
+        resolve(`is refused as that of a server (${client.authorizationError})`);
+      else
+        resolve(
+          accepted.authorized
+            ? null
+            : `is refused as that of a client (${accepted.authorizationError})`,
+        );
     };
     createServer({ ...options, requestCert: true }, judge)
       .on('tlsClientError', fail)
@@ -87,11 +119,17 @@ function shakeHands(files: TlsCredentials): Promise<string | null> {
 const quoteName = (name = ''): string => `"${name.replaceAll('\n', ', ').slice(0, 128)}"`;
 
 /** The facts that OpenSSL's verdict is about. */
-function describeFailure(failure: string, chain: readonly X509Certificate[], authorities: readonly X509Certificate[]): string {
+function describeFailure(
+  failure: string,
+  chain: readonly X509Certificate[],
+  authorities: readonly X509Certificate[],
+): string {
   if (failure.includes('INVALID_PURPOSE'))
     return 'a node needs the extended key usages serverAuth and clientAuth, from an issuer that may sign certificates';
   const now = new Date();
-  const invalid = [...chain, ...authorities].find(({ validFromDate, validToDate }) => now < validFromDate || now > validToDate);
+  const invalid = [...chain, ...authorities].find(
+    ({ validFromDate, validToDate }) => now < validFromDate || now > validToDate,
+  );
   if (invalid !== undefined && /EXPIRED|NOT_YET_VALID/.test(failure))
     return `${quoteName(invalid.subject)} in ${chain.includes(invalid) ? 'tls.certFile' : 'tls.caFile'} is valid from ${invalid.validFromDate.toISOString()} to ${invalid.validToDate.toISOString()}, and the machine's clock shows ${now.toISOString()}`;
   const trusted =
@@ -113,7 +151,10 @@ function checkAuthorities(setting: string, pem: string): readonly StartProblem[]
 }
 
 /** The node's own certificate is not checked here, since its status reports that date. */
-function checkExpiry(setting: string, certificates: readonly X509Certificate[]): readonly StartProblem[] {
+function checkExpiry(
+  setting: string,
+  certificates: readonly X509Certificate[],
+): readonly StartProblem[] {
   return certificates
     .filter(({ validToDate }) => validToDate.getTime() - Date.now() < EXPIRY_WARNING_DAYS * DAY_MS)
     .map(({ subject, validToDate }) =>

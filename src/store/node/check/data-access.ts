@@ -34,19 +34,25 @@ const statOf = (path: string): Promise<Stats | null> => stat(path).catch(() => n
 const listNames = (dir: string): Promise<string[]> => readdir(dir).catch(() => []);
 
 /**
- * `existing` is the data folder, or its nearest parent that exists. Reports only the first path of the worst kind, since one
- * command fixes them all.
+ * `existing` is the data folder, or its nearest parent that exists. Reports only the first path of
+ * the worst kind, since one command fixes them all.
  */
-export async function checkAccess(loaded: LoadedNodeConfig, existing: string): Promise<readonly StartProblem[]> {
+export async function checkAccess(
+  loaded: LoadedNodeConfig,
+  existing: string,
+): Promise<readonly StartProblem[]> {
   if ((await statOf(existing)) === null) {
     const text = `${existing} is a link that leads nowhere`;
-    return [{ topic: 'data', level: 'fatal', text, remedy: 'mount the volume, or correct the link' }];
+    return [
+      { topic: 'data', level: 'fatal', text, remedy: 'mount the volume, or correct the link' },
+    ];
   }
   const { dataDir } = loaded;
   const folder = { dataDir, exists: existing === dataDir, otherUser: await findOtherUser(loaded) };
   for (const need of await listNeeds(dataDir, existing)) {
     const found = await statOf(need.path);
-    const obstacle = found && (findWrongKind(need, found) ?? (await findMissingRight(need, found, folder)));
+    const obstacle =
+      found && (findWrongKind(need, found) ?? (await findMissingRight(need, found, folder)));
     if (obstacle !== null) return [{ topic: 'data', ...obstacle }];
   }
   return [];
@@ -65,11 +71,18 @@ async function listNeeds(dataDir: string, existing: string): Promise<readonly Ne
     .slice(-1)
     .map((name) => join(snap, name));
   const folders = [existing, wal, snap];
-  const need = (level: Need['level'], mode: number, kind: Need['kind'], paths: readonly string[]): readonly Need[] =>
-    paths.map((path) => ({ path, kind, mode, level }));
+  const need = (
+    level: Need['level'],
+    mode: number,
+    kind: Need['kind'],
+    paths: readonly string[],
+  ): readonly Need[] => paths.map((path) => ({ path, kind, mode, level }));
   return [
     ...need('fatal', existing === dataDir ? R_OK | X_OK : W_OK | X_OK, 'folder', folders),
-    ...need('fatal', R_OK | W_OK, 'file', [...SMALL_FILES.map((name) => join(dataDir, name)), ...segments.slice(-1)]),
+    ...need('fatal', R_OK | W_OK, 'file', [
+      ...SMALL_FILES.map((name) => join(dataDir, name)),
+      ...segments.slice(-1),
+    ]),
     ...need('fatal', R_OK, 'file', [join(dataDir, FORMAT_FILE), ...segments, ...newestSnapshot]),
     ...need(segments.length === 0 ? 'fatal' : 'error', W_OK, 'folder', folders),
     ...need(
@@ -90,7 +103,11 @@ function findWrongKind({ kind, level, path }: Need, found: Stats): Obstacle | nu
   return null;
 }
 
-async function findMissingRight({ level, mode, path }: Need, found: Stats, folder: DataFolder): Promise<Obstacle | null> {
+async function findMissingRight(
+  { level, mode, path }: Need,
+  found: Stats,
+  folder: DataFolder,
+): Promise<Obstacle | null> {
   const { dataDir, exists, otherUser } = folder;
   const user = otherUser ?? process.getuid?.();
   const denial = `may not use ${path}: it belongs to user ${found.uid} and has mode ${(found.mode & 0o777).toString(8)}`;
@@ -98,17 +115,33 @@ async function findMissingRight({ level, mode, path }: Need, found: Stats, folde
     ? `give ${quoteForPosixShell(dataDir)} and its files to user ${user} (chown -R, chmod -R u+rwX)`
     : `create the data folder as root (install -d -m 700 -o ${user} ${quoteForPosixShell(dataDir)}), or, in a container, give the host's folder that is mounted at ${quoteForPosixShell(path)} to user ${user} (chown)`;
   const code = await access(path, mode).then(() => null, systemErrorCodeOf);
-  if (code === 'EROFS') return { level, text: `${path} is on a read-only file system`, remedy: 'make that file system writable' };
+  if (code === 'EROFS')
+    return {
+      level,
+      text: `${path} is on a read-only file system`,
+      remedy: 'make that file system writable',
+    };
   if (code === 'EACCES') return { level, text: `user ${user} ${denial}`, remedy: give };
   // A running node deletes old files.
   if (code != null && code !== 'ENOENT')
-    return { level, text: `${path} cannot be used (${code})`, remedy: "check its attributes (lsattr) and the kernel's log" };
+    return {
+      level,
+      text: `${path} cannot be used (${code})`,
+      remedy: "check its attributes (lsattr) and the kernel's log",
+    };
   if (otherUser !== null && exists && !mayAllow(found, otherUser, mode))
-    return { level: 'error', text: `user ${user}, who owns the node's tokens, ${denial}`, remedy: give };
+    return {
+      level: 'error',
+      text: `user ${user}, who owns the node's tokens, ${denial}`,
+      remedy: give,
+    };
   return null;
 }
 
-/** The superuser passes every test of access. If the node's tokens belong to another user, the node runs as that one. */
+/**
+ * The superuser passes every test of access. If the node's tokens belong to another user, the node
+ * runs as that one.
+ */
 async function findOtherUser({ config, folder }: LoadedNodeConfig): Promise<number | null> {
   if (process.getuid?.() !== 0 || folder === undefined) return null;
   const token = resolve(folder, config.tokens.peer);

@@ -1,4 +1,7 @@
-/** Checks a node's data folder without writing to it: its owner, whose data it holds, its file system and its room. */
+/**
+ * Checks a node's data folder without writing to it: its owner, whose data it holds, its file
+ * system and its room.
+ */
 
 import { lstat, readFile, stat, statfs } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -7,7 +10,12 @@ import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { formatByteSize } from '../../../base/text/byte-size.ts';
 import { MIN_INODES } from '../../replica/health.ts';
 import type { StartProblem } from '../../replica/status.ts';
-import { checkFormatMark, FORMAT_FILE, REWRITE_MARK, UnreadableMarkError } from '../../storage/format-mark.ts';
+import {
+  checkFormatMark,
+  FORMAT_FILE,
+  REWRITE_MARK,
+  UnreadableMarkError,
+} from '../../storage/format-mark.ts';
 import { decodeHardStateCopy, HARD_STATE_FILE_NAMES } from '../../storage/hard-state.ts';
 import { StorageError } from '../../storage/storage-error.ts';
 import { findJsonDamage, IS_CUT_SHORT, IS_EMPTY } from '../config/file-damage.ts';
@@ -44,7 +52,8 @@ export async function checkDataFolder(loaded: LoadedNodeConfig): Promise<readonl
   const { dataDir, folder } = loaded;
   // The node creates a missing folder.
   let existing = dataDir;
-  while (existing !== dirname(existing) && (await lstat(existing).catch(() => null)) === null) existing = dirname(existing);
+  while (existing !== dirname(existing) && (await lstat(existing).catch(() => null)) === null)
+    existing = dirname(existing);
   return [
     ...(await checkAccess(loaded, existing)),
     ...(await checkContents(loaded)),
@@ -58,22 +67,34 @@ export async function checkDataFolder(loaded: LoadedNodeConfig): Promise<readonl
 async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartProblem[]> {
   const { dataDir } = loaded;
   if ((await stat(join(dataDir, RECOVERY_JOURNAL)).catch(() => null)) !== null)
-    return [problem('fatal', `raftkv-tui recover has not finished in ${dataDir}`, 'run the same command again')];
+    return [
+      problem(
+        'fatal',
+        `raftkv-tui recover has not finished in ${dataDir}`,
+        'run the same command again',
+      ),
+    ];
   let record: RecoveryRecord;
   try {
     record = readRecoveryRecord(realFiles, loaded);
   } catch (error) {
-    return [problem('fatal', errorMessageOf(error), 'give the node its own data folder, or an empty one')];
+    return [
+      problem('fatal', errorMessageOf(error), 'give the node its own data folder, or an empty one'),
+    ];
   }
   // The next start replaces the files that are here now.
   if (record.steps !== undefined) return [];
   const { config } = withRecoveredId(loaded, record);
-  const owner = { clusterId: config.dataClusterId ?? config.clusterId, nodeId: asNodeId(config.id) };
+  const owner = {
+    clusterId: config.dataClusterId ?? config.clusterId,
+    nodeId: asNodeId(config.id),
+  };
   for (const name of [FORMAT_FILE, ...HARD_STATE_FILE_NAMES]) {
     const path = join(dataDir, name);
     const bytes = await readFile(path).catch(() => null);
     if (bytes === null) continue;
-    const found = name === FORMAT_FILE ? checkFormatMark(bytes, path) : decodeHardStateCopy(bytes, path, owner);
+    const found =
+      name === FORMAT_FILE ? checkFormatMark(bytes, path) : decodeHardStateCopy(bytes, path, owner);
     if (found instanceof StorageError) return [describeRefusedFile(found, bytes)];
   }
   return [];
@@ -82,20 +103,34 @@ async function checkContents(loaded: LoadedNodeConfig): Promise<readonly StartPr
 function describeRefusedFile(refusal: StorageError, bytes: Buffer): StartProblem {
   const { detail, file, kind } = refusal;
   const text = `${file}: ${detail}`;
-  if (kind === 'foreign') return problem('fatal', text, 'give the node its own data folder and node.json');
-  if (!(refusal instanceof UnreadableMarkError)) return problem('fatal', text, 'use the release that wrote these data');
+  if (kind === 'foreign')
+    return problem('fatal', text, 'give the node its own data folder and node.json');
+  if (!(refusal instanceof UnreadableMarkError))
+    return problem('fatal', text, 'use the release that wrote these data');
   const damage = findJsonDamage(bytes.toString());
-  return problem('fatal', damage === IS_EMPTY || damage === IS_CUT_SHORT ? `${file} ${damage}` : text, REWRITE_MARK);
+  return problem(
+    'fatal',
+    damage === IS_EMPTY || damage === IS_CUT_SHORT ? `${file} ${damage}` : text,
+    REWRITE_MARK,
+  );
 }
 
 /** A node that has data can start on a full disk, but the lock of its folder needs an inode. */
 async function checkRoom(dir: string): Promise<readonly StartProblem[]> {
   const { freeBytes = MIN_FREE_BYTES, freeInodes = MIN_INODES } = (await measureSpace(dir)) ?? {};
   const lack = (text: string, remedy: string): readonly StartProblem[] => [
-    { topic: 'room', level: freeInodes === 0 ? 'error' : 'warning', text: `the disk of ${dir} ${text}`, remedy },
+    {
+      topic: 'room',
+      level: freeInodes === 0 ? 'error' : 'warning',
+      text: `the disk of ${dir} ${text}`,
+      remedy,
+    },
   ];
   if (freeBytes < MIN_FREE_BYTES && freeInodes > 0)
-    return lack(`is full: ${formatByteSize(freeBytes)} are free`, 'free space on that disk, or enlarge it');
+    return lack(
+      `is full: ${formatByteSize(freeBytes)} are free`,
+      'free space on that disk, or enlarge it',
+    );
   if (freeInodes >= MIN_INODES) return [];
   return lack(
     `has ${freeInodes === 0 ? 'no' : 'almost no'} free inodes`,
@@ -107,5 +142,11 @@ async function checkFileSystem(dir: string): Promise<readonly StartProblem[]> {
   const known = FILE_SYSTEMS.get((await statfs(dir).catch(() => null))?.type ?? 0);
   return known === undefined
     ? []
-    : [problem(known[0], `${dir} is on ${known[1]}`, 'keep the data on a local disk or a block volume')];
+    : [
+        problem(
+          known[0],
+          `${dir} is on ${known[1]}`,
+          'keep the data on a local disk or a block volume',
+        ),
+      ];
 }

@@ -1,4 +1,7 @@
-/** Tells the other members why this node could not start, so that `doctor` can show it from any machine. */
+/**
+ * Tells the other members why this node could not start, so that `doctor` can show it from any
+ * machine.
+ */
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { asNodeId } from '../../../base/brand.ts';
@@ -13,18 +16,33 @@ import { chooseInitialMembers, readMembersFile } from '../config/members-file.ts
 const TIMEOUT_MS = 1_000;
 const MAX_ERROR_LENGTH = 1_000;
 
-/** Reads only what it needs of the configuration, since the rest may be the reason. Never rejects. */
-export async function reportFailedStart(file: string, error: string, problems: readonly StartProblem[]): Promise<void> {
+/**
+ * Reads only what it needs of the configuration, since the rest may be the reason. Never rejects.
+ */
+export async function reportFailedStart(
+  file: string,
+  error: string,
+  problems: readonly StartProblem[],
+): Promise<void> {
   const folder = dirname(resolve(file));
   const read = (path: string): string => editedText(readFileSync(resolve(folder, path)));
   try {
     const { value } = expandVariables(JSON.parse(read(resolve(file))), process.env);
-    const { id, members, tls, tokens } = NodeConfig.pick({ id: true, members: true, tls: true, tokens: true })
+    const { id, members, tls, tokens } = NodeConfig.pick({
+      id: true,
+      members: true,
+      tls: true,
+      tokens: true,
+    })
       .strip()
       .parse(value);
     // The token goes only to a peer that has proved who it is.
     if (tls === undefined) return;
-    const access = { token: parseFirstAccessToken(read(tokens.admin)), tls: { ca: read(tls.caFile) }, timeoutMs: TIMEOUT_MS };
+    const access = {
+      token: parseFirstAccessToken(read(tokens.admin)),
+      tls: { ca: read(tls.caFile) },
+      timeoutMs: TIMEOUT_MS,
+    };
     const peers = chooseInitialMembers(members, readMembersFile(folder)).filter(
       (peer) => peer.id !== id && peer.url.startsWith('wss:'),
     );
@@ -37,7 +55,11 @@ export async function reportFailedStart(file: string, error: string, problems: r
         );
         if (!socket.notesFailedStarts) return socket.close();
         await socket
-          .request('node.noteFailedStart', { node: id, error: describeFailure(error, problems) }, TIMEOUT_MS)
+          .request(
+            'node.noteFailedStart',
+            { node: id, error: describeFailure(error, problems) },
+            TIMEOUT_MS,
+          )
           .finally(() => socket.close());
       }),
     );

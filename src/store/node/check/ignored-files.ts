@@ -10,15 +10,26 @@ import { MEMBERS_FILE_NAME } from '../config/members-file.ts';
 import { DISK_FILE, PEER_DISKS_FILE } from '../data/disk-files.ts';
 import { FEATURES_FILE } from '../data/features-file.ts';
 
-export async function checkIgnoredFiles({ dataDir, folder }: LoadedNodeConfig): Promise<readonly StartProblem[]> {
+export async function checkIgnoredFiles({
+  dataDir,
+  folder,
+}: LoadedNodeConfig): Promise<readonly StartProblem[]> {
   const paths = [
     ...(folder === undefined ? [] : [join(folder, MEMBERS_FILE_NAME)]),
     ...[DISK_FILE, PEER_DISKS_FILE, FEATURES_FILE].map((name) => join(dataDir, name)),
   ];
   const problems: StartProblem[] = [];
   for (const path of paths) {
-    const damage = await readFile(path).then((bytes) => findJsonDamage(editedText(bytes)), describeReadError);
-    if (damage !== null) problems.push({ topic: 'data', level: 'note', text: `${path} ${damage}, so a start ignores it` });
+    const damage = await readFile(path).then(
+      (bytes) => findJsonDamage(editedText(bytes)),
+      describeReadError,
+    );
+    if (damage !== null)
+      problems.push({
+        topic: 'data',
+        level: 'note',
+        text: `${path} ${damage}, so a start ignores it`,
+      });
   }
   return problems;
 }

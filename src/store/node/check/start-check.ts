@@ -1,6 +1,7 @@
 /**
- * The one check of what a node's next start needs. It runs before a start, for `doctor`, and as `node --check`; a reload runs the
- * part on certificates. It changes nothing, and it only reports: a start is always attempted, and fails with its own error.
+ * The one check of what a node's next start needs. It runs before a start, for `doctor`, and as
+ * `node --check`; a reload runs the part on certificates. It changes nothing, and it only reports:
+ * a start is always attempted, and fails with its own error.
  */
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import type { StartProblem } from '../../replica/status.ts';
@@ -20,21 +21,39 @@ export interface StartCheck {
 }
 
 /** `running` is given by the node itself: the configuration with which it has started. */
-export async function checkNextStart(file: string, running?: LoadedNodeConfig, timeoutMs?: number): Promise<StartCheck> {
+export async function checkNextStart(
+  file: string,
+  running?: LoadedNodeConfig,
+  timeoutMs?: number,
+): Promise<StartCheck> {
   let loaded: LoadedNodeConfig;
   try {
     // The superuser may check a node that runs as another user.
-    loaded = await loadNodeConfig(file, { anyOwner: running === undefined && process.getuid?.() === 0 });
+    loaded = await loadNodeConfig(file, {
+      anyOwner: running === undefined && process.getuid?.() === 0,
+    });
   } catch (error) {
     const text = errorMessageOf(error).slice(0, MAX_TEXT_LENGTH);
-    return { loaded: null, problems: [{ topic: 'configuration', level: 'fatal', text, remedy: 'correct that file' }] };
+    return {
+      loaded: null,
+      problems: [{ topic: 'configuration', level: 'fatal', text, remedy: 'correct that file' }],
+    };
   }
   const holder = running ?? ((await isRunning(loaded)) ? loaded : null);
-  const problems = await checkLoaded(loaded, holder === null ? [] : listPorts(holder.config), timeoutMs);
-  return { loaded, problems: [...problems, ...(running === undefined ? [] : listChanges(running, loaded))] };
+  const problems = await checkLoaded(
+    loaded,
+    holder === null ? [] : listPorts(holder.config),
+    timeoutMs,
+  );
+  return {
+    loaded,
+    problems: [...problems, ...(running === undefined ? [] : listChanges(running, loaded))],
+  };
 }
 
-/** `ownPorts` are not tried, because the node has them open or is about to open them. Never rejects. */
+/**
+ * `ownPorts` are not tried, because the node has them open or is about to open them. Never rejects.
+ */
 export async function checkLoaded(
   loaded: LoadedNodeConfig,
   ownPorts: readonly number[],
@@ -51,16 +70,28 @@ export async function checkLoaded(
     ]),
   );
   const damaged = (loaded.damagedFiles ?? []).map(
-    (text): StartProblem => ({ topic: 'certificate', level: 'warning', text, remedy: 'correct that file' }),
+    (text): StartProblem => ({
+      topic: 'certificate',
+      level: 'warning',
+      text,
+      remedy: 'correct that file',
+    }),
   );
-  const doubts = (loaded.doubts ?? []).map((text): StartProblem => ({ topic: 'configuration', level: 'note', text }));
+  const doubts = (loaded.doubts ?? []).map(
+    (text): StartProblem => ({ topic: 'configuration', level: 'note', text }),
+  );
   return [...damaged, ...doubts, ...(await Promise.all(results)).flat()];
 }
 
-const describeUnfinished = (topic: StartProblem['topic']): string => `the ${topic} check has not finished`;
+const describeUnfinished = (topic: StartProblem['topic']): string =>
+  `the ${topic} check has not finished`;
 
-/** Whether this stands for a part of the check that has timed out or failed, and so has found nothing. */
-export const isUnfinished = ({ text, topic }: StartProblem): boolean => text.startsWith(describeUnfinished(topic));
+/**
+ * Whether this stands for a part of the check that has timed out or failed, and so has found
+ * nothing.
+ */
+export const isUnfinished = ({ text, topic }: StartProblem): boolean =>
+  text.startsWith(describeUnfinished(topic));
 
 const isRunning = ({ dataDir }: LoadedNodeConfig): Promise<boolean> =>
   assertDirectoryUnlocked(dataDir, 'node').then(
@@ -70,7 +101,11 @@ const isRunning = ({ dataDir }: LoadedNodeConfig): Promise<boolean> =>
 
 /** Edits that are valid, but after which the node may come back without its data or its peers. */
 function listChanges(running: LoadedNodeConfig, next: LoadedNodeConfig): readonly StartProblem[] {
-  const readers: readonly (readonly [string, StartProblem['topic'], (loaded: LoadedNodeConfig) => string])[] = [
+  const readers: readonly (readonly [
+    string,
+    StartProblem['topic'],
+    (loaded: LoadedNodeConfig) => string,
+  ])[] = [
     ['dataDir', 'data', ({ dataDir }) => dataDir],
     ['listen', 'address', ({ config: { listen } }) => `${listen.host} port ${listen.port}`],
     ['leaseReads', 'configuration', ({ config }) => String(config.leaseReads === true)],

@@ -8,8 +8,14 @@ export interface ExpandedConfig {
   readonly problem: string | null;
 }
 
-/** An empty variable counts as missing, since it would turn `${STATE}/data` into another folder without a word. */
-export function expandVariables(config: unknown, env: NodeJS.ProcessEnv = process.env): ExpandedConfig {
+/**
+ * An empty variable counts as missing, since it would turn `${STATE}/data` into another folder
+ * without a word.
+ */
+export function expandVariables(
+  config: unknown,
+  env: NodeJS.ProcessEnv = process.env,
+): ExpandedConfig {
   const missing = new Set<string>();
   const lookUp = (_: string, name: string): string => {
     const found = Object.hasOwn(env, name) ? (env[name] ?? '') : '';
@@ -21,6 +27,9 @@ export function expandVariables(config: unknown, env: NodeJS.ProcessEnv = proces
     const text = each.replace(VARIABLE, lookUp);
     return key === 'port' && text !== each && /^\d+$/.test(text) ? Number(text) : text;
   });
-  const problem = missing.size === 0 ? null : `these environment variables are not set or empty: ${[...missing].join(', ')}`;
+  const problem =
+    missing.size === 0
+      ? null
+      : `these environment variables are not set or empty: ${[...missing].join(', ')}`;
   return { value, problem };
 }

@@ -15,7 +15,9 @@ export const NodeConfig = z.strictObject({
     .string()
     .regex(/^[A-Za-z0-9][A-Za-z0-9_-]{0,31}$/)
     .describe('The name of this node. It must be among `members`.'),
-  clusterId: ClusterId.describe(`The random id of the cluster. A node refuses peers with another id. ${SAME}`),
+  clusterId: ClusterId.describe(
+    `The random id of the cluster. A node refuses peers with another id. ${SAME}`,
+  ),
   dataClusterId: ClusterId.optional().describe(
     `The cluster id in the files of \`dataDir\`, if they were copied from another cluster. ${SAME}`,
   ),
@@ -30,7 +32,9 @@ export const NodeConfig = z.strictObject({
     .strictObject({
       certFile: z.string().describe("The node's certificate (PEM)."),
       keyFile: z.string().describe('Its private key (PEM).'),
-      caFile: z.string().describe('The authority that signs the certificates of all members (PEM).'),
+      caFile: z
+        .string()
+        .describe('The authority that signs the certificates of all members (PEM).'),
     })
     .optional()
     .describe('Required unless the node listens on `127.0.0.1`, `::1` or `localhost`.'),
@@ -40,19 +44,25 @@ export const NodeConfig = z.strictObject({
       url: z
         .url({ protocol: /^https?$/ })
         .optional()
-        .describe("Where clients reach it, for the list of members. Default: the host of this member's `url`, with `port`."),
+        .describe(
+          "Where clients reach it, for the list of members. Default: the host of this member's `url`, with `port`.",
+        ),
       tls: z
         .strictObject({
           certFile: z.string().describe("The port's certificate (PEM)."),
           keyFile: z.string().describe('Its private key (PEM).'),
-          caFile: z.string().describe('The authority that signs the certificates of clients (PEM).'),
+          caFile: z
+            .string()
+            .describe('The authority that signs the certificates of clients (PEM).'),
         })
         .optional()
         .describe('Default: the files of `tls`.'),
       noLogin: z
         .boolean()
         .optional()
-        .describe('Whether every program on this machine has full access without a login. Only on loopback. Default: false.'),
+        .describe(
+          'Whether every program on this machine has full access without a login. Only on loopback. Default: false.',
+        ),
     })
     .optional()
     .describe("Serves [etcd's API](../etcd/serve.md) on a second port. Default: off."),
@@ -67,11 +77,15 @@ export const NodeConfig = z.strictObject({
     )
     .min(1)
     .max(LIMITS.maxNodes)
-    .describe('The members with which the node first starts, including itself. Change them with `member`.'),
+    .describe(
+      'The members with which the node first starts, including itself. Change them with `member`.',
+    ),
   joins: z
     .boolean()
     .optional()
-    .describe('Whether the node was added to a running cluster. It then starts as a learner. Default: false.'),
+    .describe(
+      'Whether the node was added to a running cluster. It then starts as a learner. Default: false.',
+    ),
   hostNames: z
     .array(z.string().min(1).max(253))
     .max(32)
@@ -79,8 +93,14 @@ export const NodeConfig = z.strictObject({
     .describe(
       'Other host names of this node, without ports, such as that of a load balancer. The node refuses unknown names in the Host header.',
     ),
-  logLevel: z.enum(LOG_LEVELS).optional().describe('The lowest level that the node logs. Default: `"info"`.'),
-  openMetrics: z.boolean().optional().describe('Whether `/metrics` works without a token. Default: false.'),
+  logLevel: z
+    .enum(LOG_LEVELS)
+    .optional()
+    .describe('The lowest level that the node logs. Default: `"info"`.'),
+  openMetrics: z
+    .boolean()
+    .optional()
+    .describe('Whether `/metrics` works without a token. Default: false.'),
   dataDir: z.string().describe('The folder of the log and the snapshots.'),
   tokens: z
     .strictObject({
@@ -94,11 +114,16 @@ export const NodeConfig = z.strictObject({
   faults: z
     .strictObject({
       enabled: z.boolean().describe('Whether an admin may inject faults into this node.'),
-      planFile: z.string().nullable().describe('The file with the active faults, which the node reads when it starts.'),
+      planFile: z
+        .string()
+        .nullable()
+        .describe('The file with the active faults, which the node reads when it starts.'),
       operationLog: z
         .string()
         .optional()
-        .describe('A file outside `dataDir` in which the node records its disk operations, for `fault power-loss`.'),
+        .describe(
+          'A file outside `dataDir` in which the node records its disk operations, for `fault power-loss`.',
+        ),
     })
     .optional()
     .describe('Fault injection. Only local clusters enable it. Default: off.'),
@@ -121,7 +146,9 @@ export const NodeConfig = z.strictObject({
     .int()
     .min(1)
     .optional()
-    .describe(`The size of all keys and values beyond which writes are refused. ${SAME} Default: no quota.`),
+    .describe(
+      `The size of all keys and values beyond which writes are refused. ${SAME} Default: no quota.`,
+    ),
   maxConnections: z
     .int()
     .min(1)
@@ -133,7 +160,9 @@ export const NodeConfig = z.strictObject({
     .int()
     .min(1)
     .optional()
-    .describe('The maximum number of watches, on both ports together. Default: what the memory allows.'),
+    .describe(
+      'The maximum number of watches, on both ports together. Default: what the memory allows.',
+    ),
   heartbeatMs: z
     .int()
     .min(LIMITS.minHeartbeatMs)
@@ -145,7 +174,9 @@ export const NodeConfig = z.strictObject({
     .min(LIMITS.minElectionMs)
     .max(LIMITS.maxElectionMs)
     .optional()
-    .describe(`The shortest election timeout; each one is random, up to twice this. Default: ${LIMITS.electionMs}.`),
+    .describe(
+      `The shortest election timeout; each one is random, up to twice this. Default: ${LIMITS.electionMs}.`,
+    ),
   leaseReads: z
     .boolean()
     .optional()
@@ -158,7 +189,10 @@ export type NodeConfig = z.infer<typeof NodeConfig>;
 export const clusterSettingsOf = (config: NodeConfig): ClusterSettings =>
   clusterSettingsSchema().parse(config, { jitless: true });
 
-/** Returns the cluster membership with which a new node starts. It applies until the node's log contains another one. */
+/**
+ * Returns the cluster membership with which a new node starts. It applies until the node's log
+ * contains another one.
+ */
 export function initialMembership({
   id,
   joins = false,

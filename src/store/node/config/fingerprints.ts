@@ -7,10 +7,13 @@ const FINGERPRINT_DIGITS = 12;
 const MAX_NAME_LENGTH = 128;
 const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
-const digest = (data: string | Buffer): string => createHash('sha256').update(data).digest('hex').slice(0, FINGERPRINT_DIGITS);
+const digest = (data: string | Buffer): string =>
+  createHash('sha256').update(data).digest('hex').slice(0, FINGERPRINT_DIGITS);
 
 /** The fingerprint of a limited token also covers its rules. */
-export function fingerprintTokens(tokens: readonly AccessToken[]): readonly CredentialFingerprint[] {
+export function fingerprintTokens(
+  tokens: readonly AccessToken[],
+): readonly CredentialFingerprint[] {
   return tokens.map(({ limits, name, role, token }) => ({
     kind: limits === undefined ? role : 'limited',
     name: name ?? role,

@@ -3,5 +3,7 @@ import { historyLimitsFor, type RevisionHistoryLimits } from '../../kv/history.t
 import type { NodeConfig } from './config.ts';
 
 export function historyLimitsOf({ etcdApi, historyChanges }: NodeConfig): RevisionHistoryLimits {
-  return historyLimitsFor(historyChanges ?? (etcdApi === undefined ? LIMITS.historyChanges : LIMITS.etcdHistoryChanges));
+  return historyLimitsFor(
+    historyChanges ?? (etcdApi === undefined ? LIMITS.historyChanges : LIMITS.etcdHistoryChanges),
+  );
 }

@@ -10,7 +10,13 @@ import { LIMITED_TOKEN_FILE, parseAccessTokens, parseLimitedTokens } from './acc
 import { NodeConfig } from './config.ts';
 import { describeNodeConfigErrors } from './config-errors.ts';
 import { expandVariables } from './config-variables.ts';
-import { findJsonDamage, findPemDamage, IS_CUT_SHORT, IS_EMPTY, type PemKind } from './file-damage.ts';
+import {
+  findJsonDamage,
+  findPemDamage,
+  IS_CUT_SHORT,
+  IS_EMPTY,
+  type PemKind,
+} from './file-damage.ts';
 import { chooseInitialMembers, describeManualEdit, readMembersFile } from './members-file.ts';
 import { type CheckedSecretFile, readSecretFile, versionOfFile } from './secret-file.ts';
 
@@ -25,7 +31,9 @@ export interface LoadedNodeConfig {
   readonly dataDir: string;
   readonly planFile: string | null;
   readonly operationLog: string | null;
-  /** The access tokens that this node itself sends to others: the first token of each token file. */
+  /**
+   * The access tokens that this node itself sends to others: the first token of each token file.
+   */
   readonly tokens: { readonly client: string; readonly admin: string; readonly peer: string };
   readonly accessTokens: readonly AccessToken[];
   readonly tls: { readonly cert: string; readonly key: string; readonly ca: string } | null;
@@ -33,13 +41,23 @@ export interface LoadedNodeConfig {
   readonly etcdTls?: LoadedNodeConfig['tls'];
   /** Where the node writes members.json. Absent for a local cluster, which needs no such file. */
   readonly folder?: string;
-  /** `members` as written in the file. `config.members` has those with which the node starts, which may be newer. */
+  /**
+   * `members` as written in the file. `config.members` has those with which the node starts, which
+   * may be newer.
+   */
   readonly configuredMembers?: NodeConfig['members'];
-  /** The paths of the tokens and certificates, each with its version from just before it was read. */
+  /**
+   * The paths of the tokens and certificates, each with its version from just before it was read.
+   */
   readonly credentialFiles?: ReadonlyMap<string, string>;
-  /** Warnings about a valid but unsafe configuration, such as a secret file that a group can read. */
+  /**
+   * Warnings about a valid but unsafe configuration, such as a secret file that a group can read.
+   */
   readonly warnings?: readonly string[];
-  /** What is wrong with the TLS files that did not stop the loading: those of authorities, and those that `inUse` stands in for. */
+  /**
+   * What is wrong with the TLS files that did not stop the loading: those of authorities, and those
+   * that `inUse` stands in for.
+   */
   readonly damagedFiles?: readonly string[];
   /** States of files that are valid, but may be the result of damage. */
   readonly doubts?: readonly string[];
@@ -49,14 +67,17 @@ interface LoadOptions {
   readonly env?: NodeJS.ProcessEnv;
   /** For commands, which may run as another user than the node. */
   readonly anyOwner?: boolean;
-  /** For a reload: the keys and certificates that stay in use if their files are damaged or cannot be read. */
+  /**
+   * For a reload: the keys and certificates that stay in use if their files are damaged or cannot
+   * be read.
+   */
   readonly inUse?: Pick<LoadedNodeConfig, 'etcdTls' | 'tls'>;
 }
 
 /**
- * Reads and checks a node's configuration and the secret files that it names. Throws a NodeConfigError with all
- * errors. It reads synchronously, because nothing else runs yet, and loading Node's promise-based file system API
- * would take longer than all these reads.
+ * Reads and checks a node's configuration and the secret files that it names. Throws a
+ * NodeConfigError with all errors. It reads synchronously, because nothing else runs yet, and
+ * loading Node's promise-based file system API would take longer than all these reads.
  */
 export async function loadNodeConfig(
   file: string,
@@ -66,22 +87,28 @@ export async function loadNodeConfig(
   const at = (path: string): string => resolve(folder, path);
   const { value, problem } = expandVariables(parseJson(file, readText(file)), env);
   if (problem !== null) throw new NodeConfigError(`${file}: ${problem}`);
-  // Checks the node's configuration. `jitless` stops Zod from generating code for the schema, which pays off only from about the
-  // hundredth value on.
+  // Checks the node's configuration. `jitless` stops Zod from generating code for the schema, which
+  // pays off only from about the hundredth value on.
   const checked = NodeConfig.safeParse(value, { jitless: true });
   const files = new ConfigFileReader(anyOwner);
   const accessTokens = readTokens(value, at, files);
   const tls = readTls(value, at, files, inUse?.tls ?? null);
   const etcdTls = readTls(checked.data?.etcdApi, at, files, inUse?.etcdTls ?? null);
-  // Whether the node belongs to a local cluster. It then needs no members.json, because its node.json is rewritten whenever the
-  // members change.
+  // Whether the node belongs to a local cluster. It then needs no members.json, because its
+  // node.json is rewritten whenever the members change.
   const isLocal = checked.success && checked.data.faults?.enabled === true;
   const known = isLocal ? null : readMembersFile(folder);
   const edited = checked.success ? describeManualEdit(checked.data.members, known) : null;
-  const problems = [...describeNodeConfigErrors(value, checked), ...(edited === null ? [] : [edited]), ...files.problems()];
-  if (!checked.success || problems.length > 0) throw new NodeConfigError(`${file}: ${problems.join('; ')}`);
+  const problems = [
+    ...describeNodeConfigErrors(value, checked),
+    ...(edited === null ? [] : [edited]),
+    ...files.problems(),
+  ];
+  if (!checked.success || problems.length > 0)
+    throw new NodeConfigError(`${file}: ${problems.join('; ')}`);
   const config = { ...checked.data, members: chooseInitialMembers(checked.data.members, known) };
-  const ownToken = (role: AccessToken['role']): string => accessTokens.find((each) => each.role === role)?.token ?? '';
+  const ownToken = (role: AccessToken['role']): string =>
+    accessTokens.find((each) => each.role === role)?.token ?? '';
   const { enabled = false, planFile = null, operationLog } = config.faults ?? {};
   return {
     config,
@@ -114,7 +141,9 @@ class ConfigFileReader {
     this.#anyOwner = anyOwner;
   }
 
-  /** Files that other users may read come first, in one message with the command that corrects them. */
+  /**
+   * Files that other users may read come first, in one message with the command that corrects them.
+   */
   problems(): readonly string[] {
     const open = this.#openToOthers;
     if (open.length === 0) return this.#problems;
@@ -126,7 +155,10 @@ class ConfigFileReader {
     this.#problems.push(message);
   }
 
-  /** Reads a text file that the configuration names. If it is unreadable, records the error and returns null. */
+  /**
+   * Reads a text file that the configuration names. If it is unreadable, records the error and
+   * returns null.
+   */
   text(path: string): string | null {
     this.versions.set(path, versionOfFile(path));
     try {
@@ -137,17 +169,24 @@ class ConfigFileReader {
     }
   }
 
-  /** Returns null if the file is unusable. If it `isReplaceable`, that is recorded in `damagedFiles` instead of as a problem. */
+  /**
+   * Returns null if the file is unusable. If it `isReplaceable`, that is recorded in `damagedFiles`
+   * instead of as a problem.
+   */
   pem(path: string, kind: PemKind, isReplaceable: boolean): string | null {
     const known = this.#problems.length;
-    const text = kind === 'certificate' ? this.text(path) : (this.secret(path).text?.trim() ?? null);
+    const text =
+      kind === 'certificate' ? this.text(path) : (this.secret(path).text?.trim() ?? null);
     const damage = text === null ? null : findPemDamage(text, kind);
     if (damage !== null) this.add(`${path} ${damage}`);
     if (isReplaceable) this.damagedFiles.push(...this.#problems.splice(known));
     return damage === null ? text : null;
   }
 
-  /** A single node works without an authority, and a bundle without its last one, so damage does not prevent a start. */
+  /**
+   * A single node works without an authority, and a bundle without its last one, so damage does not
+   * prevent a start.
+   */
   authorities(path: string): string {
     const text = this.text(path);
     const damage = text === null ? null : findPemDamage(text, 'certificate');
@@ -176,7 +215,9 @@ class ConfigFileReader {
     try {
       return parseLimitedTokens(text ?? '');
     } catch (error) {
-      this.add(`${path} ${errorMessageOf(error)}${endsWithinLine ? `; the file ${LACKS_LINE_BREAK}` : ''}`);
+      this.add(
+        `${path} ${errorMessageOf(error)}${endsWithinLine ? `; the file ${LACKS_LINE_BREAK}` : ''}`,
+      );
       return [];
     }
   }
@@ -198,15 +239,28 @@ class ConfigFileReader {
 
 type ResolvePath = (path: string) => string;
 
-/** Reads the access tokens even if other parts of the configuration are invalid, so that all errors are found at once. */
-function readTokens(value: unknown, at: ResolvePath, files: ConfigFileReader): readonly AccessToken[] {
+/**
+ * Reads the access tokens even if other parts of the configuration are invalid, so that all errors
+ * are found at once.
+ */
+function readTokens(
+  value: unknown,
+  at: ResolvePath,
+  files: ConfigFileReader,
+): readonly AccessToken[] {
   const named = NodeConfig.pick({ tokens: true }).strip().safeParse(value, { jitless: true });
   if (!named.success) return [];
   const { client, admin, peer } = named.data.tokens;
-  const tokens = [...files.tokens(at(client), 'client'), ...files.tokens(at(admin), 'admin'), ...files.tokens(at(peer), 'peer')];
+  const tokens = [
+    ...files.tokens(at(client), 'client'),
+    ...files.tokens(at(admin), 'admin'),
+    ...files.tokens(at(peer), 'peer'),
+  ];
   const limited = resolve(dirname(at(client)), LIMITED_TOKEN_FILE);
-  if (![client, admin, peer].map(at).includes(limited)) tokens.push(...files.limitedTokens(limited));
-  if (new Set(tokens.map(({ token }) => token)).size < tokens.length) files.add('all tokens must differ');
+  if (![client, admin, peer].map(at).includes(limited))
+    tokens.push(...files.limitedTokens(limited));
+  if (new Set(tokens.map(({ token }) => token)).size < tokens.length)
+    files.add('all tokens must differ');
   return tokens;
 }
 
@@ -221,7 +275,10 @@ function readTls(
   const { certFile, keyFile, caFile } = named.data.tls;
   const cert = files.pem(at(certFile), 'certificate', inUse !== null);
   const key = files.pem(at(keyFile), 'private key', inUse !== null);
-  const ca = inUse === null ? files.authorities(at(caFile)) : (files.pem(at(caFile), 'certificate', true) ?? inUse.ca);
+  const ca =
+    inUse === null
+      ? files.authorities(at(caFile))
+      : (files.pem(at(caFile), 'certificate', true) ?? inUse.ca);
   if (cert === null || key === null) return inUse && { ...inUse, ca };
   if (!belongTogether(cert, key)) files.add(`${at(keyFile)} is not the key of ${at(certFile)}`);
   return { cert, key, ca };
@@ -242,8 +299,11 @@ function parseJson(file: string, text: string): unknown {
     const damage = findJsonDamage(text);
     if (damage === IS_EMPTY) throw new NodeConfigError(`${file} ${IS_EMPTY}.`);
     const found = findJsonSyntaxProblem(text);
-    const cause = damage === IS_CUT_SHORT ? ` The file ${IS_CUT_SHORT}, or lacks a closing brace.` : '';
-    throw new NodeConfigError(`${file} is not JSON: line ${found?.line}: ${found?.problem}.${cause}`);
+    const cause =
+      damage === IS_CUT_SHORT ? ` The file ${IS_CUT_SHORT}, or lacks a closing brace.` : '';
+    throw new NodeConfigError(
+      `${file} is not JSON: line ${found?.line}: ${found?.problem}.${cause}`,
+    );
   }
 }
 

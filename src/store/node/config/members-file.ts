@@ -1,7 +1,7 @@
 /**
- * Reads and writes members.json, which is next to a node's node.json and contains the members of the current configuration. A
- * node that has lost its disk starts with them, since `members` in node.json may be years old. The file also shows whether
- * `members` was edited by hand.
+ * Reads and writes members.json, which is next to a node's node.json and contains the members of
+ * the current configuration. A node that has lost its disk starts with them, since `members` in
+ * node.json may be years old. The file also shows whether `members` was edited by hand.
  */
 
 import { z } from 'zod';
@@ -19,12 +19,21 @@ export const MEMBERS_FILE_NAME = 'members.json';
 type Members = NodeConfig['members'];
 
 const members = z.array(z.strictObject({ id: z.string(), url: z.string() })).max(LIMITS.maxNodes);
-/** members.json. `members` are the current members; `configured` is what node.json listed at the time. */
+/**
+ * members.json. `members` are the current members; `configured` is what node.json listed at the
+ * time.
+ */
 const MembersFile = z.strictObject({ members, configured: members });
 export type MembersFileContents = z.infer<typeof MembersFile>;
 
-/** Reads the node's members.json, which contains the current cluster members; null if it is missing or invalid. */
-export function readMembersFile(folder: string, files: FileReader = realFiles): MembersFileContents | null {
+/**
+ * Reads the node's members.json, which contains the current cluster members; null if it is missing
+ * or invalid.
+ */
+export function readMembersFile(
+  folder: string,
+  files: FileReader = realFiles,
+): MembersFileContents | null {
   try {
     return MembersFile.parse(JSON.parse(editedText(files.read(`${folder}/${MEMBERS_FILE_NAME}`))));
   } catch {
@@ -32,17 +41,36 @@ export function readMembersFile(folder: string, files: FileReader = realFiles): 
   }
 }
 
-/** For a log without a configuration. Editing node.json can correct the members' addresses, but not their names. */
-export function chooseInitialMembers(configured: Members, known: MembersFileContents | null): Members {
+/**
+ * For a log without a configuration. Editing node.json can correct the members' addresses, but not
+ * their names.
+ */
+export function chooseInitialMembers(
+  configured: Members,
+  known: MembersFileContents | null,
+): Members {
   if (known === null || !hasSameNames(configured, known.configured)) return configured;
   const before = new Map(known.configured.map(({ id, url }) => [id, url]));
-  const corrected = new Map(configured.filter(({ id, url }) => before.get(id) !== url).map(({ id, url }) => [id, url]));
+  const corrected = new Map(
+    configured.filter(({ id, url }) => before.get(id) !== url).map(({ id, url }) => [id, url]),
+  );
   return known.members.map(({ id, url }) => ({ id, url: corrected.get(id) ?? url }));
 }
 
-/** If names in `members` of node.json were edited by hand, returns a message with the commands to use instead; null otherwise. */
-export function describeManualEdit(configured: Members, known: MembersFileContents | null): string | null {
-  if (known === null || hasSameNames(configured, known.configured) || hasSameNames(configured, known.members)) return null;
+/**
+ * If names in `members` of node.json were edited by hand, returns a message with the commands to
+ * use instead; null otherwise.
+ */
+export function describeManualEdit(
+  configured: Members,
+  known: MembersFileContents | null,
+): string | null {
+  if (
+    known === null ||
+    hasSameNames(configured, known.configured) ||
+    hasSameNames(configured, known.members)
+  )
+    return null;
   const [ids, present] = [configured, known.members].map((list) => list.map(({ id }) => id));
   const added = configured.filter(({ id }) => present?.includes(id) === false);
   const removed = present?.filter((id) => ids?.includes(id) === false) ?? [];
@@ -83,13 +111,17 @@ export class MembersFileWriter {
   }
 
   update(present: ReadonlyMap<NodeId, string>): void {
-    const text = formatMembersFile({ members: [...present].map(([id, url]) => ({ id, url })), configured: this.#configured });
+    const text = formatMembersFile({
+      members: [...present].map(([id, url]) => ({ id, url })),
+      configured: this.#configured,
+    });
     if (text !== this.#text) this.#file.set(text);
     this.#text = text;
   }
 }
 
-export const formatMembersFile = (known: MembersFileContents): string => `${JSON.stringify(known, null, 2)}\n`;
+export const formatMembersFile = (known: MembersFileContents): string =>
+  `${JSON.stringify(known, null, 2)}\n`;
 
 function hasSameNames(one: Members, other: Members): boolean {
   return one.length === other.length && one.every(({ id }) => other.some((each) => each.id === id));

@@ -1,4 +1,6 @@
-/** Reads files that contain a token or a private key, and checks which other users can read them. */
+/**
+ * Reads files that contain a token or a private key, and checks which other users can read them.
+ */
 import { closeSync, fstatSync, lstatSync, openSync, readFileSync, statSync } from 'node:fs';
 import { errorMessageOf } from '../../../base/cluster-error.ts';
 import { accessBitsOf } from '../../../base/file-system.ts';
@@ -20,12 +22,16 @@ const OPEN_TO_GROUP = 0o070;
 const ROOT_UID = 0;
 
 /**
- * Reads a file with a token or a private key. `problem` is `open-to-others` if all users can read the file; otherwise it is a
- * sentence. A symbolic link and a file that a group can read cause only a warning, since container platforms and secret managers
- * create such files. On a read-only mount, the platform has chosen the owner and the mode, and this user cannot correct them. Any
- * owner is then accepted, and so is mode 0644, the default of Kubernetes.
+ * Reads a file with a token or a private key. `problem` is `open-to-others` if all users can read
+ * the file; otherwise it is a sentence. A symbolic link and a file that a group can read cause only
+ * a warning, since container platforms and secret managers create such files. On a read-only mount,
+ * the platform has chosen the owner and the mode, and this user cannot correct them. Any owner is
+ * then accepted, and so is mode 0644, the default of Kubernetes.
  */
-export function readSecretFile(path: string, { anyOwner = false }: { readonly anyOwner?: boolean } = {}): CheckedSecretFile {
+export function readSecretFile(
+  path: string,
+  { anyOwner = false }: { readonly anyOwner?: boolean } = {},
+): CheckedSecretFile {
   let descriptor: number;
   try {
     descriptor = openSync(path, 'r');
@@ -40,18 +46,32 @@ export function readSecretFile(path: string, { anyOwner = false }: { readonly an
     const uid = stats.uid;
     const self = process.getuid?.() ?? uid;
     const isMounted = isOnReadOnlyMount(descriptor);
-    if ((mode & (isMounted ? WRITABLE_BY_OTHERS : OPEN_TO_OTHERS)) !== 0) return refused('open-to-others');
+    if ((mode & (isMounted ? WRITABLE_BY_OTHERS : OPEN_TO_OTHERS)) !== 0)
+      return refused('open-to-others');
     const hasTrustedOwner = anyOwner || isMounted || uid === self || uid === ROOT_UID;
     if (!hasTrustedOwner) return refused(`${path} belongs to another user`);
     const whole = editedText(readFileSync(descriptor));
-    const contents = { text: whole.trimEnd(), endsWithinLine: whole.slice(whole.lastIndexOf('\n') + 1).trim() !== '' };
+    const contents = {
+      text: whole.trimEnd(),
+      endsWithinLine: whole.slice(whole.lastIndexOf('\n') + 1).trim() !== '',
+    };
     if (isMounted) {
-      const warning = (mode & OPEN_TO_OTHERS) === 0 ? null : `the secret ${path} is open to all users who can see its mount`;
+      const warning =
+        (mode & OPEN_TO_OTHERS) === 0
+          ? null
+          : `the secret ${path} is open to all users who can see its mount`;
       return { ...contents, problem: null, warning };
     }
     const isLink = lstatSync(path).isSymbolicLink();
-    const traits = [...(isLink ? ['is a link'] : []), ...((mode & OPEN_TO_GROUP) === 0 ? [] : ['is open to its group'])];
-    return { ...contents, problem: null, warning: traits.length === 0 ? null : `the secret ${path} ${traits.join(' and ')}` };
+    const traits = [
+      ...(isLink ? ['is a link'] : []),
+      ...((mode & OPEN_TO_GROUP) === 0 ? [] : ['is open to its group']),
+    ];
+    return {
+      ...contents,
+      problem: null,
+      warning: traits.length === 0 ? null : `the secret ${path} ${traits.join(' and ')}`,
+    };
   } catch (error) {
     return refused(`cannot read the secret ${path}: ${errorMessageOf(error)}`);
   } finally {
@@ -59,7 +79,10 @@ export function readSecretFile(path: string, { anyOwner = false }: { readonly an
   }
 }
 
-/** A text that changes when the file behind `path` is written, replaced, removed, or gets another owner or mode. */
+/**
+ * A text that changes when the file behind `path` is written, replaced, removed, or gets another
+ * owner or mode.
+ */
 export function versionOfFile(path: string): string {
   try {
     const { ctimeMs, dev, ino, size } = statSync(path);

@@ -1,9 +1,10 @@
 /**
- * A disk that can be closed. A node may start again in the same process, and with other data in its folder. A snapshot that
- * its previous run is still writing or receiving must not appear among those data.
+ * A disk that can be closed. A node may start again in the same process, and with other data in its
+ * folder. A snapshot that its previous run is still writing or receiving must not appear among
+ * those data.
  *
- * Closing has the effect that the end of the process would have: no further operation starts or calls back. Everything that
- * writes to a node's folder is prepared for that.
+ * Closing has the effect that the end of the process would have: no further operation starts or
+ * calls back. Everything that writes to a node's folder is prepared for that.
  */
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Disk, DiskFile, ErrorFirstResultCallback } from '../../storage/disk.ts';
@@ -14,7 +15,10 @@ export class ClosableDisk implements Disk {
   #running = 0;
   #isClosed = false;
   #onIdle: (() => void) | null = null;
-  /** The writes, syncs, creations and renames that have succeeded. A disk that hangs may still serve reads from its cache. */
+  /**
+   * The writes, syncs, creations and renames that have succeeded. A disk that hangs may still serve
+   * reads from its cache.
+   */
   completedOperations = 0;
 
   constructor(inner: Disk) {
@@ -83,8 +87,10 @@ export class ClosableDisk implements Disk {
     this.#openFiles.add(file);
     return {
       path: file.path,
-      write: (bytes, at, done) => this.#run(this.#counted(done), (end) => file.write(bytes, at, end)),
-      writeDurably: (bytes, at, done) => this.#run(this.#counted(done), (end) => file.writeDurably(bytes, at, end)),
+      write: (bytes, at, done) =>
+        this.#run(this.#counted(done), (end) => file.write(bytes, at, end)),
+      writeDurably: (bytes, at, done) =>
+        this.#run(this.#counted(done), (end) => file.writeDurably(bytes, at, end)),
       read: (at, count, done, room) => this.#run(done, (end) => file.read(at, count, end, room)),
       sync: (done) => this.#run(this.#counted(done), (end) => file.sync(end)),
       truncate: (sizeBytes, done) => this.#run(done, (end) => file.truncate(sizeBytes, end)),
@@ -96,14 +102,19 @@ export class ClosableDisk implements Disk {
     };
   }
 
-  #counted<Result extends [Error | null, ...unknown[]]>(done: (...result: Result) => void): (...result: Result) => void {
+  #counted<Result extends [Error | null, ...unknown[]]>(
+    done: (...result: Result) => void,
+  ): (...result: Result) => void {
     return (...result) => {
       if (result[0] === null) this.completedOperations += 1;
       done(...result);
     };
   }
 
-  #run<Result extends unknown[]>(done: (...result: Result) => void, start: (end: (...result: Result) => void) => void): void {
+  #run<Result extends unknown[]>(
+    done: (...result: Result) => void,
+    start: (end: (...result: Result) => void) => void,
+  ): void {
     if (this.#isClosed) return;
     this.#running += 1;
     start((...result) => {

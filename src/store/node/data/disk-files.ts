@@ -1,4 +1,7 @@
-/** Reads disk.json, the history of the node's own disk, and peer-disks.json, what it has seen of the others' disks. */
+/**
+ * Reads disk.json, the history of the node's own disk, and peer-disks.json, what it has seen of the
+ * others' disks.
+ */
 
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -35,7 +38,10 @@ export interface OwnDisk {
   readonly outdated?: Halt | undefined;
 }
 
-/** A data folder, and the cluster that it serves. A separated copy has a new id, and starts both files again. */
+/**
+ * A data folder, and the cluster that it serves. A separated copy has a new id, and starts both
+ * files again.
+ */
 export interface DataPlace {
   readonly host: Pick<NodeHost, 'files' | 'randomHex'>;
   readonly dataDir: string;
@@ -61,13 +67,23 @@ const peerDisksSchema = lazyValue(() =>
 export const createId = ({ host }: DataPlace): string => host.randomHex(8);
 
 /** Adds this start to the history of the disk. Peers learn of it only once it is durable. */
-export async function beginRun(disk: Disk, place: DataPlace, recovered: RecoveredNodeState, log: NodeLogger): Promise<OwnDisk> {
+export async function beginRun(
+  disk: Disk,
+  place: DataPlace,
+  recovered: RecoveredNodeState,
+  log: NodeLogger,
+): Promise<OwnDisk> {
   const isEmpty = isNodeStateEmpty(recovered);
   const schema = ownDiskSchema();
-  // An empty disk asks all members before it votes, so it needs no verdict, unless it takes its cluster for new.
-  const found = isEmpty && !hasFirstStartMark(place.host.files, place.dataDir) ? null : read(place, DISK_FILE, schema, log);
+  // An empty disk asks all members before it votes, so it needs no verdict, unless it takes its
+  // cluster for new.
+  const found =
+    isEmpty && !hasFirstStartMark(place.host.files, place.dataDir)
+      ? null
+      : read(place, DISK_FILE, schema, log);
   const stored = isEmpty ? null : found;
-  // Release 0.4.0 stores verdicts as `halt`, including those from another history. They are judged again.
+  // Release 0.4.0 stores verdicts as `halt`, including those from another history. They are judged
+  // again.
   if (stored?.halt !== undefined && !isVerdict(stored.halt.cause)) return stored;
   const kept = { life: stored?.life, outdated: found?.outdated };
   const history = stored?.history ?? { disk: createId(place), beganEmpty: isEmpty, runs: [] };
@@ -79,13 +95,20 @@ export async function beginRun(disk: Disk, place: DataPlace, recovered: Recovere
   };
   const own = { history: { ...history, runs: [...history.runs, run].slice(-MAX_RUNS) }, ...kept };
   try {
-    await promisify(writeFileAtomically)(disk, place.dataDir, DISK_FILE, Buffer.from(encodeOwnDisk(place, own)));
+    await promisify(writeFileAtomically)(
+      disk,
+      place.dataDir,
+      DISK_FILE,
+      Buffer.from(encodeOwnDisk(place, own)),
+    );
     return own;
   } catch (error) {
-    // If only the sync of the new name has failed, the next start may find either run, so the node can claim neither.
+    // If only the sync of the new name has failed, the next start may find either run, so the node
+    // can claim neither.
     const left = read(place, DISK_FILE, schema, () => {})?.history;
     const isNamed = left?.runs.at(-1)?.id === run.id;
-    // The next start would present that id, and the peers would take it for a disk that this one has replaced.
+    // The next start would present that id, and the peers would take it for a disk that this one
+    // has replaced.
     const hasOtherId = left !== undefined && left.disk !== history.disk;
     if (isNamed || hasOtherId) throw toStorageError(toError(error), join(place.dataDir, DISK_FILE));
     // A node must start on a full disk. It then continues its last run.
@@ -104,16 +127,24 @@ export function readOwnDisk(files: FileReader, dataDir: string): OwnDisk | undef
 }
 
 /** The verdict that the disk of a stopped node is out of date, if it has stored one. */
-export const readVerdict = (files: FileReader, dataDir: string): Halt | undefined => readOwnDisk(files, dataDir)?.outdated;
+export const readVerdict = (files: FileReader, dataDir: string): Halt | undefined =>
+  readOwnDisk(files, dataDir)?.outdated;
 
 /** The lineage that a stopped node has stored; empty if there is none. */
-export const readLineage = (files: FileReader, dataDir: string): Lineage => readStoredPeers(files, dataDir)?.lineage ?? [];
+export const readLineage = (files: FileReader, dataDir: string): Lineage =>
+  readStoredPeers(files, dataDir)?.lineage ?? [];
 
 /** What a stopped node remembers of a member's disk. */
-export const readKnownDisk = (files: FileReader, dataDir: string, member: NodeId): KnownDisk | undefined =>
-  readStoredPeers(files, dataDir)?.peers[member];
+export const readKnownDisk = (
+  files: FileReader,
+  dataDir: string,
+  member: NodeId,
+): KnownDisk | undefined => readStoredPeers(files, dataDir)?.peers[member];
 
-function readStoredPeers(files: FileReader, dataDir: string): z.infer<ReturnType<typeof peerDisksSchema>> | null {
+function readStoredPeers(
+  files: FileReader,
+  dataDir: string,
+): z.infer<ReturnType<typeof peerDisksSchema>> | null {
   try {
     return peerDisksSchema().parse(decodeChecked(files.read(join(dataDir, PEER_DISKS_FILE))));
   } catch {
@@ -121,7 +152,8 @@ function readStoredPeers(files: FileReader, dataDir: string): z.infer<ReturnType
   }
 }
 
-export const encodeOwnDisk = ({ clusterId }: DataPlace, own: OwnDisk): string => encodeChecked({ clusterId, ...own });
+export const encodeOwnDisk = ({ clusterId }: DataPlace, own: OwnDisk): string =>
+  encodeChecked({ clusterId, ...own });
 
 /** What a node compares the disks of its peers with. */
 export interface SeenDisks {
@@ -132,31 +164,49 @@ export interface SeenDisks {
 }
 
 export function readPeerDisks(place: DataPlace, log: NodeLogger): SeenDisks {
-  const { peers = {}, lineage = [], incoming } = read(place, PEER_DISKS_FILE, peerDisksSchema(), log) ?? {};
-  return { known: new Map(Object.entries(peers).map(([id, known]) => [asNodeId(id), known])), lineage, incoming };
+  const {
+    peers = {},
+    lineage = [],
+    incoming,
+  } = read(place, PEER_DISKS_FILE, peerDisksSchema(), log) ?? {};
+  return {
+    known: new Map(Object.entries(peers).map(([id, known]) => [asNodeId(id), known])),
+    lineage,
+    incoming,
+  };
 }
 
-export const encodePeerDisks = ({ clusterId }: DataPlace, { known, lineage, incoming }: SeenDisks): string =>
-  encodeChecked({ clusterId, peers: Object.fromEntries(known), lineage, incoming });
+export const encodePeerDisks = (
+  { clusterId }: DataPlace,
+  { known, lineage, incoming }: SeenDisks,
+): string => encodeChecked({ clusterId, peers: Object.fromEntries(known), lineage, incoming });
 
 const checksumOf = (contents: object): number => crc32(JSON.stringify(contents));
 
-export const encodeChecked = (contents: object): string => `${JSON.stringify({ ...contents, checksum: checksumOf(contents) })}\n`;
+export const encodeChecked = (contents: object): string =>
+  `${JSON.stringify({ ...contents, checksum: checksumOf(contents) })}\n`;
 
 /** The files of release 0.4.0 have no checksum. */
 export function decodeChecked(bytes: Buffer): { readonly clusterId?: unknown } {
   const { checksum, ...stored } = JSON.parse(bytes.toString());
-  if (checksum !== undefined && checksum !== checksumOf(stored)) throw new Error('its checksum is wrong');
+  if (checksum !== undefined && checksum !== checksumOf(stored))
+    throw new Error('its checksum is wrong');
   return stored;
 }
 
 /** Returns null for a file that is missing, damaged or of another cluster. */
-function read<T>({ host, dataDir, clusterId }: DataPlace, name: string, schema: z.ZodType<T>, log: NodeLogger): T | null {
+function read<T>(
+  { host, dataDir, clusterId }: DataPlace,
+  name: string,
+  schema: z.ZodType<T>,
+  log: NodeLogger,
+): T | null {
   try {
     const stored = decodeChecked(host.files.read(join(dataDir, name)));
     return stored.clusterId === clusterId ? schema.parse(stored) : null;
   } catch (error) {
-    if (systemErrorCodeOf(error) !== 'ENOENT') log('warn', `${name} is damaged and is ignored`, { error: errorMessageOf(error) });
+    if (systemErrorCodeOf(error) !== 'ENOENT')
+      log('warn', `${name} is damaged and is ignored`, { error: errorMessageOf(error) });
     return null;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Records in the data directory that a node's state differs from the majority's, so that the node stays stopped after a
- * restart. The record is gone once the node gets an empty data directory.
+ * Records in the data directory that a node's state differs from the majority's, so that the node
+ * stays stopped after a restart. The record is gone once the node gets an empty data directory.
  */
 
 import { join } from 'node:path';
@@ -14,7 +14,10 @@ import type { FileReader } from './file-reader.ts';
 
 export const DIVERGENCE_FILE = 'diverged.json';
 
-/** Null if there is no such file. An unreadable one counts as a divergence, since it exists for no other reason. */
+/**
+ * Null if there is no such file. An unreadable one counts as a divergence, since it exists for no
+ * other reason.
+ */
 export function readDivergenceFile(files: FileReader, dataDir: string): StateDivergence | null {
   let text: string;
   try {
@@ -31,14 +34,23 @@ export function readDivergenceFile(files: FileReader, dataDir: string): StateDiv
   };
 }
 
-/** Writes the record that this node's state differs from the majority's. It is durable once `done` is called without an error. */
+/**
+ * Writes the record that this node's state differs from the majority's. It is durable once `done`
+ * is called without an error.
+ */
 export function writeDivergenceFile(
   disk: Disk,
   dataDir: string,
   { index, from }: StateDivergence,
   done: ErrorFirstCallback,
 ): void {
-  writeFileAtomically(disk, dataDir, DIVERGENCE_FILE, Buffer.from(`${JSON.stringify({ index, from })}\n`), done);
+  writeFileAtomically(
+    disk,
+    dataDir,
+    DIVERGENCE_FILE,
+    Buffer.from(`${JSON.stringify({ index, from })}\n`),
+    done,
+  );
 }
 
 function parseFile(text: string): { readonly index?: unknown; readonly from?: unknown } {

@@ -1,4 +1,7 @@
-/** Keeps the features that the other members have reported in the data directory, where older releases ignore them. */
+/**
+ * Keeps the features that the other members have reported in the data directory, where older
+ * releases ignore them.
+ */
 
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -20,4 +23,5 @@ export function readFeatures(files: FileReader, dataDir: string): KnownFeatures 
   }
 }
 
-export const encodeFeatures = (known: KnownFeatures): string => `${JSON.stringify(Object.fromEntries(known))}\n`;
+export const encodeFeatures = (known: KnownFeatures): string =>
+  `${JSON.stringify(Object.fromEntries(known))}\n`;

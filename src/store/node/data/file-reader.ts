@@ -1,4 +1,7 @@
-/** How a node reads its small files, and looks at those that its storage writes. Errors have the codes of node:fs. */
+/**
+ * How a node reads its small files, and looks at those that its storage writes. Errors have the
+ * codes of node:fs.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { open, stat } from 'node:fs/promises';
 

@@ -1,7 +1,10 @@
 import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
 
-/** A small file that is replaced in the background. Of several texts that wait, only the newest is written, unless it is there already. */
+/**
+ * A small file that is replaced in the background. Of several texts that wait, only the newest is
+ * written, unless it is there already.
+ */
 export class LatestFile {
   readonly #write: (text: string) => Promise<Error | null>;
   #newest = '';
@@ -20,7 +23,10 @@ export class LatestFile {
       });
   }
 
-  /** Resolves with null when the last text so far, or a later one, is durable, and with the error if that write has failed. */
+  /**
+   * Resolves with null when the last text so far, or a later one, is durable, and with the error if
+   * that write has failed.
+   */
   get written(): Promise<Error | null> {
     return this.#written;
   }

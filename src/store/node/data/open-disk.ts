@@ -1,6 +1,6 @@
 /**
- * Opens the data directory of a node: first the lock, then the disk with injected faults, then the log. Closes them in
- * the reverse order.
+ * Opens the data directory of a node: first the lock, then the disk with injected faults, then the
+ * log. Closes them in the reverse order.
  */
 
 import { asNodeId } from '../../../base/brand.ts';
@@ -25,9 +25,15 @@ import { LatestFile } from './latest-file.ts';
 /** Milliseconds after which the node retries a write that failed because its disk is full. */
 const ROOM_PAUSE_MS = 200;
 const WATCH_PAUSE_MS = 1_000;
-/** Bytes of disk space reserved for votes and for the first entries of new leaders; see store/storage/reserve.ts. */
+/**
+ * Bytes of disk space reserved for votes and for the first entries of new leaders; see
+ * store/storage/reserve.ts.
+ */
 const RESERVE_BYTES = 256 * 1_024;
-/** Time from a sync of the log until the node updates the durable mark, the number of the last synced batch. */
+/**
+ * Time from a sync of the log until the node updates the durable mark, the number of the last
+ * synced batch.
+ */
 const MARK_PAUSE_MS = 50;
 const PROGRESS_EVERY_MS = 1_000;
 
@@ -66,7 +72,9 @@ export async function openNodeStorage(
   const { config, dataDir } = loaded;
   const { clock } = host;
   if (host.files.exists(`${dataDir}/${RECOVERY_JOURNAL}`))
-    throw new NodeConfigError(`raftkv-tui recover has not finished in ${dataDir}: run the same command again`);
+    throw new NodeConfigError(
+      `raftkv-tui recover has not finished in ${dataDir}: run the same command again`,
+    );
   const folder = await host.claimFolder(loaded, log);
   const self = asNodeId(config.id);
   const enabled = config.faults?.enabled === true;
@@ -74,8 +82,14 @@ export async function openNodeStorage(
   const release = (): Promise<void> => disk.close().then(() => folder.release());
   const faults = new NodeFaultInjector({ self, random: host.createRandom(), clock, disk, enabled });
   const latest = (name: string): LatestFile =>
-    new LatestFile(faults.disk, dataDir, name, ({ message }) => log('warn', `cannot write ${name}`, { error: message }));
-  const files = { features: latest(FEATURES_FILE), ownDiskFile: latest(DISK_FILE), peerDisksFile: latest(PEER_DISKS_FILE) };
+    new LatestFile(faults.disk, dataDir, name, ({ message }) =>
+      log('warn', `cannot write ${name}`, { error: message }),
+    );
+  const files = {
+    features: latest(FEATURES_FILE),
+    ownDiskFile: latest(DISK_FILE),
+    peerDisksFile: latest(PEER_DISKS_FILE),
+  };
   return new Promise((resolve, reject) => {
     const { dataClusterId: clusterId = config.clusterId, members } = config;
     const alone = members.length === 1;
@@ -110,7 +124,17 @@ export async function openNodeStorage(
       beginRun(faults.disk, { host, dataDir, clusterId: config.clusterId }, recovered, log).then(
         (ownDisk) =>
           resolve({
-            opened: { folder, disk, faults, ...files, logStore, snapshots, neededFiles, ownDisk, observeSyncs },
+            opened: {
+              folder,
+              disk,
+              faults,
+              ...files,
+              logStore,
+              snapshots,
+              neededFiles,
+              ownDisk,
+              observeSyncs,
+            },
             recovered,
           }),
         (failure) => logStore.close(() => void release().finally(() => reject(failure))),
@@ -122,7 +146,10 @@ export async function openNodeStorage(
 /** A segment may exceed its size by preallocated zeros and by the last batch of entries. */
 function segmentSizesWithin(maxFileBytes: number): LogSegmentSizeLimits {
   const segmentBytes = Math.min(LIMITS.segmentBytes, Math.floor(maxFileBytes / 2));
-  return { segmentBytes, aheadBytes: Math.min(LOG_PREALLOCATION_BYTES, Math.floor(segmentBytes / 4)) };
+  return {
+    segmentBytes,
+    aheadBytes: Math.min(LOG_PREALLOCATION_BYTES, Math.floor(segmentBytes / 4)),
+  };
 }
 
 /** `whileLocked` runs after the last write, before the lock is released. */
@@ -131,7 +158,8 @@ export async function closeNodeStorage(
   whileLocked?: (folder: ClaimedFolder) => Promise<void>,
 ): Promise<void> {
   const { folder, disk, logStore, faults, features, ownDiskFile, peerDisksFile } = opened;
-  // Ends all injected faults before the storage is closed, since an injected disk hang would block the close.
+  // Ends all injected faults before the storage is closed, since an injected disk hang would block
+  // the close.
   faults.set(NO_ACTIVE_FAULT_RULES);
   faults.stop();
   await new Promise<void>((resolve) => logStore.close(() => resolve()));
@@ -141,8 +169,14 @@ export async function closeNodeStorage(
   await folder.release();
 }
 
-/** Returns a callback that logs the progress of reading a large store, for the launcher that waits for this node. */
-function progressLogger({ clock, files }: NodeHost, log: NodeLogger): (progress: StorageOpenProgress) => void {
+/**
+ * Returns a callback that logs the progress of reading a large store, for the launcher that waits
+ * for this node.
+ */
+function progressLogger(
+  { clock, files }: NodeHost,
+  log: NodeLogger,
+): (progress: StorageOpenProgress) => void {
   let loggedAt = clock.now();
   let isSlow = false;
   return (progress) => {
@@ -153,14 +187,24 @@ function progressLogger({ clock, files }: NodeHost, log: NodeLogger): (progress:
       const { file, readBytes } = progress;
       const report = ({ sizeBytes }: { readonly sizeBytes: number }): void => {
         const percent = Math.round((100 * readBytes) / Math.max(1, sizeBytes));
-        log('info', `${STARTUP_LOG_PREFIX}: loading snapshot ${percent} %`, { file, readBytes, sizeBytes });
+        log('info', `${STARTUP_LOG_PREFIX}: loading snapshot ${percent} %`, {
+          file,
+          readBytes,
+          sizeBytes,
+        });
       };
       files.stat(file).then(report, () => report({ sizeBytes: readBytes }));
     } else if (progress.reading === 'nothing' && isDue) {
       loggedAt = clock.now();
-      log('info', `${STARTUP_LOG_PREFIX}: creating its directory, ${progress.steps} of ${progress.of} steps`);
+      log(
+        'info',
+        `${STARTUP_LOG_PREFIX}: creating its directory, ${progress.steps} of ${progress.of} steps`,
+      );
     } else if (progress.reading === 'log' && (isSlow || isDue)) {
-      log('info', `${STARTUP_LOG_PREFIX}: reading the log`, { segments: progress.segments, bytes: progress.bytes });
+      log('info', `${STARTUP_LOG_PREFIX}: reading the log`, {
+        segments: progress.segments,
+        bytes: progress.bytes,
+      });
     }
   };
 }

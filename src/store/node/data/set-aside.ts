@@ -1,4 +1,7 @@
-/** Empties a data folder without deleting anything. It works inside the folder, which may be a mount point. */
+/**
+ * Empties a data folder without deleting anything. It works inside the folder, which may be a mount
+ * point.
+ */
 
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -11,8 +14,9 @@ import { DIVERGENCE_FILE } from './divergence-file.ts';
 import { FIRST_START_FILE } from './first-start-mark.ts';
 
 /**
- * After a crash between any two steps the node starts either empty, or damaged and still halted by disk.json. What it knew of its
- * peers' disks goes too: that may come from a rehearsal, and would make it refuse intact disks.
+ * After a crash between any two steps the node starts either empty, or damaged and still halted by
+ * disk.json. What it knew of its peers' disks goes too: that may come from a rehearsal, and would
+ * make it refuse intact disks.
  */
 const ORDER = [
   FIRST_START_FILE,
@@ -26,7 +30,11 @@ const ORDER = [
 ];
 
 /** Returns the folder with the old data. The caller holds the lock, and has closed the log. */
-export async function setDataAside({ clock, files }: NodeHost, disk: Disk, dataDir: string): Promise<string> {
+export async function setDataAside(
+  { clock, files }: NodeHost,
+  disk: Disk,
+  dataDir: string,
+): Promise<string> {
   const keptIn = join(dataDir, nameOldData(clock));
   await moveData(files, disk, dataDir, keptIn);
   return keptIn;
@@ -35,7 +43,10 @@ export async function setDataAside({ clock, files }: NodeHost, disk: Disk, dataD
 export const nameOldData = (clock: NodeHost['clock']): string =>
   `old-${new Date(clock.wallTime()).toISOString().replace(/[:.]/g, '-')}`;
 
-/** Moves a node's data, for the node itself and for every command. The files named in `others` follow last. */
+/**
+ * Moves a node's data, for the node itself and for every command. The files named in `others`
+ * follow last.
+ */
 export async function moveData(
   files: NodeHost['files'],
   disk: Disk,

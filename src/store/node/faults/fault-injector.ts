@@ -13,10 +13,16 @@ import { FaultyDisk } from './faulty-disk.ts';
 export interface NodeFaultInjectorOptions {
   readonly self: NodeId;
   readonly random: RandomSource;
-  /** The machine's own clock, without faults. It decides when faults end and when delayed messages are delivered. */
+  /**
+   * The machine's own clock, without faults. It decides when faults end and when delayed messages
+   * are delivered.
+   */
   readonly clock: ReplicaClock;
   readonly disk: Disk;
-  /** Whether faults can be injected into this node. False: the node uses the disk and the clock of the machine directly. */
+  /**
+   * Whether faults can be injected into this node. False: the node uses the disk and the clock of
+   * the machine directly.
+   */
   readonly enabled: boolean;
 }
 
@@ -50,7 +56,9 @@ export class NodeFaultInjector {
     this.#apply();
   }
 
-  /** Cancels the timer that ends injected faults at their time; the faults themselves stay active. */
+  /**
+   * Cancels the timer that ends injected faults at their time; the faults themselves stay active.
+   */
   stop(): void {
     this.#cancel();
   }
@@ -59,8 +67,12 @@ export class NodeFaultInjector {
     this.#cancel();
     const { self, clock } = this.#options;
     const now = clock.wallTime();
-    const mine = <T extends { readonly node: NodeId | '*'; readonly until: number | null }>(faults: readonly T[]): readonly T[] =>
-      faults.filter(({ node, until }) => (node === '*' || node === self) && (until === null || until > now));
+    const mine = <T extends { readonly node: NodeId | '*'; readonly until: number | null }>(
+      faults: readonly T[],
+    ): readonly T[] =>
+      faults.filter(
+        ({ node, until }) => (node === '*' || node === self) && (until === null || until > now),
+      );
     const disks = mine(this.#plan.disks);
     const clocks = mine(this.#plan.clocks);
     this.#faultyDisk.set(disks);
@@ -72,8 +84,11 @@ export class NodeFaultInjector {
       ({ nodes, until }) => nodes.includes(self) && (until === null || until > now),
     );
     this.clients.set(clients);
-    const ends = [...disks, ...clocks, ...clients].map(({ until }) => until).filter((until) => until !== null);
-    if (ends.length > 0) this.#cancel = clock.after(asMillis(Math.min(...ends) - now), () => this.#apply());
+    const ends = [...disks, ...clocks, ...clients]
+      .map(({ until }) => until)
+      .filter((until) => until !== null);
+    if (ends.length > 0)
+      this.#cancel = clock.after(asMillis(Math.min(...ends) - now), () => this.#apply());
   }
 }
 

@@ -1,4 +1,6 @@
-/** A node's clock with injected errors: it runs at a wrong rate, and its wall clock has an offset. */
+/**
+ * A node's clock with injected errors: it runs at a wrong rate, and its wall clock has an offset.
+ */
 import { asMillis, asWallClockTime, type Millis, type WallClockTime } from '../../../base/brand.ts';
 import type { ClockFaultEffect } from '../../fault/plan.ts';
 import type { CancelFunction, ReplicaClock } from '../../replica/ports.ts';
@@ -15,7 +17,10 @@ export class FaultyClock implements ReplicaClock {
   readonly #timers = new Set<Timer>();
   #rate = 1;
   #offsetMs = 0;
-  /** The time of this clock when the machine's showed `#since`. It never runs backwards, even if its rate changes. */
+  /**
+   * The time of this clock when the machine's showed `#since`. It never runs backwards, even if its
+   * rate changes.
+   */
   #base: number;
   #since: number;
 

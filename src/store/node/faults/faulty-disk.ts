@@ -1,9 +1,17 @@
-/** A disk with injected faults from the fault plan: writes are slow, hang, fail or find the disk full. Reads are not affected. */
+/**
+ * A disk with injected faults from the fault plan: writes are slow, hang, fail or find the disk
+ * full. Reads are not affected.
+ */
 import type { RandomSource } from '../../../base/random.ts';
 import type { DiskFaultEffect } from '../../fault/plan.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import { stripTrailingZeroBytes } from '../../storage/bytes.ts';
-import { type Disk, type DiskFile, type ErrorFirstResultCallback, writeAndSyncFile } from '../../storage/disk.ts';
+import {
+  type Disk,
+  type DiskFile,
+  type ErrorFirstResultCallback,
+  writeAndSyncFile,
+} from '../../storage/disk.ts';
 
 export interface FaultyDiskOptions {
   readonly inner: Disk;
@@ -15,11 +23,15 @@ export interface FaultyDiskOptions {
 export class FaultyDisk implements Disk {
   readonly #options: FaultyDiskOptions;
   #effects: readonly DiskFaultEffect[] = [];
-  /** Disk operations that hang until the injected fault ends. There are few, since the log waits for each write. */
+  /**
+   * Disk operations that hang until the injected fault ends. There are few, since the log waits for
+   * each write.
+   */
   #stuck: (() => void)[] = [];
   /**
-   * Size of each file without trailing zeros, by path: the space that it takes on a volume that allocates space on demand. When
-   * an injected fault makes the disk full, writes beyond this size fail.
+   * Size of each file without trailing zeros, by path: the space that it takes on a volume that
+   * allocates space on demand. When an injected fault makes the disk full, writes beyond this size
+   * fail.
    */
   readonly #used = new Map<string, number>();
 
@@ -27,7 +39,9 @@ export class FaultyDisk implements Disk {
     this.#options = options;
   }
 
-  /** Replaces the disk's injected faults. Hanging operations continue once no fault makes them hang. */
+  /**
+   * Replaces the disk's injected faults. Hanging operations continue once no fault makes them hang.
+   */
   set(effects: readonly DiskFaultEffect[]): void {
     this.#effects = effects;
     if (this.#hangs) return;
@@ -93,11 +107,16 @@ export class FaultyDisk implements Disk {
 
   syncDir(path: string, done: ErrorFirstCallback): void {
     this.#enter(() =>
-      this.#fails('sync') ? done(systemError('EIO', 'i/o error, fsync')) : this.#options.inner.syncDir(path, done),
+      this.#fails('sync')
+        ? done(systemError('EIO', 'i/o error, fsync'))
+        : this.#options.inner.syncDir(path, done),
     );
   }
 
-  #wrapOnOpen(path: string, done: ErrorFirstResultCallback<DiskFile>): ErrorFirstResultCallback<DiskFile> {
+  #wrapOnOpen(
+    path: string,
+    done: ErrorFirstResultCallback<DiskFile>,
+  ): ErrorFirstResultCallback<DiskFile> {
     return (error, file) => {
       if (error === null) done(null, this.#wrapFile(path, file));
       else done(error, null);
@@ -115,7 +134,9 @@ export class FaultyDisk implements Disk {
       },
       read: (at, count, done, room) => inner.read(at, count, done, room),
       sync: (done) =>
-        this.#enter(() => (this.#fails('sync') ? done(systemError('EIO', 'i/o error, fdatasync')) : inner.sync(done))),
+        this.#enter(() =>
+          this.#fails('sync') ? done(systemError('EIO', 'i/o error, fdatasync')) : inner.sync(done),
+        ),
       truncate: (sizeBytes, done) =>
         this.#enter(() => {
           this.#used.set(path, Math.min(sizeBytes, this.#used.get(path) ?? 0));
@@ -127,7 +148,10 @@ export class FaultyDisk implements Disk {
   }
 
   #use(path: string, bytes: Buffer, at: number): void {
-    this.#used.set(path, Math.max(this.#used.get(path) ?? 0, at + stripTrailingZeroBytes(bytes).length));
+    this.#used.set(
+      path,
+      Math.max(this.#used.get(path) ?? 0, at + stripTrailingZeroBytes(bytes).length),
+    );
   }
 
   #write(path: string, inner: DiskFile, bytes: Buffer, at: number, done: ErrorFirstCallback): void {
@@ -138,9 +162,11 @@ export class FaultyDisk implements Disk {
     const used = this.#used.get(path) ?? 0;
     const isFull = this.#effects.some(({ full }) => full);
     if (isFull && at + bytes.length > used) {
-      // A write on a disk that an injected fault makes full: as on a real disk, the first part of the data is written before the
-      // write fails.
-      inner.write(bytes.subarray(0, bytes.length >> 1), at, () => done(systemError('ENOSPC', 'no space left on device, write')));
+      // A write on a disk that an injected fault makes full: as on a real disk, the first part of
+      // the data is written before the write fails.
+      inner.write(bytes.subarray(0, bytes.length >> 1), at, () =>
+        done(systemError('ENOSPC', 'no space left on device, write')),
+      );
       return;
     }
     this.#use(path, bytes, at);
@@ -152,7 +178,10 @@ export class FaultyDisk implements Disk {
   }
 
   #enter(run: () => void): void {
-    const wait = this.#effects.reduce((sum, { slowMs: [min, max] }) => sum + this.#draw(min, max), 0);
+    const wait = this.#effects.reduce(
+      (sum, { slowMs: [min, max] }) => sum + this.#draw(min, max),
+      0,
+    );
     const go = (): void => {
       if (this.#hangs) this.#stuck.push(run);
       else run();
@@ -166,7 +195,10 @@ export class FaultyDisk implements Disk {
   }
 }
 
-/** Creates the error of an injected disk fault. It is like those of Node's file system, but marked as injected. */
+/**
+ * Creates the error of an injected disk fault. It is like those of Node's file system, but marked
+ * as injected.
+ */
 function systemError(code: string, what: string): Error {
   return Object.assign(new Error(`${code}: ${what} (injected)`), { code });
 }

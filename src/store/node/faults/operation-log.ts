@@ -1,11 +1,16 @@
 /**
- * Writes a log of all disk operations of a node, in a file beside its data directory, to simulate a power loss later.
- * The log continues after a restart: data that an earlier process did not sync is still not synced.
+ * Writes a log of all disk operations of a node, in a file beside its data directory, to simulate a
+ * power loss later. The log continues after a restart: data that an earlier process did not sync is
+ * still not synced.
  */
 import * as fs from 'node:fs';
 import { join, sep } from 'node:path';
 import { isLockedAgainstReaders, renameSync } from '../../../base/file-system.ts';
-import { type DiskOperation, decodeDiskOperations, encodeDiskOperation } from './operation-records.ts';
+import {
+  type DiskOperation,
+  decodeDiskOperations,
+  encodeDiskOperation,
+} from './operation-records.ts';
 
 /** A starting node replaces a larger operation log by a copy of the data directory. */
 const RESTART_BYTES = 32 * 1_024 * 1_024;
@@ -29,8 +34,9 @@ export class OperationLog {
   }
 
   /**
-   * Continues the log of disk operations at `path`, or starts a new one with a copy of `dataDir`. Nothing else may change the
-   * directory meanwhile. If the log cannot be created, for instance on a full disk, the node runs without it.
+   * Continues the log of disk operations at `path`, or starts a new one with a copy of `dataDir`.
+   * Nothing else may change the directory meanwhile. If the log cannot be created, for instance on
+   * a full disk, the node runs without it.
    */
   static open(
     path: string,
@@ -41,7 +47,9 @@ export class OperationLog {
     let log: OperationLog;
     try {
       const isReused = fs.existsSync(path) && fs.statSync(path).size <= restartBytes;
-      const size = isReused ? decodeDiskOperations(fs.readFileSync(path)).endBytes : begin(path, dataDir);
+      const size = isReused
+        ? decodeDiskOperations(fs.readFileSync(path)).endBytes
+        : begin(path, dataDir);
       fs.truncateSync(path, size);
       log = new OperationLog(path, fs.openSync(path, 'a', FILE_MODE), size, maxBytes);
     } catch {
@@ -52,7 +60,9 @@ export class OperationLog {
     return log;
   }
 
-  /** Later records refer to a newly opened file by this number, which is unique within one process. */
+  /**
+   * Later records refer to a newly opened file by this number, which is unique within one process.
+   */
   nextFile(): number {
     this.#files += 1;
     return this.#files;
@@ -64,8 +74,9 @@ export class OperationLog {
   }
 
   /**
-   * Records a disk operation synchronously, so that it is in the log before it is acknowledged. If the log cannot be written or
-   * grows too long, it is deleted: an incomplete log would simulate a power loss wrongly.
+   * Records a disk operation synchronously, so that it is in the log before it is acknowledged. If
+   * the log cannot be written or grows too long, it is deleted: an incomplete log would simulate a
+   * power loss wrongly.
    */
   note(operation: DiskOperation, bytes?: Buffer): void {
     if (this.#descriptor === null) return;
@@ -93,7 +104,10 @@ export class OperationLog {
 
 const draftOf = (path: string): string => `${path}.tmp`;
 
-/** Starts with copies of all files. If one fails, no log is kept: a partial copy would simulate a power loss wrongly. */
+/**
+ * Starts with copies of all files. If one fails, no log is kept: a partial copy would simulate a
+ * power loss wrongly.
+ */
 function begin(path: string, dataDir: string): number {
   const draft = draftOf(path);
   const descriptor = fs.openSync(draft, 'w', FILE_MODE);
@@ -101,7 +115,8 @@ function begin(path: string, dataDir: string): number {
   const note = (operation: DiskOperation, bytes?: Buffer): void => {
     const parts = encodeDiskOperation(operation, bytes);
     const length = parts.reduce((sum, part) => sum + part.length, 0);
-    if (fs.writevSync(descriptor, parts.slice()) !== length) throw new Error(`${draft}: the write was incomplete`);
+    if (fs.writevSync(descriptor, parts.slice()) !== length)
+      throw new Error(`${draft}: the write was incomplete`);
     size += length;
   };
   try {
@@ -109,7 +124,8 @@ function begin(path: string, dataDir: string): number {
       const name = join(entry.parentPath, entry.name);
       const path = name.slice(dataDir.length + 1).replaceAll(sep, '/');
       if (entry.isDirectory()) note({ op: 'makeDir', path });
-      if (!entry.isFile() || (entry.name.endsWith('.lock') && isLockedAgainstReaders(name))) continue;
+      if (!entry.isFile() || (entry.name.endsWith('.lock') && isLockedAgainstReaders(name)))
+        continue;
       const bytes = fs.readFileSync(name);
       note({ op: 'found', path, size: bytes.length }, bytes);
     }

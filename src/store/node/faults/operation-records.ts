@@ -1,6 +1,7 @@
 /**
- * The records of a disk operation log: all changes of a node's data directory, so that a power loss can be simulated. A record
- * consists of the lengths of its two parts (u32, little-endian), JSON, and bytes. Paths are relative to the directory.
+ * The records of a disk operation log: all changes of a node's data directory, so that a power loss
+ * can be simulated. A record consists of the lengths of its two parts (u32, little-endian), JSON,
+ * and bytes. Paths are relative to the directory.
  */
 import { z } from 'zod';
 import { lazyValue } from '../../../base/once.ts';
@@ -13,9 +14,15 @@ const id = z.int().min(0);
 
 const Operation = lazyValue(() =>
   z.discriminatedUnion('op', [
-    /** A node's start. The previous process's files are closed, and its unfinished operations never completed. */
+    /**
+     * A node's start. The previous process's files are closed, and its unfinished operations never
+     * completed.
+     */
     z.strictObject({ op: z.literal('start') }),
-    /** Record of a file that existed when the disk operation log began; its content counts as synced. */
+    /**
+     * Record of a file that existed when the disk operation log began; its content counts as
+     * synced.
+     */
     z.strictObject({ op: z.literal('found'), path, size }),
     z.strictObject({ op: z.literal('makeDir'), path }),
     z.strictObject({ op: z.literal('create'), path, file }),
@@ -24,7 +31,10 @@ const Operation = lazyValue(() =>
     z.strictObject({ op: z.literal('truncate'), file, size }),
     z.strictObject({ op: z.literal('rename'), from: path, to: path }),
     z.strictObject({ op: z.literal('unlink'), path }),
-    /** The start of a sync. Once a `synced` record with the same id follows, all earlier writes are durable. */
+    /**
+     * The start of a sync. Once a `synced` record with the same id follows, all earlier writes are
+     * durable.
+     */
     z.strictObject({ op: z.literal('sync'), file, id }),
     z.strictObject({ op: z.literal('syncDir'), path, id }),
     z.strictObject({ op: z.literal('synced'), id }),
@@ -34,14 +44,20 @@ export type DiskOperation = z.infer<ReturnType<typeof Operation>>;
 
 export interface DiskOperationRecord {
   readonly operation: DiskOperation;
-  /** Content of the recorded write or of an existing file, without trailing zeros; `size` includes them. */
+  /**
+   * Content of the recorded write or of an existing file, without trailing zeros; `size` includes
+   * them.
+   */
   readonly bytes: Buffer;
 }
 
 const HEAD_BYTES = 8;
 const NOTHING = Buffer.alloc(0);
 
-export function encodeDiskOperation(operation: DiskOperation, bytes: Buffer = NOTHING): readonly Buffer[] {
+export function encodeDiskOperation(
+  operation: DiskOperation,
+  bytes: Buffer = NOTHING,
+): readonly Buffer[] {
   const json = Buffer.from(JSON.stringify(operation));
   const trimmed = stripTrailingZeroBytes(bytes);
   const head = Buffer.alloc(HEAD_BYTES);
@@ -50,7 +66,10 @@ export function encodeDiskOperation(operation: DiskOperation, bytes: Buffer = NO
   return [head, json, trimmed];
 }
 
-/** Returns the complete records and where they end. If the process was killed, a partial record may follow. */
+/**
+ * Returns the complete records and where they end. If the process was killed, a partial record may
+ * follow.
+ */
 export function decodeDiskOperations(
   log: Buffer,
   maxRecords: number = Number.POSITIVE_INFINITY,

@@ -1,11 +1,19 @@
-/** Faults that an admin injects over the network: validates them, applies them, and reports them to watchers and the log. */
+/**
+ * Faults that an admin injects over the network: validates them, applies them, and reports them to
+ * watchers and the log.
+ */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { asMillis } from '../../../base/brand.ts';
 import { systemErrorCodeOf } from '../../../base/cluster-error.ts';
 import { RpcError } from '../../../base/errors.ts';
-import { type ActiveFaultRules, CLIENT_PLAN_FILE, LOST_REPLIES_FOLDER, NO_ACTIVE_FAULT_RULES } from '../../fault/plan.ts';
+import {
+  type ActiveFaultRules,
+  CLIENT_PLAN_FILE,
+  LOST_REPLIES_FOLDER,
+  NO_ACTIVE_FAULT_RULES,
+} from '../../fault/plan.ts';
 import { RPC_METHODS } from '../../wire/methods.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 import { systemClock } from '../process/real-clock.ts';
@@ -19,7 +27,10 @@ export interface NodeFaultController {
 
 import { blockEventLoop, type NodeFaultInjector } from './fault-injector.ts';
 
-/** Milliseconds between the request for a stall of the event loop and the stall, so that the response is sent first. */
+/**
+ * Milliseconds between the request for a stall of the event loop and the stall, so that the
+ * response is sent first.
+ */
 const STALL_AFTER_MS = 5;
 
 export interface PublishedFaultsOptions {
@@ -42,7 +53,11 @@ export class PublishedFaults implements NodeFaultController {
     const { injector, log, publisher } = this.#options;
     injector.set(plan);
     this.#plan = plan;
-    const rules = { links: plan.links.length, disks: plan.disks.length, clocks: plan.clocks.length };
+    const rules = {
+      links: plan.links.length,
+      disks: plan.disks.length,
+      clocks: plan.clocks.length,
+    };
     const clients = plan.clients?.length;
     const forClients = clients === undefined ? '' : `, ${clients} for clients`;
     publisher.fault(
@@ -51,7 +66,9 @@ export class PublishedFaults implements NodeFaultController {
     log('info', 'faults', { ...rules, ...(clients !== undefined && { clients }) });
   }
 
-  /** Blocks the node's event loop for `ms` milliseconds, after the response to the request was sent. */
+  /**
+   * Blocks the node's event loop for `ms` milliseconds, after the response to the request was sent.
+   */
   stall(ms: number): void {
     this.#refuseUnlessEnabled();
     this.#options.publisher.fault(`the event loop is blocked for ${ms} ms`);
@@ -63,21 +80,33 @@ export class PublishedFaults implements NodeFaultController {
     throw new RpcError('FORBIDDEN', { detail: 'fault injection is not enabled on this node' });
   }
 
-  /** Applies the plan file, which has the faults that were set or healed while this node was down or paused. */
+  /**
+   * Applies the plan file, which has the faults that were set or healed while this node was down or
+   * paused.
+   */
   readPlan(file: string): void {
     const text = nullIfMissing(() => readFileSync(file, 'utf8'));
     // After a power failure the file may be empty or incomplete.
-    const plan: unknown = text === null ? NO_ACTIVE_FAULT_RULES : nullIfMissing(() => JSON.parse(text));
-    const clients: unknown = nullIfMissing(() => JSON.parse(readFileSync(join(dirname(file), CLIENT_PLAN_FILE), 'utf8')));
+    const plan: unknown =
+      text === null ? NO_ACTIVE_FAULT_RULES : nullIfMissing(() => JSON.parse(text));
+    const clients: unknown = nullIfMissing(() =>
+      JSON.parse(readFileSync(join(dirname(file), CLIENT_PLAN_FILE), 'utf8')),
+    );
     this.#options.injector.clients.claim = (fault, number, write) =>
       claimFile(join(dirname(file), LOST_REPLIES_FOLDER, `${fault}.${number}`), write);
-    const checked = RPC_METHODS['fault.set'].params.safeParse({ plan: plan && clients ? { ...plan, clients } : plan });
-    if (!checked.success) this.#options.log('warn', 'the plan file is damaged; no faults are injected', { file });
+    const checked = RPC_METHODS['fault.set'].params.safeParse({
+      plan: plan && clients ? { ...plan, clients } : plan,
+    });
+    if (!checked.success)
+      this.#options.log('warn', 'the plan file is damaged; no faults are injected', { file });
     else if (!isDeepStrictEqual(checked.data.plan, this.#plan)) this.set(checked.data.plan);
   }
 }
 
-/** The nodes that share a plan file share the count of a fault. If the file cannot be created, this node counts by itself. */
+/**
+ * The nodes that share a plan file share the count of a fault. If the file cannot be created, this
+ * node counts by itself.
+ */
 function claimFile(path: string, text: string): boolean {
   nullIfMissing(() => mkdirSync(dirname(path), { mode: 0o700 }));
   try {

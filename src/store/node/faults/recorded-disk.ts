@@ -1,6 +1,6 @@
 /**
- * A disk that records its changes in an operation log, to simulate a power loss later. Each change is recorded after the
- * operation and before its callback.
+ * A disk that records its changes in an operation log, to simulate a power loss later. Each change
+ * is recorded after the operation and before its callback.
  */
 
 import { sep } from 'node:path';
@@ -28,7 +28,10 @@ export class RecordedDisk implements Disk {
   }
 
   makeDir(path: string, done: ErrorFirstCallback): void {
-    this.#inner.makeDir(path, this.#recordOnDone({ op: 'makeDir', path: this.#relative(path) }, done));
+    this.#inner.makeDir(
+      path,
+      this.#recordOnDone({ op: 'makeDir', path: this.#relative(path) }, done),
+    );
   }
 
   create(path: string, done: ErrorFirstResultCallback<DiskFile>): void {
@@ -48,11 +51,21 @@ export class RecordedDisk implements Disk {
   }
 
   rename(from: string, to: string, done: ErrorFirstCallback): void {
-    this.#inner.rename(from, to, this.#recordOnDone({ op: 'rename', from: this.#relative(from), to: this.#relative(to) }, done));
+    this.#inner.rename(
+      from,
+      to,
+      this.#recordOnDone(
+        { op: 'rename', from: this.#relative(from), to: this.#relative(to) },
+        done,
+      ),
+    );
   }
 
   unlink(path: string, done: ErrorFirstCallback): void {
-    this.#inner.unlink(path, this.#recordOnDone({ op: 'unlink', path: this.#relative(path) }, done));
+    this.#inner.unlink(
+      path,
+      this.#recordOnDone({ op: 'unlink', path: this.#relative(path) }, done),
+    );
   }
 
   freeBytes(path: string, done: ErrorFirstResultCallback<number>): void {
@@ -65,7 +78,11 @@ export class RecordedDisk implements Disk {
     this.#inner.syncDir(path, this.#recordOnDone({ op: 'synced', id }, done));
   }
 
-  #onOpened(op: 'create' | 'open', path: string, done: ErrorFirstResultCallback<DiskFile>): ErrorFirstResultCallback<DiskFile> {
+  #onOpened(
+    op: 'create' | 'open',
+    path: string,
+    done: ErrorFirstResultCallback<DiskFile>,
+  ): ErrorFirstResultCallback<DiskFile> {
     return (error, inner) => {
       if (error !== null) return done(error, null);
       const file = this.#log.nextFile();
@@ -99,7 +116,10 @@ export class RecordedDisk implements Disk {
         inner.sync(this.#recordOnDone({ op: 'synced', id }, done));
       },
       truncate: (sizeBytes, done) =>
-        inner.truncate(sizeBytes, this.#recordOnDone({ op: 'truncate', file, size: sizeBytes }, done)),
+        inner.truncate(
+          sizeBytes,
+          this.#recordOnDone({ op: 'truncate', file, size: sizeBytes }, done),
+        ),
       close: (done) => inner.close(done),
     };
   }

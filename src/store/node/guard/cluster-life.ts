@@ -1,10 +1,12 @@
 /**
- * Machines that all boot without their volumes begin an empty store with the old cluster id. To tell the two apart, each such
- * beginning is a *life* with a random id (docs/decisions/0017-one-disk.md).
+ * Machines that all boot without their volumes begin an empty store with the old cluster id. To
+ * tell the two apart, each such beginning is a *life* with a random id
+ * (docs/decisions/0017-one-disk.md).
  *
- * The member with the lowest name draws the id, once all others have reported that they have none. The leader takes it from any
- * follower, and followers take it from the leader. A node reports the id only once it is on its disk, and tells it to clients once a
- * majority has reported it. A client sends it back when it connects again, and a node of another life then refuses its calls.
+ * The member with the lowest name draws the id, once all others have reported that they have none.
+ * The leader takes it from any follower, and followers take it from the leader. A node reports the
+ * id only once it is on its disk, and tells it to clients once a majority has reported it. A client
+ * sends it back when it connects again, and a node of another life then refuses its calls.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import { RpcError } from '../../../base/errors.ts';
@@ -14,17 +16,24 @@ import type { NotificationChannel, RpcHandler } from '../../net/rpc/rpc-handler.
 import type { RaftStatus } from '../../raft/messages.ts';
 import { containsVoterMajority, listMemberIds } from '../../raft/quorum.ts';
 
-/** An operator must be able to inspect a node of another life, and to save its data with `backup --from`. */
+/**
+ * An operator must be able to inspect a node of another life, and to save its data with
+ * `backup --from`.
+ */
 const OPEN_METHODS = /^(node|cluster|fault|trace|rpc)\.|^view\.(?!open$)/;
 
-const NOT_JOINED = 'This node has started with an empty disk, and has not joined the cluster that this client has used';
+const NOT_JOINED =
+  'This node has started with an empty disk, and has not joined the cluster that this client has used';
 const OTHER_LIFE =
   'The cluster has started again from empty disks, so it lacks the data that this client has used. Check that the data ' +
   'volumes are mounted, and run raftkv-tui doctor. If the empty cluster is intended, running programs must open a new client';
 
 export interface ClusterLifeOptions {
   readonly stored: string | undefined;
-  /** Whether this disk was empty when it got its id. Any other disk continues data that a client may know. */
+  /**
+   * Whether this disk was empty when it got its id. Any other disk continues data that a client may
+   * know.
+   */
   readonly beganEmpty: boolean;
   /** This node's status if it serves; otherwise null. */
   readonly servingStatus: () => RaftStatus | null;
@@ -75,8 +84,12 @@ export class ClusterLife {
     const { reportOf, servingStatus } = this.#options;
     const status = servingStatus();
     if (status === null || status.leader !== status.id) return false;
-    const reporting = listMemberIds(status.configuration).filter((id) => id === status.id || reportOf(id) !== null);
-    const holders = reporting.filter((id) => (id === status.id ? this.savedId : reportOf(id)?.life) !== undefined);
+    const reporting = listMemberIds(status.configuration).filter(
+      (id) => id === status.id || reportOf(id) !== null,
+    );
+    const holders = reporting.filter(
+      (id) => (id === status.id ? this.savedId : reportOf(id)?.life) !== undefined,
+    );
     return reporting.length > 1 && holders.length === 1 && holders[0] === member;
   }
 
@@ -102,8 +115,17 @@ export class ClusterLife {
   }
 
   /** Returns the handlers for a client that expects a life. */
-  guard(handlers: ReadonlyMap<string, RpcHandler>, expected: string | undefined): ReadonlyMap<string, RpcHandler> {
-    if (expected === undefined || expected === NO_LIFE || expected === this.savedId || !this.#options.beganEmpty) return handlers;
+  guard(
+    handlers: ReadonlyMap<string, RpcHandler>,
+    expected: string | undefined,
+  ): ReadonlyMap<string, RpcHandler> {
+    if (
+      expected === undefined ||
+      expected === NO_LIFE ||
+      expected === this.savedId ||
+      !this.#options.beganEmpty
+    )
+      return handlers;
     const checked =
       (handler: RpcHandler): RpcHandler =>
       (params, context) => {
@@ -112,7 +134,12 @@ export class ClusterLife {
         if (expected !== this.#id) throw this.#refusal();
         return handler(params, context);
       };
-    return new Map([...handlers].map(([method, handler]) => [method, OPEN_METHODS.test(method) ? handler : checked(handler)]));
+    return new Map(
+      [...handlers].map(([method, handler]) => [
+        method,
+        OPEN_METHODS.test(method) ? handler : checked(handler),
+      ]),
+    );
   }
 
   #choose({ configuration, id: self, leader, term }: RaftStatus): void {
@@ -120,10 +147,14 @@ export class ClusterLife {
     const members = listMemberIds(configuration).toSorted();
     const others = members.filter((member) => member !== self);
     const sources = leader === self || leader === null ? others : [leader];
-    const offered = sources.map(reportOf).find((report) => report?.term === term && report.life !== undefined)?.life;
-    const hasNone = (member: NodeId): boolean => reportOf(member) !== null && reportOf(member)?.life === undefined;
+    const offered = sources
+      .map(reportOf)
+      .find((report) => report?.term === term && report.life !== undefined)?.life;
+    const hasNone = (member: NodeId): boolean =>
+      reportOf(member) !== null && reportOf(member)?.life === undefined;
     const mustDraw = this.#id === undefined && members[0] === self && others.every(hasNone);
-    // The members that have filled this node may have left before it took their life. Its data continue that life all the same.
+    // The members that have filled this node may have left before it took their life. Its data
+    // continue that life all the same.
     const inherited = [...this.#reported].find(([peer]) => !members.includes(peer))?.[1];
     const chosen = mustDraw ? (inherited ?? createId()) : (offered ?? this.#id);
     if (chosen === this.#id) return;
@@ -132,13 +163,18 @@ export class ClusterLife {
   }
 
   #tellClients({ configuration, id: self }: RaftStatus): void {
-    const holders = listMemberIds(configuration).filter((id) => id === self || this.#options.reportOf(id)?.life === this.#id);
+    const holders = listMemberIds(configuration).filter(
+      (id) => id === self || this.#options.reportOf(id)?.life === this.#id,
+    );
     if (!containsVoterMajority(configuration, new Set(holders))) return;
     for (const client of this.#waitingClients) client.notify('node.life', { life: this.#id });
     this.#waitingClients.clear();
   }
 
-  /** Clients try again after this kind of error, so they continue by themselves when the volumes are back. */
+  /**
+   * Clients try again after this kind of error, so they continue by themselves when the volumes are
+   * back.
+   */
   #refusal(): RpcError {
     const cause = this.#id === undefined ? (this.#options.waitsFor() ?? NOT_JOINED) : OTHER_LIFE;
     return new RpcError('NO_QUORUM', { detail: `${cause}.` });

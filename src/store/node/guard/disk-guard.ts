@@ -1,7 +1,8 @@
 /**
- * Ties a node to its disk (docs/decisions/0017-one-disk.md). Each handshake of peers passes through it twice: `headers` describes
- * the dialling node's disk, and `judge` on the other node admits or refuses it. A refusal comes back to `refusedBy`, which may
- * suspend the node. The decisions are those of net/peers/disk-judge.ts. The guard also watches the node's files, and stores what it
+ * Ties a node to its disk (docs/decisions/0017-one-disk.md). Each handshake of peers passes through
+ * it twice: `headers` describes the dialling node's disk, and `judge` on the other node admits or
+ * refuses it. A refusal comes back to `refusedBy`, which may suspend the node. The decisions are
+ * those of net/peers/disk-judge.ts. The guard also watches the node's files, and stores what it
  * knows in disk.json and peer-disks.json.
  */
 
@@ -41,7 +42,14 @@ import { describeHalt, type Halt, hasLostFiles, isVerdict } from '../../replica/
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { LoadedNodeConfig } from '../config/load-config.ts';
-import { createId, type DataPlace, DISK_FILE, encodeOwnDisk, encodePeerDisks, readPeerDisks } from '../data/disk-files.ts';
+import {
+  createId,
+  type DataPlace,
+  DISK_FILE,
+  encodeOwnDisk,
+  encodePeerDisks,
+  readPeerDisks,
+} from '../data/disk-files.ts';
 import { FileWatch } from '../data/file-watch.ts';
 import type { NodeStorageHandles } from '../data/open-disk.ts';
 import type { NodeHost } from '../host.ts';
@@ -52,8 +60,9 @@ import { Suspension } from './suspension.ts';
 
 const CHECK_FILES_MS = 500;
 /**
- * The interval at which the peers' disk positions are saved. They are also saved when a connection ends, so only a node that
- * crashes together with a peer forgets what that peer has acknowledged in this time.
+ * The interval at which the peers' disk positions are saved. They are also saved when a connection
+ * ends, so only a node that crashes together with a peer forgets what that peer has acknowledged in
+ * this time.
  */
 const SAVE_MS = 10_000;
 
@@ -70,7 +79,10 @@ export interface DiskGuardOptions {
   readonly transport: () => PeerTransport;
   /** Called when the node's status has changed. */
   readonly onChange: () => void;
-  /** Called once, when this node's disk is outdated and the node should start again with an empty one. */
+  /**
+   * Called once, when this node's disk is outdated and the node should start again with an empty
+   * one.
+   */
   readonly onRefill: () => void;
 }
 
@@ -113,7 +125,8 @@ export class DiskGuard implements DiskGate {
       this.#dropOtherHistories();
     });
     this.#lineage.incoming = incoming;
-    opened.snapshots.beforePublish = (receivedIndex, done) => this.#saveLineage(receivedIndex, done);
+    opened.snapshots.beforePublish = (receivedIndex, done) =>
+      this.#saveLineage(receivedIndex, done);
     this.peers = new PeerDisks({
       known,
       lineage: () => this.#lineage.current,
@@ -162,7 +175,10 @@ export class DiskGuard implements DiskGate {
       // The last attempt may have found the disk full.
       if (this.#mustSaveAgain) void this.#saveOwnDisk();
     };
-    this.#timers = [clock.every(CHECK_FILES_MS, () => void this.checkFiles()), clock.every(SAVE_MS, save)];
+    this.#timers = [
+      clock.every(CHECK_FILES_MS, () => void this.checkFiles()),
+      clock.every(SAVE_MS, save),
+    ];
   }
 
   stop(): void {
@@ -178,13 +194,19 @@ export class DiskGuard implements DiskGate {
     if (halt !== null) this.#replica.halt(halt);
   }
 
-  /** Called when the replica has halted permanently, because of something that this node has found itself. */
+  /**
+   * Called when the replica has halted permanently, because of something that this node has found
+   * itself.
+   */
   halted(halt: Halt): void {
     this.#withdraw(halt);
     void this.#saveOwnDisk();
   }
 
-  /** Lifts the verdict that this disk is out of date, at an operator's request. Returns false if there is none. */
+  /**
+   * Lifts the verdict that this disk is out of date, at an operator's request. Returns false if
+   * there is none.
+   */
   async trust(): Promise<boolean> {
     const verdict = this.#outdated;
     if (verdict === undefined || this.hasHaltedForGood) return false;
@@ -206,8 +228,13 @@ export class DiskGuard implements DiskGate {
   accepts(sender: AdmittedProcess, message: RaftMessage): boolean {
     this.peers.received(sender, message);
     if (message.type !== 'install-snapshot') return true;
-    const isAccepted = mayInstall(this.#lineage.current, lineageOf(sender), message.snapshot.last.index);
-    if (isAccepted && message.term >= this.#replica.coreStatus().term) this.#snapshotSender = sender;
+    const isAccepted = mayInstall(
+      this.#lineage.current,
+      lineageOf(sender),
+      message.snapshot.last.index,
+    );
+    if (isAccepted && message.term >= this.#replica.coreStatus().term)
+      this.#snapshotSender = sender;
     return isAccepted;
   }
 
@@ -220,16 +247,30 @@ export class DiskGuard implements DiskGate {
     this.#inheritLineage();
     this.#dropOtherHistories();
     const { durable, state } = this.#replica.disk;
-    return { ...durable, state, room: this.#replica.fullDisk.room, life: this.life.savedId, lineage: this.#lineage.current };
+    return {
+      ...durable,
+      state,
+      room: this.#replica.fullDisk.room,
+      life: this.life.savedId,
+      lineage: this.#lineage.current,
+    };
   }
 
   headers(peer: NodeId, url: string): Readonly<Record<string, string>> {
-    const claim = { [DISK_HEADERS.claim]: encodeDiskHeader(this.#claim()), ...this.#options.recovery().headers() };
-    const outdated = sameUrl(url, this.#memberUrl(peer)) ? this.#outdatedClaims.get(peer) : undefined;
+    const claim = {
+      [DISK_HEADERS.claim]: encodeDiskHeader(this.#claim()),
+      ...this.#options.recovery().headers(),
+    };
+    const outdated = sameUrl(url, this.#memberUrl(peer))
+      ? this.#outdatedClaims.get(peer)
+      : undefined;
     if (outdated === undefined) return claim;
     this.#outdatedClaims.delete(peer);
     if (!this.#vouchesFor(peer, outdated)) return claim;
-    return { ...claim, [DISK_HEADERS.mayRefill]: storesVerdicts(outdated) ? '1' : outdated.process };
+    return {
+      ...claim,
+      [DISK_HEADERS.mayRefill]: storesVerdicts(outdated) ? '1' : outdated.process,
+    };
   }
 
   applicant(peer: NodeId, { claim, ip, urls }: PeerRoute): Applicant {
@@ -241,30 +282,48 @@ export class DiskGuard implements DiskGate {
     const applicant = this.applicant(peer, route);
     const verdict = this.#verdictOn(peer, applicant);
     if (verdict === null) return null;
-    if (route.mayRefill === this.#processId && isVerdict(this.#replica.halted?.cause)) this.#refill();
-    // A copy of an older release does not hang up, and would keep getting the messages of its member.
-    if (route.claim === null && verdict.cause !== undefined) this.#options.transport().hangUp(peer, applicant.url);
+    if (route.mayRefill === this.#processId && isVerdict(this.#replica.halted?.cause))
+      this.#refill();
+    // A copy of an older release does not hang up, and would keep getting the messages of its
+    // member.
+    if (route.claim === null && verdict.cause !== undefined)
+      this.#options.transport().hangUp(peer, applicant.url);
     const { hint, ...refusal } = verdict;
     // A node that cannot take a verdict back gets one only from a serving majority.
     const takesVerdictAsFinal = route.claim !== null && storesVerdicts(route.claim);
     const isWithheld = takesVerdictAsFinal && this.#servingStatus() === null;
-    return { hint, headers: { [DISK_HEADERS.refusal]: encodeDiskHeader({ ...(!isWithheld && refusal), by: this.#claim() }) } };
+    return {
+      hint,
+      headers: {
+        [DISK_HEADERS.refusal]: encodeDiskHeader({
+          ...(!isWithheld && refusal),
+          by: this.#claim(),
+        }),
+      },
+    };
   }
 
   refusedBy(peer: NodeId, headers: IncomingHttpHeaders, wasHalted: boolean): 'halted' | 'serving' {
     const isReplaced = this.#options.recovery().onSuccessor(headers[SUCCESSOR_HEADER]);
-    // Only an answer from a member's own address counts. A rehearsal on other machines can dial this node, but is never dialled.
+    // Only an answer from a member's own address counts. A rehearsal on other machines can dial
+    // this node, but is never dialled.
     if (isReplaced && this.#servingStatus() === null)
       this.#replica.halt({ cause: 'log-conflict', recovery: 'replaced-cluster', peer });
     const refusal = decodeDiskRefusal(headers[DISK_HEADERS.refusal]);
-    if (refusal === null || this.#timers.length === 0 || this.life.isOther(refusal.by.life)) return 'serving';
+    if (refusal === null || this.#timers.length === 0 || this.life.isOther(refusal.by.life))
+      return 'serving';
     const { by, url = this.#url } = refusal;
     if (isVerdict(by.halt)) this.#outdatedClaims.set(peer, by);
     // Release 0.4.0 refuses every halted node as older, without looking at its disk.
     if (wasHalted && storesVerdicts(by) && by.halt === undefined) return 'serving';
-    const { isOutdated, isSecondCopy } = weighRefusal(this.peers.evidenceOn(peer), refusal, this.#servingStatus() !== null);
+    const { isOutdated, isSecondCopy } = weighRefusal(
+      this.peers.evidenceOn(peer),
+      refusal,
+      this.#servingStatus() !== null,
+    );
     const address = sameUrl(url, this.#url) ? {} : { address: url };
-    if (isOutdated && !this.#overruled.has(peer)) this.#markOutdated({ cause: 'older-disk', peer, ...address });
+    if (isOutdated && !this.#overruled.has(peer))
+      this.#markOutdated({ cause: 'older-disk', peer, ...address });
     this.#suspension.set(peer, isSecondCopy ? { cause: 'second-copy', peer, ...address } : null);
     this.#applyVerdicts();
     return by.halt === undefined ? 'serving' : 'halted';
@@ -278,24 +337,38 @@ export class DiskGuard implements DiskGate {
     return this.#replica.members.addresses.get(peer) ?? '';
   }
 
-  /** A node serves if its leader has admitted it, and it has committed an entry of that leader's term. */
+  /**
+   * A node serves if its leader has admitted it, and it has committed an entry of that leader's
+   * term.
+   */
   #servingStatus(): RaftStatus | null {
     const status = this.#replica.coreStatus();
     const { commitIndex, id, leader, term } = status;
-    const isAdmitted = leader === id || (leader !== null && this.#options.transport().urlOf(leader) !== null);
-    return !this.isHalted && isAdmitted && this.#replica.terms(commitIndex, commitIndex)[0] === term ? status : null;
+    const isAdmitted =
+      leader === id || (leader !== null && this.#options.transport().urlOf(leader) !== null);
+    return !this.isHalted && isAdmitted && this.#replica.terms(commitIndex, commitIndex)[0] === term
+      ? status
+      : null;
   }
 
   #verdictOn(peer: NodeId, applicant: Applicant): DiskVerdict | null {
     if (this.life.isOther(applicant.claim?.life))
-      return { hint: `the disks of ${peer} and ${this.#id} hold different stores, since one of them began from empty disks` };
+      return {
+        hint: `the disks of ${peer} and ${this.#id} hold different stores, since one of them began from empty disks`,
+      };
     if (applicant.claim !== null) this.#haltIfLeftBehind(peer, applicant.claim);
     const { halted } = this.#replica;
-    return halted === null ? this.peers.judge(peer, applicant) : { hint: describeHalt(this.#id, halted) };
+    return halted === null
+      ? this.peers.judge(peer, applicant)
+      : { hint: describeHalt(this.#id, halted) };
   }
 
   #haltIfLeftBehind(peer: NodeId, claim: DiskClaim): void {
-    if (!isLeftBehind(this.peers.evidenceOn(peer), claim) || this.#replica.notServing !== null || this.#servingStatus() !== null)
+    if (
+      !isLeftBehind(this.peers.evidenceOn(peer), claim) ||
+      this.#replica.notServing !== null ||
+      this.#servingStatus() !== null
+    )
       return;
     const index = asLogIndex(lastIndexOf(this.#lineage.current));
     this.#replica.halt({ cause: 'log-conflict', peer: claim.leader ?? peer, index });
@@ -304,22 +377,31 @@ export class DiskGuard implements DiskGate {
   #vouchesFor(peer: NodeId, outdated: DiskClaim): boolean {
     const { disk, log, notServing } = this.#replica;
     const isSameLife = outdated.life === undefined || outdated.life === this.life.savedId;
-    const self = { status: this.#replica.coreStatus(), log, holderOf: (member: NodeId) => this.peers.holderOf(member) };
+    const self = {
+      status: this.#replica.coreStatus(),
+      log,
+      holderOf: (member: NodeId) => this.peers.holderOf(member),
+    };
     return (
-      isSameLife && notServing === null && disk.state === 'whole' && maySetAside(self, this.peers.evidenceOn(peer), outdated)
+      isSameLife &&
+      notServing === null &&
+      disk.state === 'whole' &&
+      maySetAside(self, this.peers.evidenceOn(peer), outdated)
     );
   }
 
   /** Two histories may part while their nodes are connected. */
   #dropOtherHistories(): void {
     for (const [peer, admitted] of this.peers.admitted)
-      if (areInConflict(this.#lineage.current, lineageOf(admitted))) this.#options.transport().disconnect(peer);
+      if (areInConflict(this.#lineage.current, lineageOf(admitted)))
+        this.#options.transport().disconnect(peer);
   }
 
   /** A snapshot does not name its history, so a start from it must find that name on the disk. */
   #saveLineage(receivedIndex: number | null, done: ErrorFirstCallback): void {
     const ofSender = this.#snapshotSender === null ? undefined : lineageOf(this.#snapshotSender);
-    if (receivedIndex !== null && ofSender !== undefined) this.#lineage.expect(ofSender, receivedIndex);
+    if (receivedIndex !== null && ofSender !== undefined)
+      this.#lineage.expect(ofSender, receivedIndex);
     this.#savePeers();
     if (this.#maySave) void this.#options.opened.peerDisksFile.written.then(done);
     else done(new Error('the node is not running on this folder'));
@@ -334,7 +416,8 @@ export class DiskGuard implements DiskGate {
 
   #claim(): DiskClaim {
     const replica = this.#replica;
-    const { commitIndex, compactedIndex, configuration, id, lastIndex, term } = replica.coreStatus();
+    const { commitIndex, compactedIndex, configuration, id, lastIndex, term } =
+      replica.coreStatus();
     return createDiskClaim({
       history: this.#options.opened.ownDisk.history,
       process: this.#processId,
@@ -418,7 +501,12 @@ export class DiskGuard implements DiskGate {
     const { onChange, opened, transport } = this.#options;
     const life = this.life.id;
     const halt = this.hasHaltedForGood ? (this.#replica.halted ?? undefined) : undefined;
-    const text = encodeOwnDisk(this.#place, { history: opened.ownDisk.history, life, halt, outdated: this.#outdated });
+    const text = encodeOwnDisk(this.#place, {
+      history: opened.ownDisk.history,
+      life,
+      halt,
+      outdated: this.#outdated,
+    });
     opened.ownDiskFile.set(text);
     this.#mustSaveAgain = (await opened.ownDiskFile.written) !== null;
     if (this.#mustSaveAgain || !this.#maySave) return;

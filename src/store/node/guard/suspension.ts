@@ -1,7 +1,8 @@
 /**
- * Keeps the verdicts of peers that refuse this node as a second copy. While one of them stands, the node takes no part in the
- * cluster. It keeps dialling, and the peer judges each attempt again. Such a verdict is about a process, not a disk, so it is not
- * stored, and ends when the peer stops repeating it.
+ * Keeps the verdicts of peers that refuse this node as a second copy. While one of them stands, the
+ * node takes no part in the cluster. It keeps dialling, and the peer judges each attempt again.
+ * Such a verdict is about a process, not a disk, so it is not stored, and ends when the peer stops
+ * repeating it.
  */
 import type { NodeId } from '../../../base/brand.ts';
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
@@ -30,7 +31,11 @@ export class Suspension {
     const before = this.reason;
     this.#verdicts.get(peer)?.cancel();
     if (reason === null) this.#verdicts.delete(peer);
-    else this.#verdicts.set(peer, { reason, cancel: this.#clock.inBackground(VERDICT_MS, () => this.set(peer, null)) });
+    else
+      this.#verdicts.set(peer, {
+        reason,
+        cancel: this.#clock.inBackground(VERDICT_MS, () => this.set(peer, null)),
+      });
     if (JSON.stringify(this.reason) !== JSON.stringify(before)) this.#onChange(this.reason);
   }
 

@@ -9,5 +9,10 @@ export async function measureSpace(dir: string): Promise<DiskSpace | undefined> 
   const { bavail, bfree, blocks, ffree, files } = found;
   const blockBytes = blockBytesOf(found);
   const inodes = files > 0 && { freeInodes: ffree, totalInodes: files };
-  return { dir, freeBytes: bavail * blockBytes, totalBytes: (blocks - bfree + bavail) * blockBytes, ...inodes };
+  return {
+    dir,
+    freeBytes: bavail * blockBytes,
+    totalBytes: (blocks - bfree + bavail) * blockBytes,
+    ...inodes,
+  };
 }

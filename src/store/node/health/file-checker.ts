@@ -5,7 +5,11 @@ import { pause } from '../../../base/wait.ts';
 import type { DamagedFile, FileCheckReport } from '../../replica/status.ts';
 import type { NeededFile } from '../../storage/open-log-store.ts';
 import { historyFileName } from '../../storage/snapshots/history-file.ts';
-import { LOG_SEGMENT_HEADER_BYTES, logSegmentFileName, parseLogSegmentNumber } from '../../storage/wal/segment.ts';
+import {
+  LOG_SEGMENT_HEADER_BYTES,
+  logSegmentFileName,
+  parseLogSegmentNumber,
+} from '../../storage/wal/segment.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 import {
   type ReadPiece,
@@ -21,12 +25,18 @@ export interface FileCheckPace {
   readonly restMs: number;
   /** The least pause between two pieces of a file. */
   readonly pieceMs: number;
-  /** The pause before damage is confirmed. A write that the first reading overlapped has ended by then. */
+  /**
+   * The pause before damage is confirmed. A write that the first reading overlapped has ended by
+   * then.
+   */
   readonly confirmMs: number;
 }
 
 const DEFAULT_PACE: FileCheckPace = { restMs: 5_000, pieceMs: 30, confirmMs: 500 };
-/** After each piece the check pauses this many times as long as it has computed, so it takes at most 1 % of a processor. */
+/**
+ * After each piece the check pauses this many times as long as it has computed, so it takes at most
+ * 1 % of a processor.
+ */
 const PAUSE_FACTOR = 100;
 /** A piece that seems to take longer was interrupted by other processes. */
 const MAX_COUNTED_MS = 10;
@@ -41,11 +51,13 @@ interface Verdict {
 }
 
 /**
- * Reads the files that the node's next start needs, slowly and in the background, and reports those whose checksums are wrong.
+ * Reads the files that the node's next start needs, slowly and in the background, and reports those
+ * whose checksums are wrong.
  *
- * Log records and snapshots never change once they are written, and only the written part of the log is read. The term and the
- * vote are overwritten in place, and files are replaced and deleted. Damage therefore counts only if a second reading of the
- * same file finds it too, and the node still needs that file.
+ * Log records and snapshots never change once they are written, and only the written part of the
+ * log is read. The term and the vote are overwritten in place, and files are replaced and deleted.
+ * Damage therefore counts only if a second reading of the same file finds it too, and the node
+ * still needs that file.
  */
 export class FileChecker {
   readonly #needed: () => readonly NeededFile[];
@@ -55,7 +67,11 @@ export class FileChecker {
   readonly #stopped = new AbortController();
   #checkedAt: number | undefined;
 
-  constructor(needed: () => readonly NeededFile[], log: NodeLogger, pace: FileCheckPace = DEFAULT_PACE) {
+  constructor(
+    needed: () => readonly NeededFile[],
+    log: NodeLogger,
+    pace: FileCheckPace = DEFAULT_PACE,
+  ) {
     this.#needed = needed;
     this.#log = log;
     this.#pace = pace;
@@ -65,13 +81,21 @@ export class FileChecker {
     const damaged = [...this.#verdicts].flatMap(([file, { damage }]): DamagedFile[] =>
       damage === null ? [] : [{ file, detail: damage }],
     );
-    return { checkedAt: this.#checkedAt, damaged: damaged.filter(({ file }) => this.#isNeeded(file)) };
+    return {
+      checkedAt: this.#checkedAt,
+      damaged: damaged.filter(({ file }) => this.#isNeeded(file)),
+    };
   }
 
   /** Repeats the check until `stop`. Never rejects. */
   async run(): Promise<void> {
     const { signal } = this.#stopped;
-    for (await pause(this.#pace.restMs, signal); !signal.aborted; await pause(this.#pace.restMs, signal)) await this.checkAll();
+    for (
+      await pause(this.#pace.restMs, signal);
+      !signal.aborted;
+      await pause(this.#pace.restMs, signal)
+    )
+      await this.checkAll();
   }
 
   stop(): void {
@@ -79,7 +103,8 @@ export class FileChecker {
   }
 
   async checkAll(): Promise<void> {
-    for (const path of this.#verdicts.keys()) if (!this.#isNeeded(path)) this.#verdicts.delete(path);
+    for (const path of this.#verdicts.keys())
+      if (!this.#isNeeded(path)) this.#verdicts.delete(path);
     // A file that cannot be examined, for lack of descriptors for example, keeps its last verdict.
     for (const file of this.#listFiles()) await this.#check(file).catch(() => {});
     this.#checkedAt = Date.now();
@@ -87,7 +112,9 @@ export class FileChecker {
 
   #listFiles(): readonly NeededFile[] {
     return this.#needed().flatMap((file) =>
-      file.path.endsWith('.snap') ? [file, { path: historyFileName(file.path), isOpen: false }] : [file],
+      file.path.endsWith('.snap')
+        ? [file, { path: historyFileName(file.path), isOpen: false }]
+        : [file],
     );
   }
 
@@ -108,10 +135,15 @@ export class FileChecker {
       const isGrowing = file.isOpen && file.endBytes !== undefined;
       if (!isGrowing && (await stampOf(path)) !== stamp) return;
       if (damage !== known?.damage)
-        this.#log('error', 'a data file is damaged; run doctor before you restart this node', { file: path, damage });
+        this.#log('error', 'a data file is damaged; run doctor before you restart this node', {
+          file: path,
+          damage,
+        });
     }
     // A write that was under way has changed the stamp already, but its records were not read.
-    const isBehind = this.#needed().some((each) => each.path === path && each.endBytes !== file.endBytes);
+    const isBehind = this.#needed().some(
+      (each) => each.path === path && each.endBytes !== file.endBytes,
+    );
     this.#verdicts.set(path, { stamp: isBehind ? '' : stamp, at: performance.now(), damage });
   }
 
@@ -121,8 +153,14 @@ export class FileChecker {
     const segment = parseLogSegmentNumber(basename(path));
     try {
       if (segment !== null)
-        return await verifySegment(read, path, endBytes === undefined ? await findEnd(path, segment) : { bytes: endBytes });
-      return await (/\.(?:snap|history)$/.test(path) ? verifySnapshot(read) : verifyHardState(read));
+        return await verifySegment(
+          read,
+          path,
+          endBytes === undefined ? await findEnd(path, segment) : { bytes: endBytes },
+        );
+      return await (/\.(?:snap|history)$/.test(path)
+        ? verifySnapshot(read)
+        : verifyHardState(read));
     } catch (error) {
       if (systemErrorCodeOf(error) === 'EIO') return 'the disk cannot read it (EIO)';
       throw error;
@@ -138,9 +176,11 @@ export class FileChecker {
     let readAt: number | null = null;
     return async (position, count) => {
       const computedMs = readAt === null ? 0 : Math.min(performance.now() - readAt, MAX_COUNTED_MS);
-      if (readAt !== null && this.#pace.pieceMs > 0) await pause(Math.max(this.#pace.pieceMs, PAUSE_FACTOR * computedMs), signal);
+      if (readAt !== null && this.#pace.pieceMs > 0)
+        await pause(Math.max(this.#pace.pieceMs, PAUSE_FACTOR * computedMs), signal);
       // An open file would keep the space of a compacted one.
-      if (signal.aborted || !this.#isNeeded(path)) throw new Error('the check of this file was abandoned');
+      if (signal.aborted || !this.#isNeeded(path))
+        throw new Error('the check of this file was abandoned');
       if (buffer.length < count) buffer = Buffer.allocUnsafeSlow(count);
       const { bytesRead } = await handle.read(buffer, 0, count, position);
       readAt = performance.now();

@@ -28,7 +28,10 @@ interface Sample {
   readonly scheduled: readonly number[];
 }
 
-/** Watches the machine of a real node for `doctor`. It samples in the background, so reading the report costs nothing. */
+/**
+ * Watches the machine of a real node for `doctor`. It samples in the background, so reading the
+ * report costs nothing.
+ */
 export class HealthMonitor {
   readonly links = new LinkMonitor();
   readonly #dataDir: string;
@@ -42,7 +45,10 @@ export class HealthMonitor {
   /** Oldest first. */
   #samples: readonly Sample[] = [];
 
-  constructor({ dataDir, log, neededFiles, stalledMs }: HealthMonitorOptions, runs: RunHistory | null) {
+  constructor(
+    { dataDir, log, neededFiles, stalledMs }: HealthMonitorOptions,
+    runs: RunHistory | null,
+  ) {
     this.#dataDir = dataDir;
     this.#runs = runs;
     this.#stalledMs = stalledMs;
@@ -78,29 +84,50 @@ export class HealthMonitor {
     const last = this.#samples.at(-1)?.tcp;
     if (first == null || last == null) return undefined;
     const growthOf = (name: keyof TcpCounters): number => Math.max(0, last[name] - first[name]);
-    return { sent: growthOf('sent'), resent: growthOf('resent'), outOfOrder: growthOf('outOfOrder') };
+    return {
+      sent: growthOf('sent'),
+      resent: growthOf('resent'),
+      outOfOrder: growthOf('outOfOrder'),
+    };
   }
 
   #scheduling(): ProcessHealth['scheduling'] {
     const first = this.#samples[0];
     const last = this.#samples.at(-1);
-    if (first === undefined || last === undefined || first === last || !first.scheduled[0] || !last.scheduled[0])
+    if (
+      first === undefined ||
+      last === undefined ||
+      first === last ||
+      !first.scheduled[0] ||
+      !last.scheduled[0]
+    )
       return undefined;
     const shareOf = (at: number): number =>
-      Math.round(((last.scheduled[at] ?? 0) - (first.scheduled[at] ?? 0)) / (last.at - first.at) / 1e4) / 100;
+      Math.round(
+        ((last.scheduled[at] ?? 0) - (first.scheduled[at] ?? 0)) / (last.at - first.at) / 1e4,
+      ) / 100;
     return { runningShare: shareOf(0), waitingShare: shareOf(1) };
   }
 
   #stalledShare(): number | undefined {
     const [first] = this.#samples;
     if (first === undefined) return undefined;
-    return Math.round((100 * (this.#stalledMs() - first.stalledMs)) / Math.max(1, performance.now() - first.at)) / 100;
+    return (
+      Math.round(
+        (100 * (this.#stalledMs() - first.stalledMs)) / Math.max(1, performance.now() - first.at),
+      ) / 100
+    );
   }
 
   #sample(): void {
     this.#groupMemory = readGroupMemory() ?? undefined;
     const scheduled = readProcFile('self/schedstat').toString().split(' ').map(Number);
-    const sample = { scheduled, at: performance.now(), stalledMs: this.#stalledMs(), tcp: readTcpCounters() };
+    const sample = {
+      scheduled,
+      at: performance.now(),
+      stalledMs: this.#stalledMs(),
+      tcp: readTcpCounters(),
+    };
     this.#samples = [...this.#samples.slice(-LINK_WINDOW_MS / SAMPLE_MS), sample];
     // A disk that hangs must not block more than one thread.
     if (this.#isMeasuringSpace) return;
@@ -116,13 +143,19 @@ export class HealthMonitor {
 function readTcpCounters(): TcpCounters | null {
   const tcp = readCounters('net/snmp', 'Tcp:');
   const extended = readCounters('net/netstat', 'TcpExt:');
-  const counters = { sent: tcp('OutSegs') + tcp('RetransSegs'), resent: tcp('RetransSegs'), outOfOrder: extended('TCPOFOQueue') };
+  const counters = {
+    sent: tcp('OutSegs') + tcp('RetransSegs'),
+    resent: tcp('RetransSegs'),
+    outOfOrder: extended('TCPOFOQueue'),
+  };
   return Object.values(counters).some(Number.isNaN) ? null : counters;
 }
 
 /** These files have a line of names and a line of values for each protocol. */
 function readCounters(file: string, protocol: string): (name: string) => number {
   const lines = readProcFile(file).toString().split('\n');
-  const [names = [], values = []] = lines.filter((line) => line.startsWith(protocol)).map((line) => line.split(' '));
+  const [names = [], values = []] = lines
+    .filter((line) => line.startsWith(protocol))
+    .map((line) => line.split(' '));
   return (name) => Number(values[names.indexOf(name)]);
 }

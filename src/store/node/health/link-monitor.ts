@@ -22,13 +22,19 @@ interface PeerRecord {
   failedStart?: Incident | undefined;
   pings: readonly { readonly at: number; readonly ms: number }[];
   process: string | null;
-  /** When that process first connected; null once it has ended, or if it may be older than this node's process. */
+  /**
+   * When that process first connected; null once it has ended, or if it may be older than this
+   * node's process.
+   */
   connectedAt: number | null;
   shortRuns: number;
   endedAt: number;
 }
 
-/** Collects the recent history of a node's links: late pings, breaks, restarts of the peers, and what answers where a peer should. */
+/**
+ * Collects the recent history of a node's links: late pings, breaks, restarts of the peers, and
+ * what answers where a peer should.
+ */
 export class LinkMonitor {
   readonly #peers = new Map<NodeId, PeerRecord>();
   readonly #probes = new AddressProbes(() => {});
@@ -66,7 +72,10 @@ export class LinkMonitor {
     if (breaks.push({ at: performance.now(), text }) > MAX_BREAKS) breaks.shift();
   }
 
-  /** While the peer is connected, the report comes from a second process, and says nothing about the member. */
+  /**
+   * While the peer is connected, the report comes from a second process, and says nothing about the
+   * member.
+   */
   noteFailedStart(peer: NodeId, text: string): void {
     const record = this.#recordOf(peer);
     if (record.incoming === undefined) record.failedStart = { at: performance.now(), text };
@@ -85,7 +94,10 @@ export class LinkMonitor {
     const late = times.filter((ms) => ms > 2 * fastestMs + LATE_PING_MS).length;
     while (now - (record.breaks[0]?.at ?? now) > BREAK_WINDOW_MS) record.breaks.shift();
     const lastBreak = record.breaks.at(-1);
-    const withAge = ({ at, text }: Incident): LoggedError => ({ agoMs: Math.round(now - at), text });
+    const withAge = ({ at, text }: Incident): LoggedError => ({
+      agoMs: Math.round(now - at),
+      text,
+    });
     return defined({
       incomingIp: record.incoming?.ip,
       breaks: lastBreak && { count: record.breaks.length, last: withAge(lastBreak) },
@@ -101,7 +113,14 @@ export class LinkMonitor {
   }
 
   #recordOf(peer: NodeId): PeerRecord {
-    const record = this.#peers.get(peer) ?? { breaks: [], pings: [], process: null, connectedAt: null, shortRuns: 0, endedAt: 0 };
+    const record = this.#peers.get(peer) ?? {
+      breaks: [],
+      pings: [],
+      process: null,
+      connectedAt: null,
+      shortRuns: 0,
+      endedAt: 0,
+    };
     this.#peers.set(peer, record);
     return record;
   }

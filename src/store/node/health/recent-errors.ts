@@ -7,9 +7,15 @@ export const REPAIRED = 'repaired: the log is complete again';
 const MAX_LINES = 3;
 const MAX_LENGTH = 500;
 
-/** Keeps the last lines of a node's log that tell of trouble, one for each message, so that `doctor` can show them. */
+/**
+ * Keeps the last lines of a node's log that tell of trouble, one for each message, so that `doctor`
+ * can show them.
+ */
 export class RecentErrors {
-  readonly #lines = new Map<string, { readonly at: number; readonly entry: Parameters<NodeLogger> }>();
+  readonly #lines = new Map<
+    string,
+    { readonly at: number; readonly entry: Parameters<NodeLogger> }
+  >();
 
   /** Returns a logger that also writes to `log`. */
   observe(log: NodeLogger): NodeLogger {
@@ -20,7 +26,8 @@ export class RecentErrors {
       if (level !== 'info' || isRepaired || message === 'handshake refused') {
         this.#lines.delete(message);
         this.#lines.set(message, { at: performance.now(), entry });
-        if (this.#lines.size > MAX_LINES) this.#lines.delete(this.#lines.keys().next().value ?? message);
+        if (this.#lines.size > MAX_LINES)
+          this.#lines.delete(this.#lines.keys().next().value ?? message);
       }
       log(...entry);
     };

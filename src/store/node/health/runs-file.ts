@@ -1,2 +1,5 @@
-/** The name of the file in the data folder that `RunHistory` writes. Commands import it without loading its schema. */
+/**
+ * The name of the file in the data folder that `RunHistory` writes. Commands import it without
+ * loading its schema.
+ */
 export const RUNS_FILE = 'runs.json';

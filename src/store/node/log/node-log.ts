@@ -1,4 +1,7 @@
-/** Writes one JSON line per event to stderr, which the launcher redirects to `node.log`. JSON escapes control characters. */
+/**
+ * Writes one JSON line per event to stderr, which the launcher redirects to `node.log`. JSON
+ * escapes control characters.
+ */
 
 interface Output {
   listenerCount(event: 'error'): number;
@@ -6,24 +9,39 @@ interface Output {
   write(text: string, done: (error?: Error | null) => void): unknown;
 }
 
-export type NodeLogger = (level: 'info' | 'warn' | 'error', message: string, detail?: Readonly<Record<string, unknown>>) => void;
+export type NodeLogger = (
+  level: 'info' | 'warn' | 'error',
+  message: string,
+  detail?: Readonly<Record<string, unknown>>,
+) => void;
 
-/** Prefix of log messages about reading the store at startup. The launcher shows these messages to the user. */
+/**
+ * Prefix of log messages about reading the store at startup. The launcher shows these messages to
+ * the user.
+ */
 export const STARTUP_LOG_PREFIX = 'starting';
 
-/** The line that confirms a reload. Operators wait for it, so it is never left out as a repetition. */
+/**
+ * The line that confirms a reload. Operators wait for it, so it is never left out as a repetition.
+ */
 export const RELOADED_MESSAGE = 'reloaded tokens and certificates';
 
-/** A line that cannot be written is lost and counted: neither a full disk nor a closed pipe ends the node. */
+/**
+ * A line that cannot be written is lost and counted: neither a full disk nor a closed pipe ends the
+ * node.
+ */
 export function createNodeLogger(node: string, stream: Output = process.stderr): NodeLogger {
   ignoreStreamErrors(stream);
   let lost = 0;
   const lineOf: (...entry: Parameters<NodeLogger>) => string = (level, message, detail = {}) =>
     `${JSON.stringify({ time: new Date().toISOString(), node, level, message, ...detail })}\n`;
   return (...entry) => {
-    // The line that reports how many log lines were lost. It begins with a line break, because the lost line may have been
-    // written in part.
-    const gap = lost === 0 ? '' : `\n${lineOf('warn', 'lines of this log could not be written', { lines: lost })}`;
+    // The line that reports how many log lines were lost. It begins with a line break, because the
+    // lost line may have been written in part.
+    const gap =
+      lost === 0
+        ? ''
+        : `\n${lineOf('warn', 'lines of this log could not be written', { lines: lost })}`;
     const lostBefore = lost;
     lost = 0;
     stream.write(`${gap}${lineOf(...entry)}`, (error) => {
@@ -32,7 +50,10 @@ export function createNodeLogger(node: string, stream: Output = process.stderr):
   };
 }
 
-/** Adds a listener that ignores errors of an output stream, because an error event without a listener crashes the process. */
+/**
+ * Adds a listener that ignores errors of an output stream, because an error event without a
+ * listener crashes the process.
+ */
 export function ignoreStreamErrors(stream: Omit<Output, 'write'>): void {
   if (stream.listenerCount('error') === 0) stream.on('error', () => {});
 }

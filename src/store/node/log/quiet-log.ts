@@ -1,18 +1,29 @@
-/** A logger that keeps a node's log small: it omits lines below a level, and writes a repeated line less and less often. */
+/**
+ * A logger that keeps a node's log small: it omits lines below a level, and writes a repeated line
+ * less and less often.
+ */
 import { type NodeLogger, RELOADED_MESSAGE } from './node-log.ts';
 
 export const LOG_LEVELS = ['info', 'warn', 'error'] as const;
 export type LogLevel = (typeof LOG_LEVELS)[number];
 
-/** If a log line has not occurred for this many milliseconds, its next occurrence counts as the first. */
+/**
+ * If a log line has not occurred for this many milliseconds, its next occurrence counts as the
+ * first.
+ */
 const FORGET_AFTER_MS = 3_600_000;
-/** Maximum number of different log lines whose repetitions are counted; the oldest is evicted first. */
+/**
+ * Maximum number of different log lines whose repetitions are counted; the oldest is evicted first.
+ */
 const MAX_REMEMBERED = 256;
 /** Number of occurrences of a log line that are all written. Of the later ones only some are. */
 const WRITTEN_IN_FULL = 4;
 
 const MINUTE_MS = 60_000;
-/** The most lines of one message and of one level in a minute. A flood of one message thus leaves room for the others. */
+/**
+ * The most lines of one message and of one level in a minute. A flood of one message thus leaves
+ * room for the others.
+ */
 const MAX_LINES_PER_MESSAGE = 200;
 const MAX_LINES_PER_LEVEL = 400;
 
@@ -22,8 +33,9 @@ interface RepeatedLine {
 }
 
 /**
- * Creates a logger that writes the first four lines of each kind, then only the 8th, 16th, 32nd and so on, with the count in
- * `repeated`. Lines are of the same kind if their level, message and `kindOf(detail)` are equal.
+ * Creates a logger that writes the first four lines of each kind, then only the 8th, 16th, 32nd and
+ * so on, with the count in `repeated`. Lines are of the same kind if their level, message and
+ * `kindOf(detail)` are equal.
  */
 export function createQuietLogger(
   log: NodeLogger,
@@ -54,7 +66,8 @@ export function createQuietLogger(
     if (seen.size > MAX_REMEMBERED) seen.delete(seen.keys().next().value ?? key);
     if (message === RELOADED_MESSAGE) log(level, message, detail);
     else if (count <= WRITTEN_IN_FULL) write(level, message, detail);
-    else if (Number.isInteger(Math.log2(count))) write(level, message, { ...detail, repeated: count });
+    else if (Number.isInteger(Math.log2(count)))
+      write(level, message, { ...detail, repeated: count });
   };
 }
 

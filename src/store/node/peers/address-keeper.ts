@@ -1,6 +1,7 @@
 /**
- * The home of a node's address is its own entry in its node.json. The log holds a copy for clients and other nodes, which the
- * leader corrects when a connection proves it wrong (docs/decisions/0015-identity.md).
+ * The home of a node's address is its own entry in its node.json. The log holds a copy for clients
+ * and other nodes, which the leader corrects when a connection proves it wrong
+ * (docs/decisions/0015-identity.md).
  */
 import { asMillis, type NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
@@ -13,7 +14,10 @@ const RETRY_MS = asMillis(250);
 export class AddressKeeper {
   readonly #replica: Pick<Replica, 'members'>;
   readonly #clock: ReplicaClock;
-  /** Members that were found at `url` while the log said `recorded`. Followers keep them too, since they may come to lead. */
+  /**
+   * Members that were found at `url` while the log said `recorded`. Followers keep them too, since
+   * they may come to lead.
+   */
   readonly #moved = new Map<NodeId, { readonly url: string; readonly recorded: string }>();
   #cancel: CancelFunction | null = null;
 
@@ -41,7 +45,8 @@ export class AddressKeeper {
   #correct(): void {
     const { members } = this.#replica;
     // A later entry overrules the observation.
-    for (const [id, { recorded }] of this.#moved) if (members.recordedUrl(id) !== recorded) this.#moved.delete(id);
+    for (const [id, { recorded }] of this.#moved)
+      if (members.recordedUrl(id) !== recorded) this.#moved.delete(id);
     const done = (): void => {
       this.#cancel = null;
       this.#schedule();
@@ -51,7 +56,12 @@ export class AddressKeeper {
     else {
       const [id, { url }] = next;
       const deadline = asMillis(this.#clock.now() + LIMITS.requestDeadlineMs);
-      members.change({ change: { type: 'update', id, url, hasMoved: true }, isForced: false, deadline, done });
+      members.change({
+        change: { type: 'update', id, url, hasMoved: true },
+        isForced: false,
+        deadline,
+        done,
+      });
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Updates a node's connections when the cluster members change: the peers' ids and URLs, and the host names under which this node
- * accepts connections.
+ * Updates a node's connections when the cluster members change: the peers' ids and URLs, and the
+ * host names under which this node accepts connections.
  */
 
 import type { NodeId } from '../../../base/brand.ts';
@@ -27,22 +27,31 @@ export class PeerMembership {
   ) {
     this.#config = { ...config, members: [...config.members, ...configuredMembers] };
     this.#peers = peers;
-    this.#file = folder === undefined ? null : new MembersFileWriter(host, folder, configuredMembers, log);
+    this.#file =
+      folder === undefined ? null : new MembersFileWriter(host, folder, configuredMembers, log);
   }
 
   async close(): Promise<void> {
     await this.#file?.written;
   }
 
-  /** Returns the member ids and host names by which the node's server authorizes peers and clients. */
-  serverOptions(members: Members): { readonly members: readonly NodeId[]; readonly hostNames: readonly string[] } {
+  /**
+   * Returns the member ids and host names by which the node's server authorizes peers and clients.
+   */
+  serverOptions(members: Members): {
+    readonly members: readonly NodeId[];
+    readonly hostNames: readonly string[];
+  } {
     const { hostNames = [], members: initial } = this.#config;
     const urls = [...members.values(), ...initial.map(({ url }) => url)];
     const names = [...urls.map((url) => new URL(url).hostname), ...hostNames];
     return { members: [...members.keys()], hostNames: names.map((name) => name.toLowerCase()) };
   }
 
-  /** Updates the node's connections to a new list of cluster members. `server` is null until the node listens on its port. */
+  /**
+   * Updates the node's connections to a new list of cluster members. `server` is null until the
+   * node listens on its port.
+   */
   follow(members: Members, isCommitted: boolean, server: NodeListener | null): void {
     const options = this.serverOptions(members);
     this.#peers.replaceMembers(members);
@@ -57,8 +66,12 @@ export class PeerMembership {
     this.#save();
   }
 
-  /** Until the node has a leader, its data may be an old copy or a rehearsal's, whose members must not outlive a refill. */
+  /**
+   * Until the node has a leader, its data may be an old copy or a rehearsal's, whose members must
+   * not outlive a refill.
+   */
   #save(): void {
-    if (this.#committed !== null && (this.#hasHadLeader || this.#file?.exists === false)) this.#file?.update(this.#committed);
+    if (this.#committed !== null && (this.#hasHadLeader || this.#file?.exists === false))
+      this.#file?.update(this.#committed);
   }
 }

@@ -1,4 +1,7 @@
-/** The path of a replica's messages to its peers. Repeated heartbeats pass the injected faults like any other message. */
+/**
+ * The path of a replica's messages to its peers. Repeated heartbeats pass the injected faults like
+ * any other message.
+ */
 import { LIMITS } from '../../../base/limits.ts';
 import { HeartbeatRepeater } from '../../net/peers/heartbeat-repeater.ts';
 import type { RaftTransport, ReplicaClock } from '../../replica/ports.ts';
@@ -11,7 +14,10 @@ interface Parts {
   readonly replica: () => Replica;
 }
 
-export function createRaftTransport(faulty: RaftTransport, { config, clock, replica }: Parts): HeartbeatRepeater {
+export function createRaftTransport(
+  faulty: RaftTransport,
+  { config, clock, replica }: Parts,
+): HeartbeatRepeater {
   const { electionMs = LIMITS.electionMs, heartbeatMs = LIMITS.heartbeatMs } = config;
   return new HeartbeatRepeater(faulty, {
     clock,

@@ -5,7 +5,10 @@ import type { MemberStatus } from '../../replica/status.ts';
 
 const WINDOW_MS = 10_000;
 const RESOLUTION_MS = 20;
-/** The interval while the loop is idle and punctual. Each sample wakes the process, which is a large part of its cost then. */
+/**
+ * The interval while the loop is idle and punctual. Each sample wakes the process, which is a large
+ * part of its cost then.
+ */
 const IDLE_INTERVAL_MS = 100;
 /** The loop counts as idle once it has been neither late nor busy for this long. */
 const IDLE_AFTER_MS = 1_000;
@@ -20,11 +23,15 @@ interface LoopTimes {
   readonly activeMs: number;
 }
 
-const readLoopTimes = (): LoopTimes => ({ nowMs: performance.now(), activeMs: performance.eventLoopUtilization().active });
+const readLoopTimes = (): LoopTimes => ({
+  nowMs: performance.now(),
+  activeMs: performance.eventLoopUtilization().active,
+});
 
 /**
- * Measures the delay of the event loop in windows of ten seconds. Node's `monitorEventLoopDelay` does not fit: a reset makes it
- * drop the interval that is under way, and with it a stall at the end of a window.
+ * Measures the delay of the event loop in windows of ten seconds. Node's `monitorEventLoopDelay`
+ * does not fit: a reset makes it drop the interval that is under way, and with it a stall at the
+ * end of a window.
  */
 export class EventLoopDelayMonitor {
   /** Nanoseconds between the samples of the current window. */
@@ -50,7 +57,10 @@ export class EventLoopDelayMonitor {
     this.#timer = this.#startTimer();
   }
 
-  /** The delay beyond the sampling interval: the larger values of the current and the last complete window. */
+  /**
+   * The delay beyond the sampling interval: the larger values of the current and the last complete
+   * window.
+   */
   delay(): MemberStatus['loopDelay'] {
     const running = this.#read();
     return {
@@ -77,15 +87,20 @@ export class EventLoopDelayMonitor {
     const times = this.#readTimes();
     const lateMs = times.nowMs - this.#sampled.nowMs - this.#intervalMs;
     const activeMs = times.activeMs - this.#sampled.activeMs;
-    // A long turn may begin and end within an idle interval. Only the active time shows its length then.
+    // A long turn may begin and end within an idle interval. Only the active time shows its length
+    // then.
     const gapMs = Math.max(RESOLUTION_MS + lateMs, activeMs);
     this.#record(gapMs);
     this.#recent.add(gapMs, times.nowMs);
-    // An idle interval stands for several punctual samples, so that the percentile keeps its meaning.
-    for (let ms = RESOLUTION_MS; ms < this.#intervalMs; ms += RESOLUTION_MS) this.#record(RESOLUTION_MS);
+    // An idle interval stands for several punctual samples, so that the percentile keeps its
+    // meaning.
+    for (let ms = RESOLUTION_MS; ms < this.#intervalMs; ms += RESOLUTION_MS)
+      this.#record(RESOLUTION_MS);
     this.#sampled = times;
-    if (lateMs > PUNCTUAL_MS || activeMs > IDLE_ACTIVE_SHARE * this.#intervalMs) this.#disturbedAt = times.nowMs;
-    this.#intervalMs = times.nowMs - this.#disturbedAt > IDLE_AFTER_MS ? IDLE_INTERVAL_MS : RESOLUTION_MS;
+    if (lateMs > PUNCTUAL_MS || activeMs > IDLE_ACTIVE_SHARE * this.#intervalMs)
+      this.#disturbedAt = times.nowMs;
+    this.#intervalMs =
+      times.nowMs - this.#disturbedAt > IDLE_AFTER_MS ? IDLE_INTERVAL_MS : RESOLUTION_MS;
     this.#timer = this.#startTimer();
     if (times.nowMs - this.#windowStartedAt < this.#windowMs) return;
     this.#windowStartedAt = times.nowMs;

@@ -3,9 +3,16 @@ import { totalmem } from 'node:os';
 import { HAS_PROC, readProcFile } from '../../../base/platform.ts';
 import { readGroupMemory } from '../health/cgroup.ts';
 
-/** The limits in /proc/self/limits at which allocations fail, and the lines of /proc/self/status that count toward them. */
+/**
+ * The limits in /proc/self/limits at which allocations fail, and the lines of /proc/self/status
+ * that count toward them.
+ */
 export const PROCESS_LIMITS = [
-  { name: 'Max address space', counter: 'VmSize', limit: 'the address space of the process (ulimit -v)' },
+  {
+    name: 'Max address space',
+    counter: 'VmSize',
+    limit: 'the address space of the process (ulimit -v)',
+  },
   { name: 'Max data size', counter: 'VmData', limit: 'the data size of the process (ulimit -d)' },
 ] as const;
 
@@ -22,18 +29,24 @@ export interface MemoryLimit {
 }
 
 /**
- * The limit that leaves the least memory to this node. The nodes on a machine share its memory and their cgroup, but each has its
- * own ulimits. On Linux, Node's `constrainedMemory` would include the soft limit of cgroup v1, which ends no process.
+ * The limit that leaves the least memory to this node. The nodes on a machine share its memory and
+ * their cgroup, but each has its own ulimits. On Linux, Node's `constrainedMemory` would include
+ * the soft limit of cgroup v1, which ends no process.
  */
 export function readMemoryLimit(
   nodesHere: number,
   groupBytes: number | null = readGroupMemory()?.limitBytes ?? null,
   limits: string = readProcFile('self/limits').toString(),
 ): MemoryLimit {
-  const sharedBytes = lowestLimit([totalmem(), HAS_PROC ? groupBytes : process.constrainedMemory()]);
+  const sharedBytes = lowestLimit([
+    totalmem(),
+    HAS_PROC ? groupBytes : process.constrainedMemory(),
+  ]);
   const ownBytes = lowestLimit(PROCESS_LIMITS.map(({ name }) => limitIn(limits, name)));
   const sharedBy = Math.max(1, nodesHere);
-  return ownBytes < sharedBytes / sharedBy ? { bytes: ownBytes, sharedBy: 1 } : { bytes: sharedBytes, sharedBy };
+  return ownBytes < sharedBytes / sharedBy
+    ? { bytes: ownBytes, sharedBy: 1 }
+    : { bytes: sharedBytes, sharedBy };
 }
 
 /** Both null and 0 mean that a limit is not set. */

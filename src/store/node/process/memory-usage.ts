@@ -1,4 +1,7 @@
-/** On Linux, Node opens a file to measure memory, and throws if the process is out of descriptors. The last value is used then. */
+/**
+ * On Linux, Node opens a file to measure memory, and throws if the process is out of descriptors.
+ * The last value is used then.
+ */
 
 function keepLast(measure: () => number): () => number {
   let last = 0;

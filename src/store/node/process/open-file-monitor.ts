@@ -1,6 +1,6 @@
 /**
- * Notices when this process has no file descriptor left. It then closes every new connection at once and without an error, so it
- * notifies its peers, whose connections stay open.
+ * Notices when this process has no file descriptor left. It then closes every new connection at
+ * once and without an error, so it notifies its peers, whose connections stay open.
  */
 import { closeSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';
@@ -30,9 +30,14 @@ export class OpenFileMonitor {
 
   #check(): void {
     if (!canOpenFile()) {
-      if (!this.isExhausted) this.#log('error', 'out of file descriptors: new connections fail; raise the limit of open files');
+      if (!this.isExhausted)
+        this.#log(
+          'error',
+          'out of file descriptors: new connections fail; raise the limit of open files',
+        );
       this.#checksLeft = CHECKS_UNTIL_RECOVERED;
-    } else if (this.isExhausted && --this.#checksLeft === 0) this.#log('info', 'file descriptors are available again');
+    } else if (this.isExhausted && --this.#checksLeft === 0)
+      this.#log('info', 'file descriptors are available again');
   }
 }
 

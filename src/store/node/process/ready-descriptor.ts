@@ -1,14 +1,20 @@
 /**
- * Readiness notification for supervisors in the manner of s6: a node writes `serving TERM` to the file descriptor whose number is in
- * RAFTKV_READY_FD, and closes it.
+ * Readiness notification for supervisors in the manner of s6: a node writes `serving TERM` to the
+ * file descriptor whose number is in RAFTKV_READY_FD, and closes it.
  */
 import { closeSync, writeSync } from 'node:fs';
 
 export const NODE_READY_FD_ENV_VARIABLE = 'RAFTKV_READY_FD';
 
-/** Only the first call of the result writes. Null if `descriptor` is not an inherited file descriptor. */
-export function createReadyNotifier(descriptor: string | undefined): ((term: number) => void) | null {
-  if (descriptor === undefined || !/^[1-9]\d{0,2}$/.test(descriptor) || Number(descriptor) < 3) return null;
+/**
+ * Only the first call of the result writes. Null if `descriptor` is not an inherited file
+ * descriptor.
+ */
+export function createReadyNotifier(
+  descriptor: string | undefined,
+): ((term: number) => void) | null {
+  if (descriptor === undefined || !/^[1-9]\d{0,2}$/.test(descriptor) || Number(descriptor) < 3)
+    return null;
   let isNotified = false;
   return (term) => {
     if (isNotified) return;
@@ -17,7 +23,8 @@ export function createReadyNotifier(descriptor: string | undefined): ((term: num
       writeSync(Number(descriptor), `serving ${term}\n`);
       closeSync(Number(descriptor));
     } catch {
-      // The error is ignored: the supervisor has closed its end of the pipe and no longer waits for the node's readiness.
+      // The error is ignored: the supervisor has closed its end of the pipe and no longer waits for
+      // the node's readiness.
     }
   };
 }

@@ -1,4 +1,6 @@
-/** The host of a node that is a process of its own: the machine's clock, files, sockets and memory. */
+/**
+ * The host of a node that is a process of its own: the machine's clock, files, sockets and memory.
+ */
 import { randomBytes, randomInt } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -52,13 +54,19 @@ export function createRealHost(runs: RunHistory | null = null): NodeHost {
   };
 }
 
-async function claimFolder({ dataDir, operationLog }: LoadedNodeConfig, log: NodeLogger): Promise<ClaimedFolder> {
+async function claimFolder(
+  { dataDir, operationLog }: LoadedNodeConfig,
+  log: NodeLogger,
+): Promise<ClaimedFolder> {
   mkdirSync(dataDir, { recursive: true, mode: 0o700 });
   const lock = await acquireDataDirLock(dataDir);
   if (!lock.coversContainers)
-    log('warn', 'the file system supports no sockets: use this directory in one container only', { dataDir });
+    log('warn', 'the file system supports no sockets: use this directory in one container only', {
+      dataDir,
+    });
   const release = (): Promise<void> => lock.release();
-  if (operationLog === null) return { disk: nodeFsDisk, stopRecording: async () => nodeFsDisk, release };
+  if (operationLog === null)
+    return { disk: nodeFsDisk, stopRecording: async () => nodeFsDisk, release };
   return {
     disk: new RecordedDisk(nodeFsDisk, OperationLog.open(operationLog, dataDir), dataDir),
     stopRecording: () => rm(operationLog, { force: true }).then(() => nodeFsDisk),

@@ -1,6 +1,7 @@
 /**
- * Windows has no signals that stop a process in order or pause it, so commands create files in the node's folder instead. Each
- * name has the pid in it, so that a later process does not obey an old request.
+ * Windows has no signals that stop a process in order or pause it, so commands create files in the
+ * node's folder instead. Each name has the pid in it, so that a later process does not obey an old
+ * request.
  */
 import { constants, existsSync, unlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,8 +12,14 @@ import { blockThread } from '../../../base/wait.ts';
 export const PROCESS_FILE_PREFIX = '.process-';
 const POLL_MS = 50;
 
-/** The node keeps `alive` locked. It renames the request `pause` to `paused`, and resumes when that file is deleted. */
-export function processFiles(folder: string, pid: number): Readonly<Record<'alive' | 'stop' | 'pause' | 'paused', string>> {
+/**
+ * The node keeps `alive` locked. It renames the request `pause` to `paused`, and resumes when that
+ * file is deleted.
+ */
+export function processFiles(
+  folder: string,
+  pid: number,
+): Readonly<Record<'alive' | 'stop' | 'pause' | 'paused', string>> {
   const alive = join(folder, `${PROCESS_FILE_PREFIX}${pid}`);
   return { alive, stop: `${alive}.stop`, pause: `${alive}.pause`, paused: `${alive}.paused` };
 }
@@ -30,7 +37,10 @@ export function obeyRequestFiles(folder: string, clock: Pick<Clock, 'every'>): v
   });
 }
 
-/** A request may be withdrawn at any moment, and the folder may be read-only. Neither is a reason to end the node. */
+/**
+ * A request may be withdrawn at any moment, and the folder may be read-only. Neither is a reason to
+ * end the node.
+ */
 function succeeds(change: () => unknown): boolean {
   try {
     change();

@@ -7,10 +7,16 @@ import type { RecoveryState } from '../../wire/recovery-methods.ts';
 type Elsewhere = 'clusterName' | 'configuredId' | 'lineage' | 'quotaBytes';
 
 export function describeLog(replica: Replica): Omit<RecoveryState, Elsewhere> {
-  const { commitIndex, compactedIndex, id, lastIndex, lastTerm, leader, term } = replica.coreStatus();
+  const { commitIndex, compactedIndex, id, lastIndex, lastTerm, leader, term } =
+    replica.coreStatus();
   const { voters, outgoing, learners, joining = [], removed = [] } = replica.log.configuration;
   const { halted, log } = replica;
-  const whole = { compactedIndex, commitIndex: lastIndex, termAt: log.termAt.bind(log), entries: () => [] };
+  const whole = {
+    compactedIndex,
+    commitIndex: lastIndex,
+    termAt: log.termAt.bind(log),
+    entries: () => [],
+  };
   return {
     id,
     disk: conditionOf(replica),
@@ -22,7 +28,10 @@ export function describeLog(replica: Replica): Omit<RecoveryState, Elsewhere> {
     lastTime: lastIndex > compactedIndex ? (replica.entries(lastIndex, 1)[0]?.time ?? null) : null,
     // After a log conflict, the replica counts all its entries as committed.
     commitIndex: halted?.index ?? commitIndex,
-    terms: extend([], whole).map(([spanTerm, first]) => ({ index: asLogIndex(first), term: asTerm(spanTerm) })),
+    terms: extend([], whole).map(([spanTerm, first]) => ({
+      index: asLogIndex(first),
+      term: asTerm(spanTerm),
+    })),
     keys: replica.gauges.appliedCounts.keys,
     leases: replica.gauges.appliedCounts.leases,
     revision: replica.gauges.appliedCounts.revision,
@@ -32,7 +41,13 @@ export function describeLog(replica: Replica): Omit<RecoveryState, Elsewhere> {
   };
 }
 
-function conditionOf({ disk, halted, log, stateExchange, suspension }: Replica): RecoveryState['disk'] {
+function conditionOf({
+  disk,
+  halted,
+  log,
+  stateExchange,
+  suspension,
+}: Replica): RecoveryState['disk'] {
   if (stateExchange.isStopped) return 'diverged';
   if (log.lastIndex === 0) return 'empty';
   const isTrusted = suspension === null && (halted === null || halted.recovery === 'left-cluster');
@@ -41,7 +56,11 @@ function conditionOf({ disk, halted, log, stateExchange, suspension }: Replica):
 
 function hasUnappliedWrites({ appliedIndex, log }: Replica): boolean {
   if (appliedIndex < log.compactedIndex) return true;
-  for (let index = logIndexAfter(appliedIndex); index <= log.lastIndex; index = logIndexAfter(index))
+  for (
+    let index = logIndexAfter(appliedIndex);
+    index <= log.lastIndex;
+    index = logIndexAfter(index)
+  )
     if (log.entries(index, 1)[0]?.kind === 'command') return true;
   return false;
 }

@@ -1,6 +1,7 @@
 /**
- * A node's part in a restore or a recovery over the network (docs/decisions/0013-recovery.md). The command calls `leave` on every
- * member and `found` on one. The others learn of the new cluster from a peer's handshake, in `onSuccessor`.
+ * A node's part in a restore or a recovery over the network (docs/decisions/0013-recovery.md). The
+ * command calls `leave` on every member and `found` on one. The others learn of the new cluster
+ * from a peer's handshake, in `onSuccessor`.
  */
 
 import { join } from 'node:path';
@@ -29,7 +30,12 @@ import { nameOldData } from '../data/set-aside.ts';
 import type { NodeHost } from '../host.ts';
 import type { NodeLogger } from '../log/node-log.ts';
 import { describeLog } from './describe-log.ts';
-import { type RecoveryRecord, readRecoveryRecord, recordSchema, writeRecoveryRecord } from './record.ts';
+import {
+  type RecoveryRecord,
+  readRecoveryRecord,
+  recordSchema,
+  writeRecoveryRecord,
+} from './record.ts';
 import { createSeed, type SeedSource, writeSeed } from './seed.ts';
 import { clearDraft } from './switch-data.ts';
 
@@ -58,7 +64,8 @@ export class NodeRecovery {
   readonly #options: NodeRecoveryOptions;
   readonly #id: string;
   #record: RecoveryRecord;
-  #upload: { readonly attempt: string; readonly loader: BackupLoader; sizeBytes: number } | null = null;
+  #upload: { readonly attempt: string; readonly loader: BackupLoader; sizeBytes: number } | null =
+    null;
   /** The commit index before the rest of the log was applied. */
   #commitIndex: LogIndex | undefined;
   /** The step that is changing the disk. There is only one at a time. */
@@ -86,13 +93,17 @@ export class NodeRecovery {
     return { [SUCCESSOR_HEADER]: encodeDiskHeader({ configuredId, successor }) };
   }
 
-  /** Called with that header of an authenticated peer. Returns true if this node keeps a log of an earlier cluster. */
+  /**
+   * Called with that header of an authenticated peer. Returns true if this node keeps a log of an
+   * earlier cluster.
+   */
   onSuccessor(header: unknown): boolean {
     if (header === undefined || this.#step !== null || this.#isStopped) return false;
     const { configuredId, successor } = decodeHeader(recordSchema(), header) ?? {};
     const own = this.#record;
     if (successor === undefined || configuredId !== own.configuredId) return false;
-    const isLater = successor.origin > Math.max(own.successor?.origin ?? 0, own.departure?.after ?? 0);
+    const isLater =
+      successor.origin > Math.max(own.successor?.origin ?? 0, own.departure?.after ?? 0);
     const { disk, log } = this.#options.replica();
     const isFree = own.departure !== undefined || disk.state === 'empty' || log.lastIndex === 0;
     if (!isLater || !isFree) return isLater;
@@ -140,7 +151,8 @@ export class NodeRecovery {
       });
     }
     const upload = this.#upload;
-    if (upload?.attempt !== attempt || upload.sizeBytes !== offset) throw refusal(`${this.#id} is receiving another backup.`);
+    if (upload?.attempt !== attempt || upload.sizeBytes !== offset)
+      throw refusal(`${this.#id} is receiving another backup.`);
     const shortage = this.#options.growth.shortage(0);
     try {
       if (shortage?.refusesWrites === true) throw new Error(shortage.detail);
@@ -154,8 +166,12 @@ export class NodeRecovery {
     }
   }
 
-  async #leave({ replaces, ...departure }: RpcMethodParams<'recovery.leave'>): Promise<RecoveryState> {
-    if (replaces !== (this.#record.departure?.attempt ?? clusterIdOf(this.#record))) throw this.#overtaken();
+  async #leave({
+    replaces,
+    ...departure
+  }: RpcMethodParams<'recovery.leave'>): Promise<RecoveryState> {
+    if (replaces !== (this.#record.departure?.attempt ?? clusterIdOf(this.#record)))
+      throw this.#overtaken();
     await this.#store({ ...this.#record, departure });
     this.#options.replica().halt({ cause: 'log-conflict', recovery: 'left-cluster' });
     await this.#applyWholeLog();
@@ -184,12 +200,19 @@ export class NodeRecovery {
     const dir = await clearDraft(host.files, disk, loaded.dataDir);
     const origin = seed.last.index;
     try {
-      await writeSeed({ disk, dir, clusterId: attempt, nodeId: founder.id }, { configuration, configuredAt: origin }, seed);
+      await writeSeed(
+        { disk, dir, clusterId: attempt, nodeId: founder.id },
+        { configuration, configuredAt: origin },
+        seed,
+      );
     } catch (error) {
       await clearDraft(host.files, disk, loaded.dataDir);
       throw error;
     }
-    await this.#switchTo({ clusterId: attempt, origin, founder, keys: seed.machine.size, backupHash }, ['set-aside', 'install']);
+    await this.#switchTo(
+      { clusterId: attempt, origin, founder, keys: seed.machine.size, backupHash },
+      ['set-aside', 'install'],
+    );
     return {};
   }
 
@@ -200,13 +223,20 @@ export class NodeRecovery {
   }: RpcMethodParams<'recovery.found'>): Promise<SeedSource & Pick<Successor, 'backupHash'>> {
     if (last === null) {
       const upload = this.#upload;
-      if (upload?.attempt !== attempt) throw refusal(`${this.#id} has dropped the backup, because its connection closed.`);
+      if (upload?.attempt !== attempt)
+        throw refusal(`${this.#id} has dropped the backup, because its connection closed.`);
       this.#upload = null;
       const { description, machine } = upload.loader.end();
-      return { machine, index: description.last.index, time: description.time, backupHash: description.keysHash };
+      return {
+        machine,
+        index: description.last.index,
+        time: description.time,
+        backupHash: description.keysHash,
+      };
     }
     const own = this.#state();
-    if (own.last.index !== last.index || own.last.term !== last.term) throw refusal(`The log of ${this.#id} has changed.`);
+    if (own.last.index !== last.index || own.last.term !== last.term)
+      throw refusal(`The log of ${this.#id} has changed.`);
     return { machine: await this.#applyWholeLog(), index: last.index, time: own.lastTime ?? now };
   }
 
@@ -221,12 +251,19 @@ export class NodeRecovery {
       await sleep(this.#options.host.clock, POLL_MS);
       stalledMs = replica.appliedIndex === appliedIndex ? stalledMs + POLL_MS : 0;
     }
-    throw refusal(`${this.#id} cannot apply its log. Save its data with backup --from ${this.#id}, and restart it.`);
+    throw refusal(
+      `${this.#id} cannot apply its log. Save its data with backup --from ${this.#id}, and restart it.`,
+    );
   }
 
   async #switchTo(successor: Successor, steps: RecoveryRecord['steps']): Promise<void> {
     const { host, onSwitch } = this.#options;
-    await this.#store({ configuredId: this.#record.configuredId, successor, keptIn: nameOldData(host.clock), steps });
+    await this.#store({
+      configuredId: this.#record.configuredId,
+      successor,
+      keptIn: nameOldData(host.clock),
+      steps,
+    });
     this.#isStopped = true;
     onSwitch();
   }
@@ -237,9 +274,13 @@ export class NodeRecovery {
       await writeRecoveryRecord(disk, loaded.dataDir, record);
       this.#record = record;
     } catch (error) {
-      // If only the last sync has failed, the next start may find either record, so the node can act on neither.
+      // If only the last sync has failed, the next start may find either record, so the node can
+      // act on neither.
       const found = readRecoveryRecord(host.files, loaded);
-      if (clusterIdOf(found) === clusterIdOf(record) && found.departure?.attempt === record.departure?.attempt)
+      if (
+        clusterIdOf(found) === clusterIdOf(record) &&
+        found.departure?.attempt === record.departure?.attempt
+      )
         onFatal(toStorageError(toError(error), loaded.dataDir));
       throw error;
     }
@@ -255,7 +296,9 @@ export class NodeRecovery {
     } catch (error) {
       if (error instanceof RpcError || error instanceof InvariantViolation) throw error;
       const detail = `${this.#id} has failed: ${errorMessageOf(error)}.`;
-      throw systemErrorCodeOf(error) === 'ENOSPC' ? new RpcError('STORAGE_FULL', { detail }) : refusal(detail);
+      throw systemErrorCodeOf(error) === 'ENOSPC'
+        ? new RpcError('STORAGE_FULL', { detail })
+        : refusal(detail);
     } finally {
       this.#step = null;
     }
@@ -263,9 +306,12 @@ export class NodeRecovery {
 
   #assertAvailable(): void {
     if (this.#isStopped) throw new RpcError('SHUTTING_DOWN');
-    // Only local clusters enable faults. Their commands take the cluster id from the cluster's folder.
+    // Only local clusters enable faults. Their commands take the cluster id from the cluster's
+    // folder.
     if (this.#options.loaded.config.faults?.enabled === true)
-      throw refusal(`${this.#id} belongs to a local cluster. Stop it, and run the command without --live.`);
+      throw refusal(
+        `${this.#id} belongs to a local cluster. Stop it, and run the command without --live.`,
+      );
   }
 
   #overtaken(): RpcError {

@@ -9,7 +9,10 @@ import { DISK_HEADERS, decodeDiskClaim } from '../../net/peers/disk-messages.ts'
 const REMEMBERED_MS = 10_000;
 const NODE_URL = /^wss?:\/\/[!-~]{1,255}$/;
 
-/** The halted nodes of another cluster that have this deployment's credentials, and dial this node. No member list has them. */
+/**
+ * The halted nodes of another cluster that have this deployment's credentials, and dial this node.
+ * No member list has them.
+ */
 export class OldMachines {
   readonly #clock: Pick<Clock, 'now'>;
   #seen: readonly (MemberAddress & { readonly at: number })[] = [];
@@ -27,6 +30,8 @@ export class OldMachines {
   }
 
   list(): readonly MemberAddress[] {
-    return this.#seen.filter(({ at }) => this.#clock.now() - at < REMEMBERED_MS).map(({ id, url }) => ({ id, url }));
+    return this.#seen
+      .filter(({ at }) => this.#clock.now() - at < REMEMBERED_MS)
+      .map(({ id, url }) => ({ id, url }));
   }
 }

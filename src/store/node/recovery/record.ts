@@ -1,4 +1,7 @@
-/** recovery.json in the data folder says which cluster the node runs in, since node.json may be read-only. */
+/**
+ * recovery.json in the data folder says which cluster the node runs in, since node.json may be
+ * read-only.
+ */
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
@@ -8,7 +11,12 @@ import { lazyValue } from '../../../base/once.ts';
 import { writeFileAtomically } from '../../storage/directory.ts';
 import type { Disk } from '../../storage/disk.ts';
 import { encodeFormatMark, FORMAT_FILE, RECOVERY_FORMAT } from '../../storage/format-mark.ts';
-import { clusterIdOf, clusterIdSchema, departureSchema, successorSchema } from '../../wire/recovery-methods.ts';
+import {
+  clusterIdOf,
+  clusterIdSchema,
+  departureSchema,
+  successorSchema,
+} from '../../wire/recovery-methods.ts';
 import { findJsonDamage } from '../config/file-damage.ts';
 import { type LoadedNodeConfig, NodeConfigError } from '../config/load-config.ts';
 import { decodeChecked, encodeChecked } from '../data/disk-files.ts';
@@ -41,18 +49,36 @@ export function readRecoveryRecord(files: FileReader, { config, dataDir }: Place
     if (damage !== null) throw new Error(`it ${damage}`);
     const record = recordSchema().parse(decodeChecked(bytes));
     // `sync` of release 0.5.0 copies the new id into node.json.
-    if (config.clusterId === record.configuredId || config.clusterId === clusterIdOf(record)) return record;
+    if (config.clusterId === record.configuredId || config.clusterId === clusterIdOf(record))
+      return record;
     throw new Error(`it belongs to cluster ${record.configuredId}, not to ${config.clusterId}`);
   } catch (error) {
     throw new NodeConfigError(`cannot use ${path}: ${errorMessageOf(error)}`);
   }
 }
 
-/** Marks the format first, because an older release would ignore the record and rejoin the old cluster. */
-export async function writeRecoveryRecord(disk: Disk, dataDir: string, record: RecoveryRecord): Promise<void> {
+/**
+ * Marks the format first, because an older release would ignore the record and rejoin the old
+ * cluster.
+ */
+export async function writeRecoveryRecord(
+  disk: Disk,
+  dataDir: string,
+  record: RecoveryRecord,
+): Promise<void> {
   await promisify(disk.makeDir).call(disk, dataDir);
-  await promisify(writeFileAtomically)(disk, dataDir, FORMAT_FILE, encodeFormatMark(RECOVERY_FORMAT));
-  await promisify(writeFileAtomically)(disk, dataDir, RECOVERY_FILE, Buffer.from(encodeChecked(record)));
+  await promisify(writeFileAtomically)(
+    disk,
+    dataDir,
+    FORMAT_FILE,
+    encodeFormatMark(RECOVERY_FORMAT),
+  );
+  await promisify(writeFileAtomically)(
+    disk,
+    dataDir,
+    RECOVERY_FILE,
+    Buffer.from(encodeChecked(record)),
+  );
 }
 
 /** The configuration with which the node runs. */
@@ -61,7 +87,9 @@ export function withRecoveredId<T extends Place>(loaded: T, { successor }: Recov
   const { clusterId, founder } = successor;
   const { dataClusterId: _, ...config } = loaded.config;
   const isAlone = config.members.length === 1;
-  const members = isAlone && founder.id !== config.id ? [...config.members, founder] : config.members;
-  // Without `joins`, the empty members would take each other for voters, and could elect a leader before they are filled.
+  const members =
+    isAlone && founder.id !== config.id ? [...config.members, founder] : config.members;
+  // Without `joins`, the empty members would take each other for voters, and could elect a leader
+  // before they are filled.
   return { ...loaded, config: { ...config, clusterId, members, joins: members.length > 1 } };
 }

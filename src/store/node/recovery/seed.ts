@@ -1,13 +1,25 @@
-/** The initial data of a restored or recovered cluster: a snapshot, and a log that starts after it. */
+/**
+ * The initial data of a restored or recovered cluster: a snapshot, and a log that starts after it.
+ */
 
-import { asLogIndex, asRevision, asTerm, asWallClockTime, type WallClockTime } from '../../../base/brand.ts';
+import {
+  asLogIndex,
+  asRevision,
+  asTerm,
+  asWallClockTime,
+  type WallClockTime,
+} from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { KvMachine } from '../../kv/machine.ts';
 import { createSnapshotChunkSource } from '../../kv/snapshot.ts';
 import type { LogEntryId, SnapshotMetadata, StoredSnapshot } from '../../raft/stored-state.ts';
 import { RESTORE_TERM } from '../../replica/origin.ts';
 import type { ErrorFirstResultCallback, RaftLogStore } from '../../replica/ports.ts';
-import { type OpenedRaftLogStore, openRaftLogStore, type RaftLogStoreOptions } from '../../storage/open-log-store.ts';
+import {
+  type OpenedRaftLogStore,
+  openRaftLogStore,
+  type RaftLogStoreOptions,
+} from '../../storage/open-log-store.ts';
 import { firstNumber } from './first-number.ts';
 
 export interface RestoredClusterInitialData {
@@ -22,13 +34,25 @@ export interface SeedSource {
   /** Its last known log index, and the time of that state in milliseconds since 1970. */
   readonly index: number;
   readonly time: number;
-  /** For `recover`: the highest term that any disk knows. Without it, the nodes pass the guard of empty disks. */
+  /**
+   * For `recover`: the highest term that any disk knows. Without it, the nodes pass the guard of
+   * empty disks.
+   */
   readonly term?: number;
 }
 
-/** Creates the initial state of a new cluster, whose indexes and revisions begin above all those of former ones. */
-export function createSeed({ machine, index, time, term }: SeedSource, now: number): RestoredClusterInitialData {
-  const known = [...machine.leases.keys()].reduce((max, id) => Math.max(max, id), Math.max(index, machine.revision));
+/**
+ * Creates the initial state of a new cluster, whose indexes and revisions begin above all those of
+ * former ones.
+ */
+export function createSeed(
+  { machine, index, time, term }: SeedSource,
+  now: number,
+): RestoredClusterInitialData {
+  const known = [...machine.leases.keys()].reduce(
+    (max, id) => Math.max(max, id),
+    Math.max(index, machine.revision),
+  );
   const first = firstNumber(known, time, now);
   return {
     machine: new KvMachine({ ...machine.parts(), revision: asRevision(first) }),
@@ -43,15 +67,22 @@ export async function writeSeed(
   members: Pick<SnapshotMetadata, 'configuration' | 'configuredAt'>,
   { machine, last, time }: RestoredClusterInitialData,
 ): Promise<void> {
-  const { store, snapshots, recovered } = await toPromise<OpenedRaftLogStore>((done) => openRaftLogStore(target, done));
+  const { store, snapshots, recovered } = await toPromise<OpenedRaftLogStore>((done) =>
+    openRaftLogStore(target, done),
+  );
   try {
-    const isNew = recovered.hardState.term === 0 && recovered.entries.length === 0 && recovered.snapshot === null;
+    const isNew =
+      recovered.hardState.term === 0 &&
+      recovered.entries.length === 0 &&
+      recovered.snapshot === null;
     if (!isNew) throw new Error(`${target.dir} already has data`);
     const hardState = { term: last.term, votedFor: null, repairFrom: null };
     await append(store, { hardState, entries: [], commit: asLogIndex(0) });
     const head: SnapshotMetadata = { last, time, ...members };
     using cut = createSnapshotChunkSource(machine, LIMITS.snapshotChunkBytes);
-    const snapshot = await toPromise<StoredSnapshot | null>((done) => snapshots.write(head, cut, done));
+    const snapshot = await toPromise<StoredSnapshot | null>((done) =>
+      snapshots.write(head, cut, done),
+    );
     if (snapshot === null) throw new Error(`the snapshot in ${target.dir} was not written`);
     await append(store, { hardState: null, reset: snapshot, entries: [], commit: last.index });
   } finally {
@@ -60,7 +91,9 @@ export async function writeSeed(
 }
 
 function append(store: RaftLogStore, batch: Parameters<RaftLogStore['append']>[0]): Promise<void> {
-  return new Promise((resolve, reject) => store.append(batch, (error) => (error === null ? resolve() : reject(error))));
+  return new Promise((resolve, reject) =>
+    store.append(batch, (error) => (error === null ? resolve() : reject(error))),
+  );
 }
 
 function toPromise<T>(run: (done: ErrorFirstResultCallback<T>) => unknown): Promise<T> {

@@ -1,4 +1,7 @@
-/** Replaces a node's data with those of its new cluster. recovery.json lists the steps that are left, so a crash repeats one. */
+/**
+ * Replaces a node's data with those of its new cluster. recovery.json lists the steps that are
+ * left, so a crash repeats one.
+ */
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { toError } from '../../../base/cluster-error.ts';
@@ -18,14 +21,21 @@ export async function clearDraft(files: FileReader, disk: Disk, dataDir: string)
   const draft = join(dataDir, DRAFT);
   const dirs = [join(draft, 'wal'), join(draft, 'snap'), draft].filter((dir) => files.exists(dir));
   for (const dir of dirs) {
-    const paths = ((await promisify(disk.list).call(disk, dir)) ?? []).map((name) => join(dir, name));
-    for (const path of paths) if (!dirs.includes(path)) await promisify(disk.unlink).call(disk, path);
+    const paths = ((await promisify(disk.list).call(disk, dir)) ?? []).map((name) =>
+      join(dir, name),
+    );
+    for (const path of paths)
+      if (!dirs.includes(path)) await promisify(disk.unlink).call(disk, path);
     await promisify(disk.syncDir).call(disk, dir);
   }
   return draft;
 }
 
-export async function finishSwitch(host: NodeHost, loaded: LoadedNodeConfig, log: NodeLogger): Promise<RecoveryRecord> {
+export async function finishSwitch(
+  host: NodeHost,
+  loaded: LoadedNodeConfig,
+  log: NodeLogger,
+): Promise<RecoveryRecord> {
   const { dataDir } = loaded;
   const folder = await host.claimFolder(loaded, log);
   try {
@@ -41,9 +51,15 @@ export async function finishSwitch(host: NodeHost, loaded: LoadedNodeConfig, log
       await promisify(disk.syncDir).call(disk, keptIn);
       await promisify(disk.syncDir).call(disk, dataDir);
       const left = steps.slice(at + 1);
-      await writeRecoveryRecord(disk, dataDir, { ...record, ...(left.length > 0 && { steps: left }) });
+      await writeRecoveryRecord(disk, dataDir, {
+        ...record,
+        ...(left.length > 0 && { steps: left }),
+      });
     }
-    log('warn', 'continuing in a restored or recovered cluster', { clusterId: record.successor?.clusterId, keptIn });
+    log('warn', 'continuing in a restored or recovered cluster', {
+      clusterId: record.successor?.clusterId,
+      keptIn,
+    });
     return record;
   } catch (error) {
     throw toStorageError(toError(error), dataDir);

@@ -4,7 +4,9 @@ import type { MemberStatus } from '../../replica/status.ts';
 import type { RpcMethodParams, RpcMethodResult } from '../../wire/methods.ts';
 import type { NodeMetrics } from './metrics.ts';
 
-/** Loads the metrics library only after the node has started, so that it does not delay the start. */
+/**
+ * Loads the metrics library only after the node has started, so that it does not delay the start.
+ */
 export class LazyMetrics {
   loaded: NodeMetrics | null = null;
   readonly #readStatus: () => MemberStatus;
@@ -31,7 +33,10 @@ export class LazyMetrics {
     return new Map([...handlers].map(([method, handler]) => [method, measured(method, handler)]));
   }
 
-  /** Each write of a batch counts under its own method. Only a batch that fails as a whole counts as `kv.batch`. */
+  /**
+   * Each write of a batch counts under its own method. Only a batch that fails as a whole counts as
+   * `kv.batch`.
+   */
   async #timeBatch(params: unknown, call: () => unknown): Promise<unknown> {
     const startedAt = performance.now();
     try {
@@ -40,7 +45,8 @@ export class LazyMetrics {
       for (const [at, { method }] of (params as RpcMethodParams<'kv.batch'>).writes.entries()) {
         const error = result.responses[at]?.error;
         this.loaded?.observeRequest(method, elapsedMs);
-        if (error !== undefined) this.loaded?.countRequestError(method, rpcErrorFromResponse(error));
+        if (error !== undefined)
+          this.loaded?.countRequestError(method, rpcErrorFromResponse(error));
       }
       return result;
     } catch (error) {
@@ -51,7 +57,8 @@ export class LazyMetrics {
   }
 
   /** The same for one call that has just begun. */
-  readonly measureCall = (method: string, call: Promise<unknown>): void => void this.time(method, () => call);
+  readonly measureCall = (method: string, call: Promise<unknown>): void =>
+    void this.time(method, () => call);
 
   /** Counts and times a call. Its result or error passes through without delay. */
   readonly time = <Result>(method: string, call: () => Result): Result => {
@@ -59,7 +66,10 @@ export class LazyMetrics {
     const ended = (): void => this.loaded?.observeRequest(method, performance.now() - startedAt);
     const failed = (error: unknown): void => {
       ended();
-      this.loaded?.countRequestError(method, error instanceof Error ? (error.cause ?? error) : error);
+      this.loaded?.countRequestError(
+        method,
+        error instanceof Error ? (error.cause ?? error) : error,
+      );
     };
     try {
       const result = call();

@@ -1,6 +1,6 @@
 /**
- * The metrics of one node in the Prometheus format. Names are etcd's where the meaning is the same, and all others begin with
- * `raftkv_`. docs/reference/monitoring.md lists them.
+ * The metrics of one node in the Prometheus format. Names are etcd's where the meaning is the same,
+ * and all others begin with `raftkv_`. docs/reference/monitoring.md lists them.
  */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 import { RpcError } from '../../../base/errors.ts';
@@ -15,7 +15,10 @@ const SYNC_BUCKETS = Array.from({ length: 14 }, (_, power) => 0.001 * 2 ** power
 /** For requests and round trips: 0.1 ms to 13 s. */
 const LATENCY_BUCKETS = Array.from({ length: 18 }, (_, power) => 0.0001 * 2 ** power);
 
-/** A call that is refused before its handler runs has no duration, and often is not even decoded. The alerts know this label. */
+/**
+ * A call that is refused before its handler runs has no duration, and often is not even decoded.
+ * The alerts know this label.
+ */
 const SHED_LABELS = { method: 'shed', kind: 'OVERLOADED' } as const;
 
 interface StatusGauge {
@@ -26,9 +29,21 @@ interface StatusGauge {
 }
 
 const STATUS_GAUGES: readonly StatusGauge[] = [
-  { name: 'etcd_server_has_leader', help: '1 if the node knows a leader.', read: ({ leader }) => Number(leader !== null) },
-  { name: 'etcd_server_is_leader', help: '1 if the node leads.', read: ({ role }) => Number(role === 'leader') },
-  { name: 'etcd_server_is_learner', help: '1 if the node has no vote.', read: ({ role }) => Number(role === 'learner') },
+  {
+    name: 'etcd_server_has_leader',
+    help: '1 if the node knows a leader.',
+    read: ({ leader }) => Number(leader !== null),
+  },
+  {
+    name: 'etcd_server_is_leader',
+    help: '1 if the node leads.',
+    read: ({ role }) => Number(role === 'leader'),
+  },
+  {
+    name: 'etcd_server_is_learner',
+    help: '1 if the node has no vote.',
+    read: ({ role }) => Number(role === 'learner'),
+  },
   {
     name: 'etcd_server_proposals_committed_total',
     help: 'Index of the last committed log entry.',
@@ -39,9 +54,17 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
     help: 'Index of the last applied log entry.',
     read: ({ appliedIndex }) => appliedIndex,
   },
-  { name: 'etcd_server_proposals_pending', help: 'Writes queued in the node.', read: ({ queues }) => queues.proposals },
+  {
+    name: 'etcd_server_proposals_pending',
+    help: 'Writes queued in the node.',
+    read: ({ queues }) => queues.proposals,
+  },
   { name: 'etcd_debugging_mvcc_keys_total', help: 'Number of keys.', read: ({ keys }) => keys },
-  { name: 'etcd_debugging_mvcc_current_revision', help: 'Revision of the store.', read: ({ revision }) => revision },
+  {
+    name: 'etcd_debugging_mvcc_current_revision',
+    help: 'Revision of the store.',
+    read: ({ revision }) => revision,
+  },
   {
     name: 'etcd_mvcc_db_total_size_in_use_in_bytes',
     help: 'Approximate memory used by keys and values.',
@@ -60,7 +83,8 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
   {
     name: 'raftkv_writes_refused',
     help: '1 while the node refuses writes for its quota, its memory or its disk.',
-    read: ({ fullDisk, shortage }) => Number(fullDisk !== undefined || shortage?.refusesWrites === true),
+    read: ({ fullDisk, shortage }) =>
+      Number(fullDisk !== undefined || shortage?.refusesWrites === true),
   },
   {
     name: 'raftkv_commit_wait_seconds',
@@ -75,9 +99,14 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
   {
     name: 'raftkv_certificate_expiry_timestamp_seconds',
     help: 'When the certificate of the node expires. Only with TLS.',
-    read: ({ certificateEndsAt }) => (certificateEndsAt === undefined ? undefined : certificateEndsAt / 1_000),
+    read: ({ certificateEndsAt }) =>
+      certificateEndsAt === undefined ? undefined : certificateEndsAt / 1_000,
   },
-  { name: 'raftkv_connections', help: 'Connections of clients and admins.', read: ({ connections }) => connections?.used },
+  {
+    name: 'raftkv_connections',
+    help: 'Connections of clients and admins.',
+    read: ({ connections }) => connections?.used,
+  },
   {
     name: 'raftkv_connections_limit',
     help: 'The maximum number of client connections.',
@@ -89,7 +118,11 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
     read: ({ connections }) => connections?.refused,
   },
   { name: 'raftkv_watches', help: 'Number of watches.', read: ({ watches }) => watches?.used },
-  { name: 'raftkv_watches_limit', help: 'The maximum number of watches.', read: ({ watches }) => watches?.limit },
+  {
+    name: 'raftkv_watches_limit',
+    help: 'The maximum number of watches.',
+    read: ({ watches }) => watches?.limit,
+  },
   {
     name: 'raftkv_watches_refused_total',
     help: 'Watches that were refused at the limit.',
@@ -97,7 +130,11 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
   },
   { name: 'raftkv_leases', help: 'Number of leases.', read: ({ leases = 0 }) => leases },
   { name: 'raftkv_term', help: 'Term of the node.', read: ({ term }) => term },
-  { name: 'raftkv_log_last_index', help: 'Index of the last log entry.', read: ({ lastIndex }) => lastIndex },
+  {
+    name: 'raftkv_log_last_index',
+    help: 'Index of the last log entry.',
+    read: ({ lastIndex }) => lastIndex,
+  },
   {
     name: 'raftkv_disk_full',
     help: '1 while the disk is full.',
@@ -128,7 +165,11 @@ const STATUS_GAUGES: readonly StatusGauge[] = [
     help: '1 while the node is restoring lost log entries from the leader.',
     read: ({ repairing }) => Number(repairing),
   },
-  { name: 'raftkv_reads_pending', help: 'Linearizable reads queued in the node.', read: ({ queues }) => queues.reads },
+  {
+    name: 'raftkv_reads_pending',
+    help: 'Linearizable reads queued in the node.',
+    read: ({ queues }) => queues.reads,
+  },
   {
     name: 'raftkv_event_loop_delay_seconds',
     help: '99th percentile of the event loop delay, over the last 10 to 20 seconds.',
@@ -213,7 +254,10 @@ export class NodeMetrics {
   constructor(readStatus: () => MemberStatus) {
     this.#readStatus = readStatus;
     const registers = [this.#registry];
-    this.#gauges = STATUS_GAUGES.map((gauge) => [new Gauge({ name: gauge.name, help: gauge.help, registers }), gauge]);
+    this.#gauges = STATUS_GAUGES.map((gauge) => [
+      new Gauge({ name: gauge.name, help: gauge.help, registers }),
+      gauge,
+    ]);
   }
 
   get contentType(): string {
@@ -250,7 +294,10 @@ export class NodeMetrics {
     if (event.type === 'role' && event.leader !== null) this.#leaderChanges.inc();
   }
 
-  /** All metrics in the Prometheus text format. Process metrics start with the first call, since collecting them costs time. */
+  /**
+   * All metrics in the Prometheus text format. Process metrics start with the first call, since
+   * collecting them costs time.
+   */
   text(): Promise<string> {
     if (!this.#collectsProcess) collectDefaultMetrics({ register: this.#registry });
     this.#collectsProcess = true;
@@ -261,11 +308,14 @@ export class NodeMetrics {
       else gauge.set(value);
     }
     this.#peerUp.reset();
-    for (const link of status.links) this.#peerUp.set({ To: link.peer }, Number(link.connected && !isPeerSilent(link)));
+    for (const link of status.links)
+      this.#peerUp.set({ To: link.peer }, Number(link.connected && !isPeerSilent(link)));
     this.#roundTrips.reset();
-    for (const { peer, rttMs } of status.links) if (rttMs !== null) this.#roundTrips.set({ To: peer }, rttMs / 1_000);
+    for (const { peer, rttMs } of status.links)
+      if (rttMs !== null) this.#roundTrips.set({ To: peer }, rttMs / 1_000);
     this.#followerLag.reset();
-    for (const { id, matchIndex } of status.peers) this.#followerLag.set({ To: id }, Math.max(0, status.lastIndex - matchIndex));
+    for (const { id, matchIndex } of status.peers)
+      this.#followerLag.set({ To: id }, Math.max(0, status.lastIndex - matchIndex));
     this.#countRefusals(status);
     return this.#registry.metrics();
   }

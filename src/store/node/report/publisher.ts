@@ -1,22 +1,30 @@
 import type { NodeId, Term } from '../../../base/brand.ts';
 import type { CancelTimer, Clock } from '../../../base/clock.ts';
 import type { RaftEvent } from '../../raft/messages.ts';
-import { type MemberStatus, type NodeEvent, type NodeEventTopic, problemSignature } from '../../replica/status.ts';
+import {
+  type MemberStatus,
+  type NodeEvent,
+  type NodeEventTopic,
+  problemSignature,
+} from '../../replica/status.ts';
 
 const STATUS_EVERY_MS = 100;
 /** The minimum interval between statuses if only log indexes have changed, as under load. */
 const RUNNING_EVERY_MS = 200;
 /**
- * The same under heavy load. The status is then sent when the wall clock passes a multiple of this interval, so that the statuses
- * of all nodes describe nearly the same moment.
+ * The same under heavy load. The status is then sent when the wall clock passes a multiple of this
+ * interval, so that the statuses of all nodes describe nearly the same moment.
  */
 const BUSY_EVERY_MS = 500;
 /**
- * Entries applied since the last status that mean heavy load. At `most`, the status does not wait for the clock: it holds only the
- * newest hashes of the state, and watchers compare all of them.
+ * Entries applied since the last status that mean heavy load. At `most`, the status does not wait
+ * for the clock: it holds only the newest hashes of the state, and watchers compare all of them.
  */
 const BUSY_ENTRIES = { least: 100, most: 768 };
-/** For this long after an event, the status is sent at the shortest interval, so that consoles show its effects. */
+/**
+ * For this long after an event, the status is sent at the shortest interval, so that consoles show
+ * its effects.
+ */
 const ACTIVE_MS = 5_000;
 /** An unchanged status is sent again, so that a watcher can tell an idle node from a lost one. */
 const REPEAT_EVERY_MS = 1_000;
@@ -27,7 +35,10 @@ const ELECTION_IS_NEAR_MS = 160;
 type Listener = (event: NodeEvent) => void;
 type LeaderListener = (leader: NodeId, term: Term) => void;
 
-/** Sends events to watchers immediately, and the status at every change of role and up to ten times a second. */
+/**
+ * Sends events to watchers immediately, and the status at every change of role and up to ten times
+ * a second.
+ */
 export class NodePublisher {
   readonly #node: NodeId;
   readonly #status: () => MemberStatus;
@@ -65,17 +76,30 @@ export class NodePublisher {
   }
 
   raft(event: RaftEvent): void {
-    // Sends the status at once after a role change, so that consoles see the result of an election immediately.
+    // Sends the status at once after a role change, so that consoles see the result of an election
+    // immediately.
     if (event.type === 'role' && this.#watchers.size > 0) this.#publishStatus();
     if (event.type === 'role' && event.leader !== null)
       for (const listener of this.#leaderListeners) listener(event.leader, event.term);
     this.#seq += 1;
-    this.#publish({ topic: 'raft', seq: this.#seq, node: this.#node, time: this.#clock.wallTime(), event });
+    this.#publish({
+      topic: 'raft',
+      seq: this.#seq,
+      node: this.#node,
+      time: this.#clock.wallTime(),
+      event,
+    });
   }
 
   fault(text: string): void {
     this.#seq += 1;
-    this.#publish({ topic: 'fault', seq: this.#seq, node: this.#node, time: this.#clock.wallTime(), text });
+    this.#publish({
+      topic: 'fault',
+      seq: this.#seq,
+      node: this.#node,
+      time: this.#clock.wallTime(),
+      text,
+    });
   }
 
   onChange(listener: () => void): () => void {
@@ -119,7 +143,8 @@ export class NodePublisher {
     const isActive = now - this.#happened < ACTIVE_MS;
     const pauseAfterProgress = isActive ? 0 : RUNNING_EVERY_MS;
     const pause = print.positions === positions ? REPEAT_EVERY_MS : pauseAfterProgress;
-    // Skips a status that is sent too early. Half an interval is tolerated, since a timer may fire early.
+    // Skips a status that is sent too early. Half an interval is tolerated, since a timer may fire
+    // early.
     if (print.standing === standing && now - this.#lastSent + STATUS_EVERY_MS / 2 < pause) return;
     const period = Math.floor(this.#clock.wallTime() / BUSY_EVERY_MS);
     const applied = status.appliedIndex - this.#sent.appliedIndex;
@@ -136,7 +161,10 @@ export class NodePublisher {
   }
 }
 
-/** The parts of a status whose change makes the node send it: all except clocks, memory and idle timers. */
+/**
+ * The parts of a status whose change makes the node send it: all except clocks, memory and idle
+ * timers.
+ */
 interface Fingerprint {
   /** Status fields that do not change while the cluster is healthy, as JSON. */
   readonly standing: string;
@@ -144,7 +172,19 @@ interface Fingerprint {
 }
 
 function fingerprintOf(status: MemberStatus): Fingerprint {
-  const { role, term, votedFor, leader, votes, transferTo, repairing, waitsFor, divergence, peers, queues } = status;
+  const {
+    role,
+    term,
+    votedFor,
+    leader,
+    votes,
+    transferTo,
+    repairing,
+    waitsFor,
+    divergence,
+    peers,
+    queues,
+  } = status;
   const { lastIndex, commitIndex, appliedIndex, durableIndex, keys, revision } = status;
   const waited = status.election?.elapsedMs ?? 0;
   return {

@@ -17,5 +17,7 @@ export function describeNodeUnreadiness(status: MemberStatus): string | null {
   if (status.isStuck === true) return describeStuck(status.id);
   if (status.isCatchingUp === true) return describeCatchUp(status.id);
   const backlog = commitIndex - appliedIndex;
-  return backlog > MAX_APPLY_BACKLOG ? `the node has not yet applied ${backlog} committed entries` : null;
+  return backlog > MAX_APPLY_BACKLOG
+    ? `the node has not yet applied ${backlog} committed entries`
+    : null;
 }

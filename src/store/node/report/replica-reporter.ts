@@ -1,4 +1,7 @@
-/** Reports what happens in the replica: to the log, to the metrics, and as failures in the node's status. */
+/**
+ * Reports what happens in the replica: to the log, to the metrics, and as failures in the node's
+ * status.
+ */
 import type { NodeId } from '../../../base/brand.ts';
 import type { RaftEvent } from '../../raft/messages.ts';
 import { describeStateDivergence, type StateDivergence } from '../../replica/state-comparison.ts';
@@ -31,7 +34,8 @@ export class ReplicaReporter {
   onEvent(event: RaftEvent): void {
     const { log, metrics } = this.#options;
     metrics.loaded?.observeRaftEvent(event);
-    if (event.type === 'repair' && event.state === 'done') log('info', REPAIRED, { since: event.since });
+    if (event.type === 'repair' && event.state === 'done')
+      log('info', REPAIRED, { since: event.since });
     if (event.type === 'role') log('info', 'role', { ...event, type: undefined });
     if (event.type === 'snapshot') this.#onSnapshot(event);
   }
@@ -39,17 +43,28 @@ export class ReplicaReporter {
   #onSnapshot(event: Extract<RaftEvent, { type: 'snapshot' }>): void {
     this.#options.log('info', 'snapshot', { ...event, type: undefined });
     if (event.state !== 'sending') this.snapshotFailure = undefined;
-    if (event.state !== 'installed' || this.#options.opened.snapshots.newest?.historyBytes !== undefined) return;
+    if (
+      event.state !== 'installed' ||
+      this.#options.opened.snapshots.newest?.historyBytes !== undefined
+    )
+      return;
     const causes =
       'the leader has none, which is normal after a restore, or a member runs an older release or has not started yet';
-    this.#options.log('warn', `the snapshot came without history, so earlier revisions count as compacted here: ${causes}`);
+    this.#options.log(
+      'warn',
+      `the snapshot came without history, so earlier revisions count as compacted here: ${causes}`,
+    );
   }
 
   onHistoryLost(error: Error): void {
     const text = error instanceof StorageError ? `${error.file}: ${error.detail}` : error.message;
-    this.#options.log('warn', 'a snapshot has no usable history: after it is loaded, earlier revisions count as compacted', {
-      error: text,
-    });
+    this.#options.log(
+      'warn',
+      'a snapshot has no usable history: after it is loaded, earlier revisions count as compacted',
+      {
+        error: text,
+      },
+    );
   }
 
   onSnapshotFailed({ message }: Error): void {
@@ -71,7 +86,8 @@ export class ReplicaReporter {
     log(divergence.stopped ? 'error' : 'warn', text, { ...divergence });
     if (!divergence.stopped) return;
     writeDivergenceFile(opened.faults.disk, dataDir, divergence, (error) => {
-      if (error !== null) log('warn', 'cannot save the divergence for the next start', { error: error.message });
+      if (error !== null)
+        log('warn', 'cannot save the divergence for the next start', { error: error.message });
     });
   }
 }

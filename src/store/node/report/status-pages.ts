@@ -1,5 +1,13 @@
-/** The pages that a node answers in plain HTTP: `/livez`, `/readyz`, `/health`, `/version` and `/metrics`. */
-import { createJsonHttpPage, createTextHttpPage, type HttpPage, type HttpPageHandler } from '../../net/http-pages.ts';
+/**
+ * The pages that a node answers in plain HTTP: `/livez`, `/readyz`, `/health`, `/version` and
+ * `/metrics`.
+ */
+import {
+  createJsonHttpPage,
+  createTextHttpPage,
+  type HttpPage,
+  type HttpPageHandler,
+} from '../../net/http-pages.ts';
 import type { MemberStatus } from '../../replica/status.ts';
 import type { NodeMetrics } from './metrics.ts';
 import { describeNodeUnreadiness } from './readiness.ts';
@@ -11,16 +19,26 @@ export interface StatusPageOptions {
   readonly openMetrics: boolean;
 }
 
-export function createNodeHttpStatusPages({ version, status, metrics, openMetrics }: StatusPageOptions): HttpPageHandler {
+export function createNodeHttpStatusPages({
+  version,
+  status,
+  metrics,
+  openMetrics,
+}: StatusPageOptions): HttpPageHandler {
   const pages: Readonly<Record<string, () => HttpPage | Promise<HttpPage>>> = {
     '/livez': () => createTextHttpPage(200, 'ok\n'),
     '/readyz': () => {
       const problem = describeNodeUnreadiness(status());
-      return problem === null ? createTextHttpPage(200, 'ok\n') : createTextHttpPage(503, `${problem}\n`);
+      return problem === null
+        ? createTextHttpPage(200, 'ok\n')
+        : createTextHttpPage(503, `${problem}\n`);
     },
     '/health': () => {
       const problem = describeNodeUnreadiness(status());
-      return createJsonHttpPage(problem === null ? 200 : 503, { health: String(problem === null), reason: problem ?? '' });
+      return createJsonHttpPage(problem === null ? 200 : 503, {
+        health: String(problem === null),
+        reason: problem ?? '',
+      });
     },
     '/version': () => createJsonHttpPage(200, { version }),
     '/metrics': async () => {
@@ -32,7 +50,10 @@ export function createNodeHttpStatusPages({ version, status, metrics, openMetric
     const page = Object.hasOwn(pages, path) ? pages[path] : undefined;
     if (page === undefined) return null;
     if (path === '/metrics' && role === null && !openMetrics)
-      return createTextHttpPage(401, 'send a token of this cluster as "Authorization: Bearer TOKEN"\n');
+      return createTextHttpPage(
+        401,
+        'send a token of this cluster as "Authorization: Bearer TOKEN"\n',
+      );
     return page();
   };
 }

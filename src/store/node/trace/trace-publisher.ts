@@ -1,4 +1,7 @@
-/** Keeps the newest elections of a real node's trace, samples the other messages, and sends both to subscribers. */
+/**
+ * Keeps the newest elections of a real node's trace, samples the other messages, and sends both to
+ * subscribers.
+ */
 import type { NodeId } from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { TraceService } from '../../net/api/trace-api.ts';
@@ -8,9 +11,15 @@ import type { TraceRecord } from '../../replica/trace.ts';
 import { TraceSample } from '../../replica/trace-sample.ts';
 import { Tracer, type TraceSink } from './tracer.ts';
 
-/** A detailed subscription begins with this many records beyond the sample, so that one write can be followed under load. */
+/**
+ * A detailed subscription begins with this many records beyond the sample, so that one write can be
+ * followed under load.
+ */
 const OPENING_BURST = 1_024;
-/** Pre-votes are kept apart until a vote follows: an isolated node asks forever, which must not evict the last election. */
+/**
+ * Pre-votes are kept apart until a vote follows: an isolated node asks forever, which must not
+ * evict the last election.
+ */
 const MAX_PRE_VOTES = 128;
 /** Above this many unsent bytes a subscriber gets only elections. */
 const LAGGING_BYTES = 262_144;
@@ -67,7 +76,11 @@ export class TracePublisher implements TraceSink, TraceService {
     else this.#flushSoon();
   }
 
-  subscribe(connection: NotificationChannel, isDetailed: boolean, after: number): readonly TraceRecord[] {
+  subscribe(
+    connection: NotificationChannel,
+    isDetailed: boolean,
+    after: number,
+  ): readonly TraceRecord[] {
     this.#flush();
     const isNew = !this.#subscribers.has(connection);
     this.#setSubscriber(connection, isDetailed);
@@ -106,7 +119,9 @@ export class TracePublisher implements TraceSink, TraceService {
       if (this.#preVotes.push(record) > MAX_PRE_VOTES) this.#preVotes.shift();
       return;
     }
-    this.#elections = [...this.#elections, ...this.#preVotes, record].slice(MAX_PRE_VOTES - LIMITS.traceRecords);
+    this.#elections = [...this.#elections, ...this.#preVotes, record].slice(
+      MAX_PRE_VOTES - LIMITS.traceRecords,
+    );
     this.#preVotes = [];
   }
 
@@ -124,7 +139,10 @@ export class TracePublisher implements TraceSink, TraceService {
     this.#waiting = [];
     this.#omitted = 0;
     for (const [connection, isDetailed] of this.#subscribers) {
-      const records = isDetailed && connection.bufferedBytes <= LAGGING_BYTES ? all : all.filter(({ isElection }) => isElection);
+      const records =
+        isDetailed && connection.bufferedBytes <= LAGGING_BYTES
+          ? all
+          : all.filter(({ isElection }) => isElection);
       const omitted = isDetailed ? sampledOut + countSent(all) - countSent(records) : 0;
       const isComplete = !isDetailed || (!hasGap && records.length === all.length);
       if (connection.bufferedBytes > STUCK_BYTES) connection.terminate();
@@ -134,7 +152,8 @@ export class TracePublisher implements TraceSink, TraceService {
   }
 }
 
-const countSent = (records: readonly TraceRecord[]): number => records.filter(({ type }) => type === 'sent').length;
+const countSent = (records: readonly TraceRecord[]): number =>
+  records.filter(({ type }) => type === 'sent').length;
 
 function isBeforeVote(record: TraceRecord): boolean {
   return record.type === 'role'

@@ -11,7 +11,10 @@ import {
 } from '../../replica/trace.ts';
 import { encodeRaftMessage } from '../../wire/raft-codec.ts';
 
-/** The first records of a term with each peer belong to its election: the new leader's entry, and the search for a common one. */
+/**
+ * The first records of a term with each peer belong to its election: the new leader's entry, and
+ * the search for a common one.
+ */
 const OPENING_RECORDS = 16;
 /** Fields that hold user data or are derived from it, and those that the record has elsewhere. */
 const HIDDEN_FIELDS = new Set(['from', 'to', 'data', 'hash']);
@@ -28,8 +31,13 @@ export class Tracer implements MessageObserver {
   readonly #node: NodeId;
   readonly #sink: TraceSink;
   readonly #openings = new Map<NodeId, { term: number; records: number }>();
-  /** The traced messages that this node sent, so that a drop is traced exactly if the sending was. */
-  readonly #sent = new WeakMap<RaftMessage, { readonly message: TracedMessage; readonly isElection: boolean }>();
+  /**
+   * The traced messages that this node sent, so that a drop is traced exactly if the sending was.
+   */
+  readonly #sent = new WeakMap<
+    RaftMessage,
+    { readonly message: TracedMessage; readonly isElection: boolean }
+  >();
 
   constructor(node: NodeId, sink: TraceSink) {
     this.#node = node;
@@ -46,22 +54,42 @@ export class Tracer implements MessageObserver {
 
   dropped(message: RaftMessage, reason: DropReason): void {
     const traced = this.#sent.get(message);
-    if (traced !== undefined) this.#sink.add({ type: 'dropped', time: this.#sink.now(), ...traced, reason });
+    if (traced !== undefined)
+      this.#sink.add({ type: 'dropped', time: this.#sink.now(), ...traced, reason });
   }
 
-  receiving(received: RaftMessage, status: () => RaftStatus): ((verdict: MessageVerdict) => void) | null {
+  receiving(
+    received: RaftMessage,
+    status: () => RaftStatus,
+  ): ((verdict: MessageVerdict) => void) | null {
     const isElection = this.#isElection(received, received.from);
     if (!isElection && !this.#sink.wants(received.from, false)) return null;
     const { role, term, votedFor, lastIndex, lastTerm, commitIndex } = status();
     const receiver = { role, term, votedFor, lastIndex, lastTerm, commitIndex };
     const message = traceMessage(received, this.#sink.idOf?.(received));
-    return (verdict) => this.#sink.add({ type: 'received', time: this.#sink.now(), isElection, message, verdict, receiver });
+    return (verdict) =>
+      this.#sink.add({
+        type: 'received',
+        time: this.#sink.now(),
+        isElection,
+        message,
+        verdict,
+        receiver,
+      });
   }
 
   happened(event: RaftEvent): void {
     if (event.type !== 'role') return;
     const { role, term, reason } = event;
-    this.#sink.add({ type: 'role', time: this.#sink.now(), isElection: true, node: this.#node, role, term, reason });
+    this.#sink.add({
+      type: 'role',
+      time: this.#sink.now(),
+      isElection: true,
+      node: this.#node,
+      role,
+      term,
+      reason,
+    });
   }
 
   #isElection({ type, term }: RaftMessage, peer: NodeId): boolean {
@@ -93,5 +121,10 @@ export function traceMessage(message: RaftMessage, id?: number): TracedMessage {
 }
 
 function isScalar(value: unknown): value is TracedMessage['fields'][string] {
-  return value === null || typeof value === 'number' || typeof value === 'boolean' || typeof value === 'string';
+  return (
+    value === null ||
+    typeof value === 'number' ||
+    typeof value === 'boolean' ||
+    typeof value === 'string'
+  );
 }

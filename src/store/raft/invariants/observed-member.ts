@@ -3,7 +3,10 @@ import type { LogIndex } from '../../../base/brand.ts';
 import type { RaftStatus } from '../messages.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
 
-/** Null fields are unknown. `data` may be shortened, if it is shortened in the same way for all members. */
+/**
+ * Null fields are unknown. `data` may be shortened, if it is shortened in the same way for all
+ * members.
+ */
 export interface LogEntryForInvariantCheck extends LogEntryId {
   readonly kind: LogEntry['kind'] | null;
   readonly data: string | null;
@@ -16,10 +19,16 @@ export interface ObservedMember {
   readonly known?: KnownLogRange;
 }
 
-/** The part of a member's log that the invariant checker knows. It was read at the moment of the status or later. */
+/**
+ * The part of a member's log that the invariant checker knows. It was read at the moment of the
+ * status or later.
+ */
 export interface KnownLogRange {
   readonly first: LogIndex;
   readonly last: LogIndex;
-  /** Whether this part of the log was read at the very moment of the status, and reaches to the end of the log. */
+  /**
+   * Whether this part of the log was read at the very moment of the status, and reaches to the end
+   * of the log.
+   */
   readonly exact: boolean;
 }

@@ -1,6 +1,6 @@
 /**
- * Tracks the member configurations in the log. The newest one applies, committed or not (Raft §6). The result depends only on the
- * log.
+ * Tracks the member configurations in the log. The newest one applies, committed or not (Raft §6).
+ * The result depends only on the log.
  */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, asNodeId, type LogIndex, type NodeId } from '../../../base/brand.ts';
@@ -12,19 +12,26 @@ import { type LogEntrySequence, PackedRow } from './packed-row.ts';
 
 interface InForce {
   readonly from: LogIndex;
-  /** Index of the 'config' entry of this configuration; 0 if none is known, as for the cluster's first one. */
+  /**
+   * Index of the 'config' entry of this configuration; 0 if none is known, as for the cluster's
+   * first one.
+   */
   readonly since: LogIndex;
   readonly configuration: MembershipConfiguration;
 }
 
 export class MembershipHistory {
-  /** In log order. The first one comes from the cluster's creation or a snapshot, and is never truncated. */
+  /**
+   * In log order. The first one comes from the cluster's creation or a snapshot, and is never
+   * truncated.
+   */
   #history: InForce[];
   #members: readonly NodeId[];
 
   /**
-   * Begins with the configuration `initial`, which applies at index `from` and comes from the log entry at `since`.
-   * Configurations in `entries` after `from` replace it; earlier ones are already part of it.
+   * Begins with the configuration `initial`, which applies at index `from` and comes from the log
+   * entry at `since`. Configurations in `entries` after `from` replace it; earlier ones are already
+   * part of it.
    */
   constructor(
     initial: MembershipConfiguration,
@@ -39,8 +46,8 @@ export class MembershipHistory {
   }
 
   /**
-   * Returns the member configuration that applies at `index`, for a snapshot. The index must not be compacted. Addresses from
-   * node.json are omitted, since they are not part of the log.
+   * Returns the member configuration that applies at `index`, for a snapshot. The index must not be
+   * compacted. Addresses from node.json are omitted, since they are not part of the log.
    */
   at(index: LogIndex): Pick<SnapshotMetadata, 'configuration' | 'configuredAt'> {
     const { configuration, since } = this.#inForceAt(index);
@@ -50,26 +57,33 @@ export class MembershipHistory {
   }
 
   /**
-   * Whether the member configuration at `index` is certain, because the log or a snapshot contains it. The one with which the
-   * node was started may name later members. It is only certain if the members have never changed, a leader works with it, and
-   * this node, `led`, has a vote in it.
+   * Whether the member configuration at `index` is certain, because the log or a snapshot contains
+   * it. The one with which the node was started may name later members. It is only certain if the
+   * members have never changed, a leader works with it, and this node, `led`, has a vote in it.
    */
   isProven(index: LogIndex, led: NodeId | null): boolean {
     const { configuration, from } = this.#inForceAt(index);
     return from > 0 || (this.#history.length === 1 && led !== null && isVoter(configuration, led));
   }
 
-  /** The list of voters in the newest committed configuration, which this member sends to the others. */
+  /**
+   * The list of voters in the newest committed configuration, which this member sends to the
+   * others.
+   */
   committedList(commitIndex: LogIndex): VoterList {
     const { since, configuration } = this.#inForceAt(commitIndex);
-    // The node may have been started with a later list. The first change still shows the voters before it.
+    // The node may have been started with a later list. The first change still shows the voters
+    // before it.
     const [, second] = this.#history;
     if (since > 0 || second === undefined) return { since, voters: configuration.voters };
     const { outgoing, voters } = second.configuration;
     return { since, voters: outgoing.length > 0 ? outgoing : voters };
   }
 
-  /** Replaces all known configurations with a snapshot's, after which the log restarts (openraft#1808). */
+  /**
+   * Replaces all known configurations with a snapshot's, after which the log restarts
+   * (openraft#1808).
+   */
   restore({ configuration, configuredAt = asLogIndex(0), last }: SnapshotMetadata): void {
     this.#history = [{ from: last.index, since: configuredAt, configuration }];
     this.#follow(configuration);
@@ -85,12 +99,18 @@ export class MembershipHistory {
     return this.#newest().configuration;
   }
 
-  /** Index of the 'config' log entry from which the newest configuration comes; 0 if the members have never changed. */
+  /**
+   * Index of the 'config' log entry from which the newest configuration comes; 0 if the members
+   * have never changed.
+   */
   get since(): LogIndex {
     return this.#newest().since;
   }
 
-  /** All members in the newest configuration, learners included. The list object is replaced only when the members change. */
+  /**
+   * All members in the newest configuration, learners included. The list object is replaced only
+   * when the members change.
+   */
   get members(): readonly NodeId[] {
     return this.#members;
   }
@@ -99,16 +119,22 @@ export class MembershipHistory {
     return isVoter(this.current, id);
   }
 
-  /** Whether `id` had a vote in a configuration that may still apply: the newest committed one, or a later one. */
+  /**
+   * Whether `id` had a vote in a configuration that may still apply: the newest committed one, or a
+   * later one.
+   */
   wasVoterSince(commitIndex: LogIndex, id: NodeId): boolean {
     const committed = this.#history.findLastIndex(({ from }) => from <= commitIndex);
-    return this.#history.some(({ configuration }, place) => place >= committed && isVoter(configuration, id));
+    return this.#history.some(
+      ({ configuration }, place) => place >= committed && isVoter(configuration, id),
+    );
   }
 
   append(entry: LogEntry): void {
     if (entry.kind !== 'config') return;
     const configuration = decodeConfiguration(entry.data);
-    // Every member reads the same text of the log entry, so all of them ignore the same invalid configurations.
+    // Every member reads the same text of the log entry, so all of them ignore the same invalid
+    // configurations.
     if (configuration === null) return;
     this.#history.push({ from: entry.index, since: entry.index, configuration });
     this.#follow(configuration);
@@ -120,7 +146,9 @@ export class MembershipHistory {
     this.#follow(this.current);
   }
 
-  /** Keeps the list object if the members are equal, so that changes can be detected by identity. */
+  /**
+   * Keeps the list object if the members are equal, so that changes can be detected by identity.
+   */
   #follow(configuration: MembershipConfiguration): void {
     const members = listMemberIds(configuration);
     if (members.join() !== this.#members.join()) this.#members = members;
@@ -137,7 +165,9 @@ export class MembershipHistory {
   }
 }
 
-/** Parses the data of a 'config' log entry; null if it is not a valid configuration. Never throws. */
+/**
+ * Parses the data of a 'config' log entry; null if it is not a valid configuration. Never throws.
+ */
 export function decodeConfiguration(text: string): MembershipConfiguration | null {
   try {
     return validateConfiguration(JSON.parse(text));
@@ -179,7 +209,11 @@ export function encodeConfiguration({
   return JSON.stringify({ voters, outgoing, learners, joining, addresses, removed });
 }
 
-function namesIn(value: object, field: string, most: number = LIMITS.maxNodes): readonly NodeId[] | null {
+function namesIn(
+  value: object,
+  field: string,
+  most: number = LIMITS.maxNodes,
+): readonly NodeId[] | null {
   const names: unknown = Object.getOwnPropertyDescriptor(value, field)?.value;
   if (!Array.isArray(names) || names.length > most) return null;
   const distinct = new Set<NodeId>();
@@ -193,6 +227,8 @@ function namesIn(value: object, field: string, most: number = LIMITS.maxNodes): 
 function addressesIn(value: object): Readonly<Record<string, string>> | null {
   const addresses: unknown = Object.getOwnPropertyDescriptor(value, 'addresses')?.value;
   if (typeof addresses !== 'object' || addresses === null || Array.isArray(addresses)) return null;
-  const texts = Object.entries(addresses).filter((pair): pair is [string, string] => typeof pair[1] === 'string');
+  const texts = Object.entries(addresses).filter(
+    (pair): pair is [string, string] => typeof pair[1] === 'string',
+  );
   return Object.fromEntries(texts);
 }

@@ -1,6 +1,6 @@
 /**
- * Stores log entries as bytes outside of V8's heap, so that the garbage collector does not visit some hundred thousand of them.
- * An entry is read as it was added. Each field has this byte offset:
+ * Stores log entries as bytes outside of V8's heap, so that the garbage collector does not visit
+ * some hundred thousand of them. An entry is read as it was added. Each field has this byte offset:
  *
  *     0 time f64   8 term f64   16 units of text u32   20 size of text u32   24 kind u8   25 text
  */
@@ -44,8 +44,16 @@ export class PackedEntries {
     writeTextToPackedRecord(spot, spot.at + TEXT_AT, data, size);
   }
 
-  /** The text is the UTF-8 in `bytes` from `from` to `to`. Most texts are ASCII and are copied unchanged. */
-  pushBytes(head: Omit<LogEntry, 'index' | 'data'>, { bytes, view }: BufferWithView, from: number, to: number): void {
+  /**
+   * The text is the UTF-8 in `bytes` from `from` to `to`. Most texts are ASCII and are copied
+   * unchanged.
+   */
+  pushBytes(
+    head: Omit<LogEntry, 'index' | 'data'>,
+    { bytes, view }: BufferWithView,
+    from: number,
+    to: number,
+  ): void {
     if (!isAscii(view, from, to)) {
       this.push({ ...head, data: bytes.toString('utf8', from, to) });
       return;
@@ -54,7 +62,10 @@ export class PackedEntries {
     bytes.copy(spot.bytes, spot.at + TEXT_AT, from, to);
   }
 
-  /** Returns the log entry at `place`, counted from the first packed one. `index` is its log index, which is not stored. */
+  /**
+   * Returns the log entry at `place`, counted from the first packed one. `index` is its log index,
+   * which is not stored.
+   */
   get(place: number, index: LogIndex): LogEntry {
     const spot = this.#rows.spot(place);
     const { view, at } = spot;
@@ -91,7 +102,11 @@ export class PackedEntries {
     this.#rows.cut(count);
   }
 
-  #begin({ time, term: inTerm, kind }: Omit<LogEntry, 'index' | 'data'>, units: number, size: number): PackedRecordLocation {
+  #begin(
+    { time, term: inTerm, kind }: Omit<LogEntry, 'index' | 'data'>,
+    units: number,
+    size: number,
+  ): PackedRecordLocation {
     const spot = this.#rows.push(TEXT_AT + packedByteLength(size));
     const { view, at } = spot;
     view.setFloat64(at, time, true);

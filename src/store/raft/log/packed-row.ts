@@ -1,10 +1,16 @@
-/** Log entries that a starting node has read from disk. They are packed as bytes immediately, without an object for each. */
+/**
+ * Log entries that a starting node has read from disk. They are packed as bytes immediately,
+ * without an object for each.
+ */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
 import type { LogEntry, LogEntryId } from '../stored-state.ts';
 import type { PackedEntries } from './packed-entries.ts';
 
-/** Log entries in the order of their indexes, without a gap, to be read one by one; an array of them also qualifies. */
+/**
+ * Log entries in the order of their indexes, without a gap, to be read one by one; an array of them
+ * also qualifies.
+ */
 export interface LogEntrySequence extends Iterable<LogEntry> {
   readonly length: number;
 }
@@ -42,13 +48,22 @@ export class PackedRow implements LogEntrySequence {
     return { entries: new PackedRow(this.packed, index), offset };
   }
 
-  /** Checks that the recovered log follows the entry `offset` without a gap, and that its terms never decrease. */
+  /**
+   * Checks that the recovered log follows the entry `offset` without a gap, and that its terms
+   * never decrease.
+   */
   check(offset: LogEntryId): void {
-    assert(this.before === offset.index, 'the recovered log has no gap', () => [offset, this.before]);
+    assert(this.before === offset.index, 'the recovered log has no gap', () => [
+      offset,
+      this.before,
+    ]);
     let previous = offset.term;
     for (let position = 0; position < this.length; position += 1) {
       const at = this.packed.termAt(position);
-      assert(at >= previous, 'terms in the recovered log never fall', () => [previous, this.before + 1 + position]);
+      assert(at >= previous, 'terms in the recovered log never fall', () => [
+        previous,
+        this.before + 1 + position,
+      ]);
       previous = at;
     }
   }

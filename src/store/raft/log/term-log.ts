@@ -1,6 +1,9 @@
 import { asLogIndex, type LogIndex, logIndexAfter, type Term } from '../../../base/brand.ts';
 
-/** The terms of the entries in one member's log from some index on, as far as the invariant checker knows them. */
+/**
+ * The terms of the entries in one member's log from some index on, as far as the invariant checker
+ * knows them.
+ */
 export class TermLog {
   /** Index before the first log entry whose term is known. */
   #base: LogIndex;

@@ -1,4 +1,7 @@
-/** Decides which nodes of the same cluster may exchange Raft messages (docs/decisions/0015-identity.md). */
+/**
+ * Decides which nodes of the same cluster may exchange Raft messages
+ * (docs/decisions/0015-identity.md).
+ */
 import type { NodeId } from '../../../base/brand.ts';
 import type { MembershipHistory } from '../log/membership-history.ts';
 import { hasVoterListConflict, type VoterList } from '../member-list.ts';
@@ -20,17 +23,25 @@ export interface PeerClaim {
 }
 
 export interface AdmissionRefusal {
-  /** `joining` ends by itself, once a leader has sent the members to the node that waits to join. */
+  /**
+   * `joining` ends by itself, once a leader has sent the members to the node that waits to join.
+   */
   readonly kind: 'members' | 'joining';
   readonly hint: string;
 }
 
 /** Returns why a peer is refused; null if it is admitted. */
-export function judgePeer(own: PeerView, { peer, list, hasAddress }: PeerClaim): AdmissionRefusal | null {
+export function judgePeer(
+  own: PeerView,
+  { peer, list, hasAddress }: PeerClaim,
+): AdmissionRefusal | null {
   const { self, members, decidesAlone } = own;
   const isNewer = list !== null && own.list !== null && list.since > own.list.since;
   if (isNewer && decidesAlone && list.voters.includes(peer))
-    return { kind: 'members', hint: `${self} runs from an outdated folder, in which it is the only voter: see its log` };
+    return {
+      kind: 'members',
+      hint: `${self} runs from an outdated folder, in which it is the only voter: see its log`,
+    };
   // A node that missed a change must accept a leader that it does not know (dissertation §4.1).
   const mayHaveJoined = isNewer && hasAddress && !decidesAlone;
   if (!members.includes(peer) && !mayHaveJoined)
@@ -46,19 +57,32 @@ export function judgePeer(own: PeerView, { peer, list, hasAddress }: PeerClaim):
       kind: 'joining',
       hint: `${lists}: at least one of them waits to join, and needs a member that has the cluster's data`,
     };
-  return { kind: 'members', hint: `${lists}: correct \`members\` in the node.json that is wrong, and restart that node` };
+  return {
+    kind: 'members',
+    hint: `${lists}: correct \`members\` in the node.json that is wrong, and restart that node`,
+  };
 }
 
 /**
- * For a node that decides alone: whether a peer knows of a member change that this node's log lacks. No change is committed
- * without the only voter, so its disk is then not the one with which the cluster grew.
+ * For a node that decides alone: whether a peer knows of a member change that this node's log
+ * lacks. No change is committed without the only voter, so its disk is then not the one with which
+ * the cluster grew.
  */
-export function isOutgrown(own: Pick<MembershipHistory, 'since' | 'current'>, peer: NodeId, list: VoterList): boolean {
+export function isOutgrown(
+  own: Pick<MembershipHistory, 'since' | 'current'>,
+  peer: NodeId,
+  list: VoterList,
+): boolean {
   if (list.since === 0) return false;
-  return own.since === 0 || (list.voters.includes(peer) && own.current.removed?.includes(peer) !== true);
+  return (
+    own.since === 0 || (list.voters.includes(peer) && own.current.removed?.includes(peer) !== true)
+  );
 }
 
-const including = (list: VoterList, id: NodeId): VoterList => ({ ...list, voters: [...new Set([...list.voters, id])] });
+const including = (list: VoterList, id: NodeId): VoterList => ({
+  ...list,
+  voters: [...new Set([...list.voters, id])],
+});
 
 /** Percent-encoded, because a name from a peer may have any characters. */
 const namesOf = (names: readonly NodeId[]): string => names.map(encodeURIComponent).join(', ');

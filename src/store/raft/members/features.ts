@@ -1,23 +1,29 @@
 /**
- * The features beyond release 0.1.0, which members report in hellos. New kinds of log entries, peer messages and snapshot
- * fields are used only once every member supports them.
+ * The features beyond release 0.1.0, which members report in hellos. New kinds of log entries, peer
+ * messages and snapshot fields are used only once every member supports them.
  */
 
 import type { NodeId } from '../../../base/brand.ts';
 
 /**
- * Feature name for member changes: configurations with addresses in the log and in snapshots, and joint configurations that any
- * leader completes.
+ * Feature name for member changes: configurations with addresses in the log and in snapshots, and
+ * joint configurations that any leader completes.
  */
 export const MEMBER_CHANGE_RAFT_FEATURE = 'members';
 
-/** Feature name for transactions, leases and compaction: their commands in log entries, and their state in snapshots. */
+/**
+ * Feature name for transactions, leases and compaction: their commands in log entries, and their
+ * state in snapshots.
+ */
 export const TRANSACTIONS_RAFT_FEATURE = 'transactions';
 
 /** Feature name for entries that travel as base64, and for numbers above 48 bits in snapshots. */
 export const WIDE_RAFT_FEATURE = 'wide';
 
-/** Feature name for the commands of etcd's API in log entries, and for aliases of leases in snapshots. */
+/**
+ * Feature name for the commands of etcd's API in log entries, and for aliases of leases in
+ * snapshots.
+ */
 export const ETCD_RAFT_FEATURE = 'etcd';
 
 /** Feature name for snapshots that are sent together with their history. */
@@ -26,10 +32,16 @@ export const HISTORY_FEATURE = 'history';
 /** Feature name for log entries that hold several writes. */
 export const BATCH_FEATURE = 'batches';
 
-/** Feature name for keys that are not UTF-8, in log entries and snapshots, and for entries that delete any number of keys. */
+/**
+ * Feature name for keys that are not UTF-8, in log entries and snapshots, and for entries that
+ * delete any number of keys.
+ */
 export const ANY_KEYS_FEATURE = 'any-keys';
 
-/** Every feature, with the words for it in a refusal. The oldest comes first: a release that has one has all those before it. */
+/**
+ * Every feature, with the words for it in a refusal. The oldest comes first: a release that has one
+ * has all those before it.
+ */
 const FEATURES = {
   // Release 0.2.0
   [MEMBER_CHANGE_RAFT_FEATURE]: 'member changes',
@@ -52,7 +64,10 @@ export const SUPPORTED_RAFT_FEATURES: readonly string[] = Object.keys(FEATURES);
 
 export interface MemberWithoutFeature {
   readonly id: NodeId;
-  /** Whether the member runs an older release. False: it has not reported its features yet, and may be starting. */
+  /**
+   * Whether the member runs an older release. False: it has not reported its features yet, and may
+   * be starting.
+   */
   readonly isOlder: boolean;
 }
 
@@ -72,7 +87,9 @@ export function findMemberWithout(
   reports: FeatureReports,
 ): MemberWithoutFeature | null {
   const id = members.find((member) => !reports.featuresOf(member)?.includes(feature));
-  return id === undefined ? null : { id, isOlder: reports.featuresOf(id) !== null || reports.runsFirstRelease(id) };
+  return id === undefined
+    ? null
+    : { id, isOlder: reports.featuresOf(id) !== null || reports.runsFirstRelease(id) };
 }
 
 export function explainMemberBlockingFeatures(

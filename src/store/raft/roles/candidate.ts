@@ -1,10 +1,12 @@
 /**
- * The candidate role: one election, or the pre-vote that finds out whether it could be won (Raft §5.2; dissertation §9.6).
+ * The candidate role: one election, or the pre-vote that finds out whether it could be won (Raft
+ * §5.2; dissertation §9.6).
  *
- * `RaftCore` creates a candidate for each stage and calls `start`, which asks the voters. The candidate counts their replies, and
- * its own vote once that is on disk. A won pre-vote leads to the stage `vote`, and a won vote to leadership. A lost one makes the
- * node a follower. If the timer expires first, `tick` begins a new pre-vote. The stage `transfer` is a vote that the leader has
- * asked for, so it needs no pre-vote.
+ * `RaftCore` creates a candidate for each stage and calls `start`, which asks the voters. The
+ * candidate counts their replies, and its own vote once that is on disk. A won pre-vote leads to
+ * the stage `vote`, and a won vote to leadership. A lost one makes the node a follower. If the
+ * timer expires first, `tick` begins a new pre-vote. The stage `transfer` is a vote that the leader
+ * has asked for, so it needs no pre-vote.
  */
 import { assert } from '../../../base/assert.ts';
 import { type Millis, type NodeId, nextTerm } from '../../../base/brand.ts';
@@ -39,11 +41,18 @@ export class RaftCandidate extends RaftRoleHandler {
     return { granted: this.#granted, refused: this.#refused };
   }
 
-  /** Starts the election: asks all voters for their votes. Call it only after the Raft core has taken this role. */
+  /**
+   * Starts the election: asks all voters for their votes. Call it only after the Raft core has
+   * taken this role.
+   */
   start(reason: CoreReason): void {
     const state = this.#state;
     assert(state.mayBeNeededAsLeader && !state.lacksVote, 'only nodes that may vote campaign');
-    assert(this.#stage !== 'vote' || state.boundMs === 0, 'no node votes while a lease depends on its vote', () => state.boundMs);
+    assert(
+      this.#stage !== 'vote' || state.boundMs === 0,
+      'no node votes while a lease depends on its vote',
+      () => state.boundMs,
+    );
     if (this.#stage === 'vote') state.timer.restartForVote(state.now);
     else state.timer.nextAttempt(state.now);
     if (this.role === 'candidate') {
@@ -52,7 +61,12 @@ export class RaftCandidate extends RaftRoleHandler {
     }
     const preVote = this.role === 'pre-candidate';
     const voteTerm = preVote ? nextTerm(state.term) : state.term;
-    state.outbox.emit({ type: 'election', term: voteTerm, preVote, reason: stringifyElectionReason(reason) });
+    state.outbox.emit({
+      type: 'election',
+      term: voteTerm,
+      preVote,
+      reason: stringifyElectionReason(reason),
+    });
     state.emitRole(this.role, reason);
     for (const to of state.membership.members) {
       if (to === state.id || !state.membership.isVoter(to)) continue;
@@ -66,35 +80,40 @@ export class RaftCandidate extends RaftRoleHandler {
         preVote,
         transfer: this.#stage === 'transfer',
       };
-      // A request for votes implies that the candidate has voted for itself, which must be durable first. A pre-vote implies no
-      // vote.
+      // A request for votes implies that the candidate has voted for itself, which must be durable
+      // first. A pre-vote implies no vote.
       if (preVote) state.outbox.send(request);
       else state.outbox.sendAfterPersist(request);
     }
-    // The candidate's own vote counts like any other: in an election only once it is on disk (see `onPersisted`), in a pre-vote
-    // immediately.
+    // The candidate's own vote counts like any other: in an election only once it is on disk (see
+    // `onPersisted`), in a pre-vote immediately.
     if (preVote) this.#count(state.id, true);
   }
 
   tick(): void {
     const state = this.#state;
     if (state.now < state.electionDeadline && !state.hasRival) return;
-    // The election was not won in time. The candidate may not start another one while a lease relies on its vote: a leader that
-    // transfers its leadership releases the vote for a single election.
+    // The election was not won in time. The candidate may not start another one while a lease
+    // relies on its vote: a leader that transfers its leadership releases the vote for a single
+    // election.
     if (!mayStandForElection(state)) {
       state.timer.restart(state.now);
       state.become.follow(state.term, explainGivingUp(state));
       return;
     }
-    state.become.campaign('pre-vote', { kind: this.role === 'candidate' ? 'vote-timeout' : 'pre-vote-timeout' });
+    state.become.campaign('pre-vote', {
+      kind: this.role === 'candidate' ? 'vote-timeout' : 'pre-vote-timeout',
+    });
   }
 
   override onVoteReply(reply: VoteReply): void {
     const { term, membership, outbox } = this.#state;
     this.#state.verdict = 'not-counted';
-    const isForThisStage = reply.preVote === (this.role === 'pre-candidate') && membership.isVoter(reply.from);
+    const isForThisStage =
+      reply.preVote === (this.role === 'pre-candidate') && membership.isVoter(reply.from);
     if (!isForThisStage || this.#granted.has(reply.from) || this.#refused.has(reply.from)) return;
-    // A granted vote counts only for the term that it names. A granted pre-vote names the term of the election that would follow.
+    // A granted vote counts only for the term that it names. A granted pre-vote names the term of
+    // the election that would follow.
     const electionTerm = reply.preVote ? nextTerm(term) : term;
     if (reply.granted && reply.term !== electionTerm) return;
     const { from, preVote, granted, refusal } = reply;
@@ -104,7 +123,8 @@ export class RaftCandidate extends RaftRoleHandler {
 
   override onPersisted(): void {
     const { durability, id, term } = this.#state;
-    if (this.role === 'candidate' && durability.hardState.term === term && !this.#granted.has(id)) this.#count(id, true);
+    if (this.role === 'candidate' && durability.hardState.term === term && !this.#granted.has(id))
+      this.#count(id, true);
   }
 
   #count(voter: NodeId, granted: boolean): void {
@@ -114,7 +134,8 @@ export class RaftCandidate extends RaftRoleHandler {
     const voters = [...this.#granted];
     this.#state.verdict = result === 'won' || result === 'lost' ? result : 'counted';
     if (result === 'lost') become.follow(term, { kind: 'refused', voters: [...this.#refused] });
-    else if (result === 'won' && this.role === 'candidate') become.lead({ kind: 'elected', voters });
+    else if (result === 'won' && this.role === 'candidate')
+      become.lead({ kind: 'elected', voters });
     else if (result === 'won' && lacksVote) become.follow(term, { kind: 'entries-missing' });
     else if (result === 'won') become.campaign('vote', { kind: 'pre-vote-won', voters });
   }

@@ -1,4 +1,7 @@
-/** Linearizable reads at a follower. It asks the leader for a read index, once for all reads of a turn (dissertation §6.4). */
+/**
+ * Linearizable reads at a follower. It asks the leader for a read index, once for all reads of a
+ * turn (dissertation §6.4).
+ */
 import { asMillis, type Millis, type NodeId, type Term } from '../../../base/brand.ts';
 import type { ReadIndexReply, ReadIndexTicket } from '../messages.ts';
 import type { RaftState } from '../state.ts';
@@ -21,10 +24,15 @@ export class FollowerReads {
     this.#state = state;
   }
 
-  /** Time at which the oldest read-index request to the leader is given up; Infinity if there is none. */
+  /**
+   * Time at which the oldest read-index request to the leader is given up; Infinity if there is
+   * none.
+   */
   get deadline(): Millis {
     const [oldest] = this.#sent.values();
-    return asMillis(oldest === undefined ? Number.POSITIVE_INFINITY : oldest.sentAt + this.#state.electionMs);
+    return asMillis(
+      oldest === undefined ? Number.POSITIVE_INFINITY : oldest.sentAt + this.#state.electionMs,
+    );
   }
 
   add(ticket: ReadIndexTicket): void {
@@ -51,16 +59,17 @@ export class FollowerReads {
   }
 
   /**
-   * Processes the leader's answer to a read-index request. The index was committed when the leader was asked, so a read is
-   * answered once this node has applied it. That may take long for a follower that is far behind; its reads fail here, so that
-   * the leader answers them.
+   * Processes the leader's answer to a read-index request. The index was committed when the leader
+   * was asked, so a read is answered once this node has applied it. That may take long for a
+   * follower that is far behind; its reads fail here, so that the leader answers them.
    */
   answered({ from, index, read }: ReadIndexReply): void {
     const question = this.#sent.get(read);
     if (question === undefined || from !== this.#leader) return;
     this.#sent.delete(read);
     const { limits, log, outbox } = this.#state;
-    if (index === null || index > log.lastIndex + limits.appendEntries) outbox.failReads(question.tickets);
+    if (index === null || index > log.lastIndex + limits.appendEntries)
+      outbox.failReads(question.tickets);
     else outbox.grantReads(question.tickets, index);
   }
 

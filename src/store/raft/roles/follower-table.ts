@@ -1,5 +1,14 @@
-/** The members to which a leader replicates its log, with the progress of each, and the log entries that they still need. */
-import { asMillis, type LogIndex, logIndexAfter, type Millis, type NodeId } from '../../../base/brand.ts';
+/**
+ * The members to which a leader replicates its log, with the progress of each, and the log entries
+ * that they still need.
+ */
+import {
+  asMillis,
+  type LogIndex,
+  logIndexAfter,
+  type Millis,
+  type NodeId,
+} from '../../../base/brand.ts';
 import type { RaftState } from '../state.ts';
 import type { MembershipConfiguration } from '../stored-state.ts';
 import { Progress } from './progress.ts';
@@ -12,8 +21,8 @@ export class FollowerTable {
   /** The member configuration for which `#progress` was last updated. */
   #followed: MembershipConfiguration | null = null;
   /**
-   * Removed members to which this leader still sends messages, with the time at which it stops. It stops earlier once they know
-   * that their removal is committed.
+   * Removed members to which this leader still sends messages, with the time at which it stops. It
+   * stops earlier once they know that their removal is committed.
    */
   readonly #leaving = new Map<NodeId, Millis>();
 
@@ -30,7 +39,10 @@ export class FollowerTable {
     return this.#progress.get(id);
   }
 
-  /** The peers are all other members of the newest configuration, and those that have just been removed. */
+  /**
+   * The peers are all other members of the newest configuration, and those that have just been
+   * removed.
+   */
   followMembership(): void {
     const { electionMs, id, log, membership, now } = this.#state;
     const { current, members } = membership;
@@ -38,7 +50,8 @@ export class FollowerTable {
     if (current !== this.#followed) {
       this.#onConfigurationChanged();
       for (const former of this.#progress.keys()) {
-        if (!members.includes(former) && !this.#leaving.has(former)) this.#leaving.set(former, asMillis(now + 2 * electionMs));
+        if (!members.includes(former) && !this.#leaving.has(former))
+          this.#leaving.set(former, asMillis(now + 2 * electionMs));
       }
     }
     this.#followed = current;
@@ -49,13 +62,17 @@ export class FollowerTable {
     const known = this.#progress;
     const followed = [...members.filter((member) => member !== id), ...this.#leaving.keys()];
     this.#progress = new Map(
-      followed.map((member) => [member, known.get(member) ?? new Progress(member, logIndexAfter(log.lastIndex), now)]),
+      followed.map((member) => [
+        member,
+        known.get(member) ?? new Progress(member, logIndexAfter(log.lastIndex), now),
+      ]),
     );
   }
 
   /**
-   * Limits the compaction of the leader's log: keeps entries that a responding follower still needs, and those after a snapshot
-   * that is being sent. Otherwise the follower would need one snapshot after another.
+   * Limits the compaction of the leader's log: keeps entries that a responding follower still
+   * needs, and those after a snapshot that is being sent. Otherwise the follower would need one
+   * snapshot after another.
    */
   compactionLimit(upTo: LogIndex): LogIndex {
     const { limits, log } = this.#state;
@@ -63,14 +80,24 @@ export class FollowerTable {
     for (const progress of this.#progress.values()) {
       const has = progress.snapshot?.last.index ?? progress.matchIndex;
       const isLeft = has >= log.offset.index && log.lastIndex - has <= limits.heldEntries;
-      if (has < last && isLeft && this.#isResponding(progress) && log.bytesAfter(has, upTo) <= limits.heldBytes) last = has;
+      if (
+        has < last &&
+        isLeft &&
+        this.#isResponding(progress) &&
+        log.bytesAfter(has, upTo) <= limits.heldBytes
+      )
+        last = has;
     }
     return last;
   }
 
   get hasStragglers(): boolean {
     for (const progress of this.#progress.values()) {
-      if (isFollowerFarBehindCommit(this.#state, progress.matchIndex) && this.#isResponding(progress)) return true;
+      if (
+        isFollowerFarBehindCommit(this.#state, progress.matchIndex) &&
+        this.#isResponding(progress)
+      )
+        return true;
     }
     return false;
   }

@@ -1,15 +1,29 @@
 /**
- * The follower role: it copies the leader's log, and campaigns when the leader is silent (Raft §5.2, §5.3). A learner only copies
- * the log.
+ * The follower role: it copies the leader's log, and campaigns when the leader is silent (Raft
+ * §5.2, §5.3). A learner only copies the log.
  *
- * `RaftCore` has already compared the terms when it passes a message here. For an append request, the follower checks that its
- * log has the previous entry, stores the new entries, advances the commit index and replies. A reply that acknowledges new
- * entries waits for the disk. `tick` starts a pre-vote when the election timer has expired.
+ * `RaftCore` has already compared the terms when it passes a message here. For an append request,
+ * the follower checks that its log has the previous entry, stores the new entries, advances the
+ * commit index and replies. A reply that acknowledges new entries waits for the disk. `tick` starts
+ * a pre-vote when the election timer has expired.
  */
-import { asLogIndex, asMillis, type LogIndex, logIndexAfter, type Millis, type NodeId } from '../../../base/brand.ts';
+import {
+  asLogIndex,
+  asMillis,
+  type LogIndex,
+  logIndexAfter,
+  type Millis,
+  type NodeId,
+} from '../../../base/brand.ts';
 import type { CoreReason } from '../../../base/text/election-reason.ts';
 import { isFitToLead, mayStandForElection } from '../eligibility.ts';
-import type { AppendRequest, InstallSnapshot, ReadIndexReply, ReadIndexTicket, TimeoutNow } from '../messages.ts';
+import type {
+  AppendRequest,
+  InstallSnapshot,
+  ReadIndexReply,
+  ReadIndexTicket,
+  TimeoutNow,
+} from '../messages.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
 import type { LogEntryId } from '../stored-state.ts';
 import { FollowerReads } from './follower-reads.ts';
@@ -19,7 +33,10 @@ export class RaftFollower extends RaftRoleHandler {
   readonly role = 'follower';
   readonly #state: RaftState;
   readonly #reads: FollowerReads;
-  /** When this node last promised a leader to withhold its vote, and the leader's term and read round. */
+  /**
+   * When this node last promised a leader to withhold its vote, and the leader's term and read
+   * round.
+   */
   #lastLeasePromise = { term: 0, round: 0, at: 0 };
 
   constructor(state: RaftState) {
@@ -29,13 +46,24 @@ export class RaftFollower extends RaftRoleHandler {
   }
 
   get deadline(): Millis {
-    return asMillis(Math.min(this.#usesTimer ? this.#state.electionDeadline : NO_DEADLINE_MS, this.#reads.deadline));
+    return asMillis(
+      Math.min(
+        this.#usesTimer ? this.#state.electionDeadline : NO_DEADLINE_MS,
+        this.#reads.deadline,
+      ),
+    );
   }
 
-  /** A learner does not campaign, but it must notice a silent leader, or it would stay ready and keep its clients. */
+  /**
+   * A learner does not campaign, but it must notice a silent leader, or it would stay ready and
+   * keep its clients.
+   */
   get #usesTimer(): boolean {
     const state = this.#state;
-    return state.mayBeNeededAsLeader || (state.leaderHint !== null && state.membership.members.includes(state.id));
+    return (
+      state.mayBeNeededAsLeader ||
+      (state.leaderHint !== null && state.membership.members.includes(state.id))
+    );
   }
 
   /** Whether this follower knows a leader that it can ask for the index of a linearizable read. */
@@ -72,7 +100,10 @@ export class RaftFollower extends RaftRoleHandler {
     state.timer.restart(state.now);
   }
 
-  /** The leader's heartbeats are queued after its large message, so the bytes of that message count instead. */
+  /**
+   * The leader's heartbeats are queued after its large message, so the bytes of that message count
+   * instead.
+   */
   override onPeerSending(peer: NodeId): void {
     if (peer === this.#state.leaderHint) this.#onLeaderHeard(peer);
   }
@@ -88,8 +119,8 @@ export class RaftFollower extends RaftRoleHandler {
   override onTimeoutNow(message: TimeoutNow): void {
     const state = this.#state;
     state.verdict = 'cannot-lead';
-    // A leader that transfers its leadership has given up its lease, so this node may vote although it promised to withhold its
-    // vote.
+    // A leader that transfers its leadership has given up its lease, so this node may vote although
+    // it promised to withhold its vote.
     if (message.from !== state.leader || !isFitToLead(state)) return;
     state.become.campaign('transfer', { kind: 'transfer', leader: message.from });
     state.verdict = 'accepted';
@@ -114,20 +145,27 @@ export class RaftFollower extends RaftRoleHandler {
     }
     this.#store(request);
     const covered = logIndexAfter(request.previous.index, request.entries.length);
-    // A follower commits only up to the entries that this message covers: later entries in its log may be from another leader
-    // (Raft figure 2).
+    // A follower commits only up to the entries that this message covers: later entries in its log
+    // may be from another leader (Raft figure 2).
     state.commitTo(asLogIndex(Math.min(request.commit, covered)));
     this.#confirm(request, covered);
   }
 
-  /** Drops entries that this node has compacted: they are committed, and must not be appended again (willemt/raft#118). */
+  /**
+   * Drops entries that this node has compacted: they are committed, and must not be appended again
+   * (willemt/raft#118).
+   */
   #withoutCompactedEntries(request: AppendRequest): AppendRequest {
     const { offset } = this.#state.log;
     const skipped = offset.index - request.previous.index;
     if (skipped <= 0) return request;
     const last = request.entries[skipped - 1];
     if (last === undefined) return request;
-    return { ...request, previous: { index: last.index, term: last.term }, entries: request.entries.slice(skipped) };
+    return {
+      ...request,
+      previous: { index: last.index, term: last.term },
+      entries: request.entries.slice(skipped),
+    };
   }
 
   override onInstallSnapshot(piece: InstallSnapshot): void {
@@ -136,7 +174,8 @@ export class RaftFollower extends RaftRoleHandler {
     if (state.leader !== null && state.leader !== piece.from) return;
     this.#onLeaderHeard(piece.from);
     const { last } = piece.snapshot;
-    // If this node already has all entries that the offered snapshot covers, it says so, and the leader continues with entries.
+    // If this node already has all entries that the offered snapshot covers, it says so, and the
+    // leader continues with entries.
     if (last.index > state.commitIndex && state.log.holds(last)) state.commitTo(last.index);
     const hasEntries = last.index <= state.commitIndex;
     state.verdict = hasEntries ? 'has-snapshot' : 'accepted';
@@ -148,7 +187,9 @@ export class RaftFollower extends RaftRoleHandler {
   confirmInstalled(): void {
     const { commitIndex, durability, id: from, leader, log, outbox, term } = this.#state;
     if (leader === null) return;
-    const matched = durability.lacksRoom ? asLogIndex(Math.min(commitIndex, durability.durableIndex)) : commitIndex;
+    const matched = durability.lacksRoom
+      ? asLogIndex(Math.min(commitIndex, durability.durableIndex))
+      : commitIndex;
     const { index, term: lastTerm } = log.last;
     outbox.sendAfterPersist({
       type: 'append-reply',
@@ -179,8 +220,8 @@ export class RaftFollower extends RaftRoleHandler {
   }
 
   /**
-   * Appends the leader's entries that this log does not have. Only entries that truly differ are truncated, so late and repeated
-   * messages do no harm (Raft §5.3).
+   * Appends the leader's entries that this log does not have. Only entries that truly differ are
+   * truncated, so late and repeated messages do no harm (Raft §5.3).
    */
   #store({ from, entries }: AppendRequest): void {
     const state = this.#state;
@@ -206,19 +247,25 @@ export class RaftFollower extends RaftRoleHandler {
   }
 
   /**
-   * Answers an append request. An acknowledgement promises that the entries are on disk. The answer to a heartbeat must not wait
-   * for a slow disk, so it claims only what is already there.
+   * Answers an append request. An acknowledgement promises that the entries are on disk. The answer
+   * to a heartbeat must not wait for a slow disk, so it claims only what is already there.
    */
   #confirm(request: AppendRequest, covered: LogIndex): void {
     const { durability, log, term } = this.#state;
     const mayReplyBeforeSync = request.entries.length === 0 && durability.hardState.term === term;
-    // On a full disk, new entries are held back from writing, so the follower acknowledges only what is already there.
+    // On a full disk, new entries are held back from writing, so the follower acknowledges only
+    // what is already there.
     const isStoredOnly = mayReplyBeforeSync || durability.lacksRoom;
     const matched = isStoredOnly ? asLogIndex(Math.min(covered, durability.durableIndex)) : covered;
     this.#reply(request, matched, log.last, !mayReplyBeforeSync);
   }
 
-  #reply(request: AppendRequest, matched: LogIndex | null, hint: LogEntryId, waitsForDisk: boolean): void {
+  #reply(
+    request: AppendRequest,
+    matched: LogIndex | null,
+    hint: LogEntryId,
+    waitsForDisk: boolean,
+  ): void {
     const { id, term, outbox } = this.#state;
     const { from: to, readRound } = request;
     const reply = {
@@ -236,18 +283,38 @@ export class RaftFollower extends RaftRoleHandler {
   }
 
   /**
-   * Promises the leader to withhold this node's vote, so that the leader can hold a lease. It does so for each heartbeat, but not
-   * for each additional read round.
+   * Promises the leader to withhold this node's vote, so that the leader can hold a lease. It does
+   * so for each heartbeat, but not for each additional read round.
    */
   #sendLeasePromise({ from: to, readRound }: AppendRequest): void {
-    const { durability, electionMs, hardState, heartbeatMs, hellos, id: from, isVoter, leaseMs, now, outbox, term } = this.#state;
+    const {
+      durability,
+      electionMs,
+      hardState,
+      heartbeatMs,
+      hellos,
+      id: from,
+      isVoter,
+      leaseMs,
+      now,
+      outbox,
+      term,
+    } = this.#state;
     if (leaseMs === 0 || !isVoter || hellos.lastAnswerFrom(to) === null) return;
     const last = this.#lastLeasePromise;
     if (last.term === term && (readRound <= last.round || now - last.at < heartbeatMs / 2)) return;
     this.#lastLeasePromise = { term, round: readRound, at: now };
-    const promise = { type: 'lease-promise', from, to, term, readRound, boundMs: asMillis(electionMs) } as const;
+    const promise = {
+      type: 'lease-promise',
+      from,
+      to,
+      term,
+      readRound,
+      boundMs: asMillis(electionMs),
+    } as const;
     const { boundMs, term: durableTerm } = durability.hardState;
-    // The promise leaves only when its duration is on disk, so that a later process of this member also keeps it.
+    // The promise leaves only when its duration is on disk, so that a later process of this member
+    // also keeps it.
     if (durableTerm === term && boundMs === hardState.boundMs) outbox.send(promise);
     else outbox.sendAfterPersist(promise);
   }

@@ -1,10 +1,12 @@
 /**
- * The leader role: it replicates the log, commits by majority, confirms reads, and steps down when it cannot (Raft §5.3, §5.4).
+ * The leader role: it replicates the log, commits by majority, confirms reads, and steps down when
+ * it cannot (Raft §5.3, §5.4).
  *
- * `RaftCore` creates one for each term that this node wins, calls `start`, and calls `leave` when the node stops leading. In
- * between, `propose` and the handlers of replies only update the log and each follower's `Progress`. Append requests are sent in
- * `beforeReady`, once for all inputs of a turn, which is how proposals are batched. The commit index advances when a follower
- * acknowledges entries, and when this node's own disk has written them.
+ * `RaftCore` creates one for each term that this node wins, calls `start`, and calls `leave` when
+ * the node stops leading. In between, `propose` and the handlers of replies only update the log and
+ * each follower's `Progress`. Append requests are sent in `beforeReady`, once for all inputs of a
+ * turn, which is how proposals are batched. The commit index advances when a follower acknowledges
+ * entries, and when this node's own disk has written them.
  */
 import { assert } from '../../../base/assert.ts';
 import {
@@ -41,7 +43,12 @@ import { MembershipChanger } from './membership-changer.ts';
 import type { Progress } from './progress.ts';
 import { RaftRoleHandler } from './role-handler.ts';
 import { SendPacer } from './send-pacer.ts';
-import { canSendEntries, isFollowerFarBehindCommit, nextAppendBatch, sendSnapshotPieces } from './send-window.ts';
+import {
+  canSendEntries,
+  isFollowerFarBehindCommit,
+  nextAppendBatch,
+  sendSnapshotPieces,
+} from './send-window.ts';
 
 export interface LeaderBacklog {
   /** The size of the entries that no majority has received yet. */
@@ -65,7 +72,10 @@ export class RaftLeader extends RaftRoleHandler {
   #heartbeatDue = false;
   /** Whether this leader is removed from the cluster: the configuration without it is committed. */
   #hasLeft = false;
-  /** Size of the data in log entries that are not committed yet, in UTF-16 units. `propose` limits it. */
+  /**
+   * Size of the data in log entries that are not committed yet, in UTF-16 units. `propose` limits
+   * it.
+   */
   #uncommittedUnits: number;
   /** The last entry that a majority has received, and the size of the entries after it. */
   #receivedIndex: LogIndex;
@@ -87,7 +97,10 @@ export class RaftLeader extends RaftRoleHandler {
     this.#unreceivedUnits = this.#uncommittedUnits;
   }
 
-  /** Begins to lead: appends an empty entry. Only an entry of its own term tells a leader what is committed (Raft §5.4.2, §8). */
+  /**
+   * Begins to lead: appends an empty entry. Only an entry of its own term tells a leader what is
+   * committed (Raft §5.4.2, §8).
+   */
   start(): void {
     const { log, id } = this.#state;
     this.#followers.followMembership();
@@ -99,7 +112,15 @@ export class RaftLeader extends RaftRoleHandler {
     const own = Math.min(this.#state.stalledFrom, this.#reads.deadline, this.#transfer.deadline);
     const hasPeers = this.#followers.byId.size > 0;
     return asMillis(
-      hasPeers ? Math.min(own, this.#heartbeatAt, this.#quorumCheckAt, this.#pacer.deadline, this.#reads.pollDeadline) : own,
+      hasPeers
+        ? Math.min(
+            own,
+            this.#heartbeatAt,
+            this.#quorumCheckAt,
+            this.#pacer.deadline,
+            this.#reads.pollDeadline,
+          )
+        : own,
     );
   }
 
@@ -112,7 +133,10 @@ export class RaftLeader extends RaftRoleHandler {
   }
 
   get backlog(): LeaderBacklog {
-    return { unreceivedUnits: this.#unreceivedUnits, roomUnits: this.#state.limits.uncommittedBytes - this.#uncommittedUnits };
+    return {
+      unreceivedUnits: this.#unreceivedUnits,
+      roomUnits: this.#state.limits.uncommittedBytes - this.#uncommittedUnits,
+    };
   }
 
   propose(time: WallClockTime, data: string): ProposalAppendResult {
@@ -120,15 +144,19 @@ export class RaftLeader extends RaftRoleHandler {
     if (this.#transfer.target !== null) return { ok: false, reason: 'transferring', leader: id };
     const hasTooManyEntries = log.lastIndex - commitIndex >= limits.uncommittedEntries;
     // A single entry is always accepted, however large it is.
-    const hasTooManyBytes = this.#uncommittedUnits > 0 && this.#uncommittedUnits + data.length > limits.uncommittedBytes;
-    if (hasTooManyEntries || hasTooManyBytes) return { ok: false, reason: 'backlog-full', leader: id };
+    const hasTooManyBytes =
+      this.#uncommittedUnits > 0 && this.#uncommittedUnits + data.length > limits.uncommittedBytes;
+    if (hasTooManyEntries || hasTooManyBytes)
+      return { ok: false, reason: 'backlog-full', leader: id };
     this.#pacer.onProposed();
     this.#throttle.onProposed(this.#state.now, logIndexAfter(log.lastIndex));
     return { ok: true, at: this.#append({ kind: 'command', data, time }) };
   }
 
   appendNoop(): LogEntryId | null {
-    return this.#transfer.target === null ? this.#append({ kind: 'noop', data: '', time: this.#state.log.lastTime }) : null;
+    return this.#transfer.target === null
+      ? this.#append({ kind: 'noop', data: '', time: this.#state.log.lastTime })
+      : null;
   }
 
   readIndex(ticket: ReadIndexTicket): void {
@@ -144,9 +172,9 @@ export class RaftLeader extends RaftRoleHandler {
     if (disk !== 'empty') return;
     this.#lease.forget(from);
     if (!this.#state.membership.current.learners.includes(from)) return;
-    // The learner's disk is empty, so entries acknowledged with its former disk must not make it a voter. It has to acknowledge
-    // them again. A probe or snapshot that is under way continues: the learner repeats its hello, and a copy for each would
-    // clog a slow link.
+    // The learner's disk is empty, so entries acknowledged with its former disk must not make it a
+    // voter. It has to acknowledge them again. A probe or snapshot that is under way continues: the
+    // learner repeats its hello, and a copy for each would clog a slow link.
     const progress = this.#followers.get(from);
     if (progress?.state === 'replicate') progress.becomeProbe();
     this.#reads.add({ learner: from, incarnation });
@@ -161,9 +189,10 @@ export class RaftLeader extends RaftRoleHandler {
   }
 
   /**
-   * Whether the leader may answer reads locally, because it holds a lease. The lease was confirmed after an entry of this term
-   * was committed, so the leader knows all acknowledged entries. A leader that is being removed holds none: a voter that is left
-   * alone campaigns immediately, and a node with an empty disk may not tell this leader that it has forgotten its promise.
+   * Whether the leader may answer reads locally, because it holds a lease. The lease was confirmed
+   * after an entry of this term was committed, so the leader knows all acknowledged entries. A
+   * leader that is being removed holds none: a voter that is left alone campaigns immediately, and
+   * a node with an empty disk may not tell this leader that it has forgotten its promise.
    */
   get holdsLease(): boolean {
     return this.#state.isVoter && this.#lease.holds(this.#state.now);
@@ -248,9 +277,10 @@ export class RaftLeader extends RaftRoleHandler {
       return;
     }
     if (reply.matched > log.lastIndex) return;
-    // The follower's log ends before the leader's log begins, and before the end of the snapshot that is being sent. It still
-    // needs the snapshot.
-    if (reply.matched < log.offset.index && reply.matched < (progress.snapshot?.last.index ?? 0)) return;
+    // The follower's log ends before the leader's log begins, and before the end of the snapshot
+    // that is being sent. It still needs the snapshot.
+    if (reply.matched < log.offset.index && reply.matched < (progress.snapshot?.last.index ?? 0))
+      return;
     this.#state.verdict = 'matched';
     const held = log.holds(reply.hint) ? reply.hint.index : reply.matched;
     if (progress.onAccepted(reply.matched, held)) this.#advanceCommit();
@@ -258,10 +288,14 @@ export class RaftLeader extends RaftRoleHandler {
     this.#transfer.onReply(progress);
   }
 
-  /** Sends the followers everything that the leader has collected since the last Ready, as one round of messages. */
+  /**
+   * Sends the followers everything that the leader has collected since the last Ready, as one round
+   * of messages.
+   */
   override beforeReady(): void {
     this.#hasLeft = this.#changer.advance();
-    // When this leader has been removed, a last heartbeat tells the others that the change is committed.
+    // When this leader has been removed, a last heartbeat tells the others that the change is
+    // committed.
     if (this.#hasLeft) this.#heartbeatDue = true;
     this.#followers.followMembership();
     this.#reads.startRound(this.#heartbeatDue);
@@ -271,7 +305,8 @@ export class RaftLeader extends RaftRoleHandler {
     this.#reads.onSent();
     if (this.#heartbeatDue) this.#transfer.repeatTimeoutNow();
     this.#heartbeatDue = false;
-    if (this.#hasLeft) this.#state.become.follow(this.#state.term, { kind: 'removed', node: this.#state.id });
+    if (this.#hasLeft)
+      this.#state.become.follow(this.#state.term, { kind: 'removed', node: this.#state.id });
   }
 
   override leave(): void {
@@ -285,12 +320,17 @@ export class RaftLeader extends RaftRoleHandler {
     const followers = this.#followers.byId;
     const mayHold = this.#pacer.isHolding && !this.#heartbeatDue && this.#transfer.target === null;
     let hasHeld = false;
-    let shared: { readonly from: LogIndex; readonly entries: readonly LogEntry[]; readonly bytes: number } | null = null;
+    let shared: {
+      readonly from: LogIndex;
+      readonly entries: readonly LogEntry[];
+      readonly bytes: number;
+    } | null = null;
     for (const progress of followers.values()) {
       const mustSendNow = this.#heartbeatDue || this.#reads.owesRound(progress);
       const hasEntries = canSendEntries(this.#state, progress, this.#throttle);
       if (!mustSendNow && !hasEntries && !progress.lacksCommit(this.#state.commitIndex)) continue;
-      if (mayHold && !mustSendNow && (!hasEntries || this.#pacer.isSpare(progress, followers))) hasHeld = true;
+      if (mayHold && !mustSendNow && (!hasEntries || this.#pacer.isSpare(progress, followers)))
+        hasHeld = true;
       else if (!hasEntries) this.#sendAppend(progress, [], 0);
       else {
         while (canSendEntries(this.#state, progress, this.#throttle)) {
@@ -304,7 +344,10 @@ export class RaftLeader extends RaftRoleHandler {
     this.#pacer.onSent(hasHeld);
   }
 
-  /** Sends pieces of snapshots. It runs after `#sendAppends`, since the pieces leave after the other messages of a turn. */
+  /**
+   * Sends pieces of snapshots. It runs after `#sendAppends`, since the pieces leave after the other
+   * messages of a turn.
+   */
   #sendPieces(): void {
     for (const progress of this.#followers.byId.values()) {
       sendSnapshotPieces(this.#state, progress, this.#throttle);
@@ -315,22 +358,30 @@ export class RaftLeader extends RaftRoleHandler {
   #append({ kind, data, time }: Pick<LogEntry, 'kind' | 'data' | 'time'>): LogEntryId {
     const { log, term } = this.#state;
     const index = logIndexAfter(log.lastIndex);
-    this.#state.append({ index, term, time: time > log.lastTime ? time : log.lastTime, kind, data });
+    this.#state.append({
+      index,
+      term,
+      time: time > log.lastTime ? time : log.lastTime,
+      kind,
+      data,
+    });
     this.#uncommittedUnits += data.length;
     this.#unreceivedUnits += data.length;
     return { index, term };
   }
 
   /**
-   * Commits the entries that a majority has on disk, if the last of them is of this term: an older entry may be on a majority of
-   * disks and still be replaced (Raft §5.4.2, figure 8). The leader's own disk counts like any other, up to the entries that are
-   * durable.
+   * Commits the entries that a majority has on disk, if the last of them is of this term: an older
+   * entry may be on a majority of disks and still be replaced (Raft §5.4.2, figure 8). The leader's
+   * own disk counts like any other, up to the entries that are durable.
    */
   #advanceCommit(): void {
     const state = this.#state;
     const { commitIndex, durability, log, membership } = state;
     const reached = quorumMatchIndex(membership.current, (id) =>
-      id === state.id ? durability.durableIndex : (this.#followers.get(id)?.matchIndex ?? asLogIndex(0)),
+      id === state.id
+        ? durability.durableIndex
+        : (this.#followers.get(id)?.matchIndex ?? asLogIndex(0)),
     );
     if (reached > commitIndex) state.verdict = 'older-entry';
     if (reached <= commitIndex || log.termAt(reached) !== state.term) return;
@@ -339,11 +390,17 @@ export class RaftLeader extends RaftRoleHandler {
     this.#throttle.onCommitted(state.now, reached);
     for (let at = logIndexAfter(commitIndex); at <= reached; at = logIndexAfter(at))
       this.#uncommittedUnits -= log.entry(at)?.data.length ?? 0;
-    assert(this.#uncommittedUnits >= 0, 'no more is committed than was appended', () => [commitIndex, reached]);
+    assert(this.#uncommittedUnits >= 0, 'no more is committed than was appended', () => [
+      commitIndex,
+      reached,
+    ]);
     state.commitTo(reached);
   }
 
-  /** Entries of earlier leaders count as not received until they are committed, so that retries of their writes wait for them. */
+  /**
+   * Entries of earlier leaders count as not received until they are committed, so that retries of
+   * their writes wait for them.
+   */
   #advanceReceived(): void {
     const { commitIndex, id, log, membership, term } = this.#state;
     if (this.#receivedIndex === log.lastIndex || log.termAt(commitIndex) !== term) return;
@@ -367,14 +424,26 @@ export class RaftLeader extends RaftRoleHandler {
 
   #sendAppend(progress: Progress, entries: readonly LogEntry[], bytes: number): void {
     const { commitIndex: commit, id, log, outbox, term } = this.#state;
-    // A follower that needs a snapshot is asked about the oldest entry that the leader still knows. Its answer confirms reads, or
-    // shows that it no longer needs the snapshot.
+    // A follower that needs a snapshot is asked about the oldest entry that the leader still knows.
+    // Its answer confirms reads, or shows that it no longer needs the snapshot.
     const index = asLogIndex(Math.max(log.offset.index, logIndexBefore(progress.nextIndex)));
     const previousTerm = log.termAt(index);
-    assert(previousTerm !== null, 'the entry before the next one is in the log', () => [progress.id, index]);
+    assert(previousTerm !== null, 'the entry before the next one is in the log', () => [
+      progress.id,
+      index,
+    ]);
     const readRound = this.#reads.round;
     const previous = { index, term: previousTerm };
-    outbox.send({ type: 'append-request', from: id, to: progress.id, term, previous, entries, commit, readRound });
+    outbox.send({
+      type: 'append-request',
+      from: id,
+      to: progress.id,
+      term,
+      previous,
+      entries,
+      commit,
+      readRound,
+    });
     progress.sent(entries.length, bytes, commit, readRound);
     if (entries.length > 0 && isFollowerFarBehindCommit(this.#state, index))
       progress.link.onSent(this.#state.now, index + entries.length, progress.inflightBytes);

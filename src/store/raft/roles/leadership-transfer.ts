@@ -1,9 +1,10 @@
 /**
- * Transfers leadership to a chosen member (dissertation §3.10). `RaftLeader` calls `start`, and refuses proposals from then on.
- * After each acknowledgement it calls `onReply`, which tells the target to campaign once it has the whole log. `tick`
- * aborts a transfer that has not succeeded within one election timeout. On a narrow link, the target first needs time for the
- * backlog, so its replies restart that timeout while entries are on their way to it. A target that lags alone gets no
- * such time, since writes would wait for it although the other links are free.
+ * Transfers leadership to a chosen member (dissertation §3.10). `RaftLeader` calls `start`, and
+ * refuses proposals from then on. After each acknowledgement it calls `onReply`, which tells the
+ * target to campaign once it has the whole log. `tick` aborts a transfer that has not succeeded
+ * within one election timeout. On a narrow link, the target first needs time for the backlog, so
+ * its replies restart that timeout while entries are on their way to it. A target that lags alone
+ * gets no such time, since writes would wait for it although the other links are free.
  */
 
 import { asMillis, type Millis, type NodeId } from '../../../base/brand.ts';
@@ -30,7 +31,10 @@ export class LeadershipTransfer {
     this.#onSent = onSent;
   }
 
-  /** The target of the transfer; null if there is none. The leader refuses proposals, so that the target can catch up. */
+  /**
+   * The target of the transfer; null if there is none. The leader refuses proposals, so that the
+   * target can catch up.
+   */
   get target(): NodeId | null {
     return this.#target;
   }
@@ -39,7 +43,10 @@ export class LeadershipTransfer {
     return this.#giveUpAt;
   }
 
-  /** Starts a transfer of leadership, replacing a pending one. Does nothing if `target` has no vote or is already the target. */
+  /**
+   * Starts a transfer of leadership, replacing a pending one. Does nothing if `target` has no vote
+   * or is already the target.
+   */
   start(target: NodeId, progress: Progress | undefined): void {
     const { electionMs, membership, now } = this.#state;
     if (progress === undefined || !membership.isVoter(target) || target === this.#target) return;
@@ -57,7 +64,10 @@ export class LeadershipTransfer {
     const { commitIndex, electionMs, limits, log, now } = this.#state;
     if (commitIndex < log.lastIndex) this.#backlogMs = now - this.#startedAt;
     const extraMs = Math.min(MAX_SLOWDOWN * this.#backlogMs, limits.backlogWaitMs);
-    if (progress.receivedIndex < log.lastIndex && !isFollowerFarBehindCommit(this.#state, progress.matchIndex))
+    if (
+      progress.receivedIndex < log.lastIndex &&
+      !isFollowerFarBehindCommit(this.#state, progress.matchIndex)
+    )
       this.#giveUpAt = asMillis(Math.min(now, this.#startedAt + extraMs) + electionMs);
     this.#sendIfCaughtUp(progress);
   }
@@ -71,19 +81,25 @@ export class LeadershipTransfer {
   }
 
   /**
-   * Tells the transfer target again to campaign, since the first message may have been lost. A repeated message finds a candidate
-   * or a newer term and does nothing.
+   * Tells the transfer target again to campaign, since the first message may have been lost. A
+   * repeated message finds a candidate or a newer term and does nothing.
    */
   repeatTimeoutNow(): void {
     if (this.#hasSentTimeoutNow) this.#send();
   }
 
-  /** Ends a transfer of leadership that the target has not completed in time: this node stays leader. */
+  /**
+   * Ends a transfer of leadership that the target has not completed in time: this node stays
+   * leader.
+   */
   tick(): void {
     if (this.#state.now >= this.#giveUpAt) this.abort();
   }
 
-  /** If the target was told to campaign, that is most likely why this node stops leading: the transfer has succeeded. */
+  /**
+   * If the target was told to campaign, that is most likely why this node stops leading: the
+   * transfer has succeeded.
+   */
   leave(): void {
     if (!this.#hasSentTimeoutNow) this.abort();
   }
@@ -104,6 +120,7 @@ export class LeadershipTransfer {
   }
 
   #emit(state: 'started' | 'sent' | 'aborted'): void {
-    if (this.#target !== null) this.#state.outbox.emit({ type: 'transfer', to: this.#target, state });
+    if (this.#target !== null)
+      this.#state.outbox.emit({ type: 'transfer', to: this.#target, state });
   }
 }

@@ -1,9 +1,16 @@
 /**
- * The leader's part of changing the cluster's members: one change at a time, by joint consensus if the voters change (Raft §6).
- * Any leader completes a change that another one began. docs/decisions/0012-membership.md has the rules and their proof.
+ * The leader's part of changing the cluster's members: one change at a time, by joint consensus if
+ * the voters change (Raft §6). Any leader completes a change that another one began.
+ * docs/decisions/0012-membership.md has the rules and their proof.
  */
 
-import { asLogIndex, asMillis, type LogIndex, type Millis, type NodeId } from '../../../base/brand.ts';
+import {
+  asLogIndex,
+  asMillis,
+  type LogIndex,
+  type Millis,
+  type NodeId,
+} from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import { joinWithConjunction } from '../../../base/text/wording.ts';
 import { encodeConfiguration } from '../log/membership-history.ts';
@@ -15,7 +22,11 @@ import {
   type MembershipChangeStartResult,
   type MembershipRefusal,
 } from '../members/change.ts';
-import { findMemberWithout, MEMBER_CHANGE_RAFT_FEATURE, type MemberWithoutFeature } from '../members/features.ts';
+import {
+  findMemberWithout,
+  MEMBER_CHANGE_RAFT_FEATURE,
+  type MemberWithoutFeature,
+} from '../members/features.ts';
 import { listMemberIds, tallyVotes } from '../quorum.ts';
 import type { RaftState } from '../state.ts';
 import type { LogEntryId, MembershipConfiguration } from '../stored-state.ts';
@@ -26,8 +37,8 @@ export interface MembershipChangerDependencies {
   append(data: string): LogEntryId;
   handOver(to: NodeId): void;
   /**
-   * Sends a message to all members and returns the number of its read round. A member that confirms this round is known to
-   * respond now.
+   * Sends a message to all members and returns the number of its read round. A member that confirms
+   * this round is known to respond now.
    */
   startRound(): number;
   readonly transferTo: NodeId | null;
@@ -35,12 +46,17 @@ export interface MembershipChangerDependencies {
 
 const NO_REFUSALS: ReadonlySet<NodeId> = new Set();
 
-/** A round in which the leader asks all members whether they respond, before it removes one of them. */
+/**
+ * A round in which the leader asks all members whether they respond, before it removes one of them.
+ */
 interface MemberInquiry {
   readonly round: number;
   readonly lastIndex: LogIndex;
   readonly commitIndex: LogIndex;
-  /** The end of the wait for members that are still receiving entries. `#findRisk` ends it earlier if they fall silent. */
+  /**
+   * The end of the wait for members that are still receiving entries. `#findRisk` ends it earlier
+   * if they fall silent.
+   */
   readonly waitUntil: Millis;
   /** An inquiry whose change is not repeated by then is out of date. */
   expiresAt: number;
@@ -63,12 +79,13 @@ export class MembershipChanger {
   }
 
   /**
-   * Begins a change of the cluster's members, or refuses it. `isForced` also permits a change after which writes may stop for a
-   * while.
+   * Begins a change of the cluster's members, or refuses it. `isForced` also permits a change after
+   * which writes may stop for a while.
    */
   propose(change: MembershipChange, isForced: boolean): MembershipChangeStartResult {
     const { membership } = this.#state;
-    if (!this.#mayChange || this.#ports.transferTo !== null) return { ok: false, reason: 'not-yet' };
+    if (!this.#mayChange || this.#ports.transferTo !== null)
+      return { ok: false, reason: 'not-yet' };
     if (this.#isUnderWay)
       return {
         ok: false,
@@ -78,21 +95,24 @@ export class MembershipChanger {
     const next = computeNextMembership(this.#withAddresses(membership.current), change);
     if ('reason' in next) return { ok: false, ...next };
     const strange = this.#findStrangers(next, change);
-    // Members report their features within moments of their first contact, so a new leader waits before it refuses the change.
-    if (strange !== null && this.#state.now < this.#ledSince + this.#state.electionMs) return { ok: false, reason: 'not-yet' };
+    // Members report their features within moments of their first contact, so a new leader waits
+    // before it refuses the change.
+    if (strange !== null && this.#state.now < this.#ledSince + this.#state.electionMs)
+      return { ok: false, reason: 'not-yet' };
     const refusal = strange ?? (isForced ? null : this.#findRisk(next, change));
     if (refusal !== null) return { ok: false, ...refusal };
     if (!isForced && change.type === 'remove' && next.outgoing.length > 0) {
       const answer = this.#inquire(next);
       if (answer !== null) return { ok: false, ...answer };
     }
-    if (change.type === 'update' && change.id === this.#state.id) this.#isMoving = change.hasMoved !== true;
+    if (change.type === 'update' && change.id === this.#state.id)
+      this.#isMoving = change.hasMoved !== true;
     return { ok: true, at: this.#append(next) };
   }
 
   /**
-   * Returns a member that has not reported that it supports `feature`. Null if all have, or if the replicated state already needs
-   * the feature.
+   * Returns a member that has not reported that it supports `feature`. Null if all have, or if the
+   * replicated state already needs the feature.
    */
   memberWithout(feature: string): MemberWithoutFeature | null {
     const { hellos, membership, requiredFeatures } = this.#state;
@@ -101,11 +121,13 @@ export class MembershipChanger {
   }
 
   /**
-   * Asks all members whether they still respond, before a voter is removed. What the leader knows of a member may be as old as an
-   * election timeout, and its disk may be lost since. With too few complete voters left, the change would never end. Returns null
-   * if enough have responded.
+   * Asks all members whether they still respond, before a voter is removed. What the leader knows
+   * of a member may be as old as an election timeout, and its disk may be lost since. With too few
+   * complete voters left, the change would never end. Returns null if enough have responded.
    */
-  #inquire(next: MembershipConfiguration): MembershipRefusal | { readonly reason: 'not-yet' } | null {
+  #inquire(
+    next: MembershipConfiguration,
+  ): MembershipRefusal | { readonly reason: 'not-yet' } | null {
     const { commitIndex, electionMs, limits, log, now } = this.#state;
     if (this.#inquiry === null || now > this.#inquiry.expiresAt) {
       const waitUntil = asMillis(now + electionMs + limits.backlogWaitMs);
@@ -119,7 +141,8 @@ export class MembershipChanger {
     }
     const inquiry = this.#inquiry;
     const isPresent = (id: NodeId): boolean =>
-      id === this.#state.id || (this.#hasConfirmed(id, inquiry) && this.#hasAllData(id, inquiry.lastIndex));
+      id === this.#state.id ||
+      (this.#hasConfirmed(id, inquiry) && this.#hasAllData(id, inquiry.lastIndex));
     const refusal = this.#findMissingQuorum(next, isPresent);
     inquiry.expiresAt = Math.max(now + electionMs, inquiry.expiresAt);
     if (refusal !== null && now < inquiry.waitUntil) return { reason: 'not-yet' };
@@ -127,25 +150,33 @@ export class MembershipChanger {
     return refusal;
   }
 
-  /** A member that lags by minutes also answers the round, so it must have stored what was committed when the inquiry began. */
+  /**
+   * A member that lags by minutes also answers the round, so it must have stored what was committed
+   * when the inquiry began.
+   */
   #hasConfirmed(id: NodeId, { commitIndex, round }: MemberInquiry): boolean {
     const progress = this.#ports.progressOf(id);
-    return progress !== undefined && progress.readRound >= round && progress.matchIndex >= commitIndex;
+    return (
+      progress !== undefined && progress.readRound >= round && progress.matchIndex >= commitIndex
+    );
   }
 
   /**
-   * Whether a member has all committed entries. One that reported lost entries has its vote back only when it has stored the
-   * leader's log up to `lastIndex`, and that much is committed.
+   * Whether a member has all committed entries. One that reported lost entries has its vote back
+   * only when it has stored the leader's log up to `lastIndex`, and that much is committed.
    */
   #hasAllData(id: NodeId, lastIndex: LogIndex): boolean {
     const progress = this.#ports.progressOf(id);
     if (progress === undefined || progress.isInDoubt) return false;
-    return !this.#state.hellos.lacksEntries(id) || Math.min(progress.matchIndex, this.#state.commitIndex) >= lastIndex;
+    return (
+      !this.#state.hellos.lacksEntries(id) ||
+      Math.min(progress.matchIndex, this.#state.commitIndex) >= lastIndex
+    );
   }
 
   /**
-   * Continues the pending change of the members, and promotes learners that have caught up. Returns true once this leader is no
-   * longer a member.
+   * Continues the pending change of the members, and promotes learners that have caught up. Returns
+   * true once this leader is no longer a member.
    */
   advance(): boolean {
     const { id, membership } = this.#state;
@@ -163,8 +194,8 @@ export class MembershipChanger {
   }
 
   /**
-   * Whether a member change may start. Before an entry of its own term is committed, a leader does not know the committed
-   * configuration (Ongaro 2015, raft-dev).
+   * Whether a member change may start. Before an entry of its own term is committed, a leader does
+   * not know the committed configuration (Ongaro 2015, raft-dev).
    */
   get #mayChange(): boolean {
     const { commitIndex, log, term } = this.#state;
@@ -180,15 +211,21 @@ export class MembershipChanger {
     return this.#ports.append(encodeConfiguration(next));
   }
 
-  /** Adds the members' addresses to the configuration. Before the first change, only the nodes' configuration files have them. */
+  /**
+   * Adds the members' addresses to the configuration. Before the first change, only the nodes'
+   * configuration files have them.
+   */
   #withAddresses(current: MembershipConfiguration): MembershipConfiguration {
     const known = { ...this.#state.configuredAddresses, ...current.addresses };
-    return { ...current, addresses: Object.fromEntries(listAddresses(listMemberIds(current), known)) };
+    return {
+      ...current,
+      addresses: Object.fromEntries(listAddresses(listMemberIds(current), known)),
+    };
   }
 
   /**
-   * Whether this leader, which is being removed, is transferring its leadership to another voter, which then completes the
-   * change. If no voter takes over, this leader completes it.
+   * Whether this leader, which is being removed, is transferring its leadership to another voter,
+   * which then completes the change. If no voter takes over, this leader completes it.
    */
   #handsOver(): boolean {
     const { transferTo } = this.#ports;
@@ -197,7 +234,10 @@ export class MembershipChanger {
     return this.#handOver();
   }
 
-  /** Transfers the leadership to the responding voter with the longest log. Returns false if there is none. */
+  /**
+   * Transfers the leadership to the responding voter with the longest log. Returns false if there
+   * is none.
+   */
   #handOver(): boolean {
     const { current } = this.#state.membership;
     const matchOf = (id: NodeId): number => this.#ports.progressOf(id)?.matchIndex ?? 0;
@@ -212,13 +252,15 @@ export class MembershipChanger {
     const ready = current.joining?.find((id) => this.#hasCaughtUp(id) && this.#understands(id));
     if (ready === undefined) return;
     const next = computeNextMembership(current, { type: 'promote', id: ready });
-    if (!('reason' in next) && this.#findRisk(next, { type: 'promote', id: ready }) === null) this.#append(next);
+    if (!('reason' in next) && this.#findRisk(next, { type: 'promote', id: ready }) === null)
+      this.#append(next);
   }
 
   #hasCaughtUp(id: NodeId): boolean {
     const { commitIndex, limits, log } = this.#state;
     const progress = this.#ports.progressOf(id);
-    const isClose = progress !== undefined && commitIndex - progress.matchIndex <= limits.appendEntries;
+    const isClose =
+      progress !== undefined && commitIndex - progress.matchIndex <= limits.appendEntries;
     if (!isClose || progress.state !== 'replicate' || !this.#answers(id)) return false;
     // On a narrow link, even a few large entries take long.
     return log.bytesAfter(progress.matchIndex, commitIndex) <= LIMITS.appendBytes;
@@ -230,26 +272,36 @@ export class MembershipChanger {
   }
 
   /**
-   * Whether a member supports changes of the members. One that does not respond does so if it was a voter when the members were
-   * changed before. One that responds but reports no features runs release 0.1.0, which does not.
+   * Whether a member supports changes of the members. One that does not respond does so if it was a
+   * voter when the members were changed before. One that responds but reports no features runs
+   * release 0.1.0, which does not.
    */
   #understands(id: NodeId): boolean {
     const { hellos, membership, requiredFeatures } = this.#state;
     if (id === this.#state.id) return true;
     const features = hellos.featuresOf(id);
     if (features !== null)
-      return [MEMBER_CHANGE_RAFT_FEATURE, ...requiredFeatures].every((feature) => features.includes(feature));
+      return [MEMBER_CHANGE_RAFT_FEATURE, ...requiredFeatures].every((feature) =>
+        features.includes(feature),
+      );
     return !this.#answers(id) && membership.since > 0 && !membership.current.learners.includes(id);
   }
 
   /**
-   * Refuses a change if members would silently ignore its log entries, because they run an older release. The member that is
-   * removed or only added is exempt.
+   * Refuses a change if members would silently ignore its log entries, because they run an older
+   * release. The member that is removed or only added is exempt.
    */
-  #findStrangers(next: MembershipConfiguration, { id, type }: MembershipChange): MembershipRefusal | null {
+  #findStrangers(
+    next: MembershipConfiguration,
+    { id, type }: MembershipChange,
+  ): MembershipRefusal | null {
     const strangers = listMemberIds(next).filter((member) => {
       const isExempt = member === id && (type === 'remove' || type === 'add');
-      return !isExempt && !this.#state.membership.current.learners.includes(member) && !this.#understands(member);
+      return (
+        !isExempt &&
+        !this.#state.membership.current.learners.includes(member) &&
+        !this.#understands(member)
+      );
     });
     const [first] = type === 'promote' && !this.#understands(id) ? [id] : strangers;
     if (first === undefined) return null;
@@ -264,22 +316,32 @@ export class MembershipChanger {
   }
 
   /**
-   * Refuses a change after which writes would stop: too few voters of the new configuration respond, or the learner to promote
-   * has not caught up.
+   * Refuses a change after which writes would stop: too few voters of the new configuration
+   * respond, or the learner to promote has not caught up.
    */
-  #findRisk(next: MembershipConfiguration, { id, type }: MembershipChange): MembershipRefusal | null {
+  #findRisk(
+    next: MembershipConfiguration,
+    { id, type }: MembershipChange,
+  ): MembershipRefusal | null {
     if (type === 'promote' && !this.#hasCaughtUp(id)) {
       const { commitIndex } = this.#state;
       const behind = commitIndex - (this.#ports.progressOf(id)?.matchIndex ?? asLogIndex(0));
-      const lag = behind === commitIndex ? 'has confirmed no entry yet' : `is ${behind} entries behind`;
+      const lag =
+        behind === commitIndex ? 'has confirmed no entry yet' : `is ${behind} entries behind`;
       return { reason: 'not-caught-up', detail: `${id} ${lag}: try again once it has caught up.` };
     }
     // Before a removal, the inquiry gives a lagging voter some time.
-    const lags = (voter: NodeId): boolean => type === 'promote' && this.#ports.progressOf(voter)?.state === 'snapshot';
-    return next.outgoing.length === 0 ? null : this.#findMissingQuorum(next, (voter) => this.#answers(voter) && !lags(voter));
+    const lags = (voter: NodeId): boolean =>
+      type === 'promote' && this.#ports.progressOf(voter)?.state === 'snapshot';
+    return next.outgoing.length === 0
+      ? null
+      : this.#findMissingQuorum(next, (voter) => this.#answers(voter) && !lags(voter));
   }
 
-  #findMissingQuorum(next: MembershipConfiguration, isPresent: (voter: NodeId) => boolean): MembershipRefusal | null {
+  #findMissingQuorum(
+    next: MembershipConfiguration,
+    isPresent: (voter: NodeId) => boolean,
+  ): MembershipRefusal | null {
     const present = new Set(next.voters.filter(isPresent));
     if (tallyVotes({ ...next, outgoing: [] }, present, NO_REFUSALS) === 'won') return null;
     const missing = next.voters.filter((voter) => !present.has(voter));

@@ -1,9 +1,10 @@
 /**
- * A leader's view of the log of one peer (Raft figure 2, nextIndex and matchIndex). It decides what may be sent next, and sends
- * nothing itself.
+ * A leader's view of the log of one peer (Raft figure 2, nextIndex and matchIndex). It decides what
+ * may be sent next, and sends nothing itself.
  *
- * The leader asks `maySendEntries`, and reports each append request with `sent`. It passes the peer's replies to `onAccepted` and
- * `onRejected`. After `becomeSnapshot`, it takes pieces from `nextPiece` and passes the replies to `onPieceAnswered`.
+ * The leader asks `maySendEntries`, and reports each append request with `sent`. It passes the
+ * peer's replies to `onAccepted` and `onRejected`. After `becomeSnapshot`, it takes pieces from
+ * `nextPiece` and passes the replies to `onPieceAnswered`.
  *
  * The "bytes" of entries are UTF-16 units of their data. Those of snapshots are real bytes.
  */
@@ -20,7 +21,10 @@ import { LinkWindow } from '../../../base/link-window.ts';
 import type { PeerReplicationMode, PeerReplicationStatus } from '../messages.ts';
 import type { LogEntryId, SnapshotContentId } from '../stored-state.ts';
 
-/** Progress of sending a snapshot to a peer, in bytes: how many the peer has, and how many were sent. */
+/**
+ * Progress of sending a snapshot to a peer, in bytes: how many the peer has, and how many were
+ * sent.
+ */
 interface SnapshotTransfer {
   readonly snapshot: SnapshotContentId;
   acknowledged: number;
@@ -43,27 +47,42 @@ interface Inflight {
 
 /**
  * A leader's replication state for one peer:
- * - probe: it is unknown where the two logs meet. Only one append request is sent at a time, and only answers change `nextIndex`.
- * - replicate: the logs match. Append requests are sent without waiting, and `nextIndex` runs ahead (dissertation §10.2.2).
- * - snapshot: the peer needs entries that the leader has compacted. It gets pieces of a snapshot, but no entries.
+ * - probe: it is unknown where the two logs meet. Only one append request is sent at a time, and
+ *   only answers change `nextIndex`.
+ * - replicate: the logs match. Append requests are sent without waiting, and `nextIndex` runs ahead
+ *   (dissertation §10.2.2).
+ * - snapshot: the peer needs entries that the leader has compacted. It gets pieces of a snapshot,
+ *   but no entries.
  */
 export class Progress {
   readonly id: NodeId;
   #state: PeerReplicationMode = 'probe';
   #matchIndex = asLogIndex(0);
   #nextIndex: LogIndex;
-  /** While a probe with entries is unanswered, no other is sent. If it was lost, a heartbeat's answer ends the wait. */
+  /**
+   * While a probe with entries is unanswered, no other is sent. If it was lost, a heartbeat's
+   * answer ends the wait.
+   */
   #isProbeInFlight = false;
   #inflight: Inflight[] = [];
   #inflightBytes = 0;
   #acknowledgedBytes = 0;
   heardAt: Millis;
-  /** The last entry that the peer has reported, on disk or not. It serves flow control, and commits nothing. */
+  /**
+   * The last entry that the peer has reported, on disk or not. It serves flow control, and commits
+   * nothing.
+   */
   receivedIndex = 0;
-  /** The newest read round that this peer has confirmed. `#readRoundSent` is the newest one that was sent to it. */
+  /**
+   * The newest read round that this peer has confirmed. `#readRoundSent` is the newest one that was
+   * sent to it.
+   */
   readRound = 0;
   #readRoundSent = 0;
-  /** The match index when the peer first rejected an entry that it had acknowledged, and the newest read round sent by then. */
+  /**
+   * The match index when the peer first rejected an entry that it had acknowledged, and the newest
+   * read round sent by then.
+   */
   #doubt: { readonly matchIndex: LogIndex; readonly readRound: number } | null = null;
   #commitSent = asLogIndex(0);
   #snapshotTransfer: SnapshotTransfer | null = null;
@@ -84,8 +103,8 @@ export class Progress {
   }
 
   /**
-   * Size of the log entries that the peer has acknowledged since it last entered the replicate state. As it grows, a
-   * follower that catches up may have more data in flight.
+   * Size of the log entries that the peer has acknowledged since it last entered the replicate
+   * state. As it grows, a follower that catches up may have more data in flight.
    */
   get acknowledgedBytes(): number {
     return this.#acknowledgedBytes;
@@ -95,12 +114,18 @@ export class Progress {
     return this.#inflightBytes;
   }
 
-  /** The window that measures the link while the peer catches up. Each state gets a new one, since their positions differ. */
+  /**
+   * The window that measures the link while the peer catches up. Each state gets a new one, since
+   * their positions differ.
+   */
   get link(): LinkWindow {
     return this.#link;
   }
 
-  /** Whether the peer has rejected an entry that it had acknowledged, so that its match index may be too high. */
+  /**
+   * Whether the peer has rejected an entry that it had acknowledged, so that its match index may be
+   * too high.
+   */
   get isInDoubt(): boolean {
     return this.#doubt !== null;
   }
@@ -110,14 +135,18 @@ export class Progress {
   }
 
   status(now: Millis): PeerReplicationStatus {
-    const inflight = this.#state === 'replicate' ? this.#inflight.length : Number(this.#isProbeInFlight);
+    const inflight =
+      this.#state === 'replicate' ? this.#inflight.length : Number(this.#isProbeInFlight);
     const heardAgoMs = asMillis(Math.max(0, now - this.heardAt));
     const { id, state, matchIndex, nextIndex } = this;
     const status = { id, state, matchIndex, nextIndex, inflight, heardAgoMs };
     if (this.#snapshotTransfer === null) return status;
     return {
       ...status,
-      snapshot: { receivedBytes: this.#snapshotTransfer.acknowledged, totalBytes: this.#snapshotTransfer.snapshot.sizeBytes },
+      snapshot: {
+        receivedBytes: this.#snapshotTransfer.acknowledged,
+        totalBytes: this.#snapshotTransfer.snapshot.sizeBytes,
+      },
     };
   }
 
@@ -137,7 +166,10 @@ export class Progress {
     return this.#state === 'replicate' && this.#commitSent < commit;
   }
 
-  /** Whether the peer has not acknowledged the log entry at `index`, or does not know yet that it is committed. */
+  /**
+   * Whether the peer has not acknowledged the log entry at `index`, or does not know yet that it is
+   * committed.
+   */
   lacksCommitOf(index: LogIndex): boolean {
     return this.#matchIndex < index || this.#commitSent < index;
   }
@@ -156,9 +188,9 @@ export class Progress {
   }
 
   /**
-   * Processes the peer's acknowledgement: it has the leader's log up to `matched` on disk, and up to `held` at least in memory.
-   * Late and repeated answers never lower `matchIndex`, but any of them ends the probe or snapshot state. Returns whether
-   * `matchIndex` has increased.
+   * Processes the peer's acknowledgement: it has the leader's log up to `matched` on disk, and up
+   * to `held` at least in memory. Late and repeated answers never lower `matchIndex`, but any of
+   * them ends the probe or snapshot state. Returns whether `matchIndex` has increased.
    */
   onAccepted(matched: LogIndex, held: LogIndex): boolean {
     const hasIncreased = matched > this.#matchIndex;
@@ -180,10 +212,11 @@ export class Progress {
   }
 
   /**
-   * Processes the peer's answer that its log differs before `nextIndex`; the logs can agree up to `agree` at most. A peer never
-   * rejects entries that it has acknowledged, unless it lost its disk since. So such an answer is either late or means a lost
-   * disk. A lost disk is certain if the answer belongs to a read round that began after the acknowledgement. Returns whether the
-   * leader must begin such a round to decide.
+   * Processes the peer's answer that its log differs before `nextIndex`; the logs can agree up to
+   * `agree` at most. A peer never rejects entries that it has acknowledged, unless it lost its disk
+   * since. So such an answer is either late or means a lost disk. A lost disk is certain if the
+   * answer belongs to a read round that began after the acknowledgement. Returns whether the leader
+   * must begin such a round to decide.
    */
   onRejected(agree: LogIndex, readRound: number): boolean {
     if (agree < this.#matchIndex) {
@@ -195,24 +228,33 @@ export class Progress {
       if (this.#state !== 'snapshot') this.becomeProbe(logIndexAfter(agree));
       return false;
     }
-    const isRedundant = this.#state === 'snapshot' || (this.#state === 'probe' && agree >= logIndexBefore(this.#nextIndex));
+    const isRedundant =
+      this.#state === 'snapshot' ||
+      (this.#state === 'probe' && agree >= logIndexBefore(this.#nextIndex));
     if (!isRedundant) this.becomeProbe(logIndexAfter(agree));
     return false;
   }
 
-  /** Notes that the peer's connection has closed. Entries would be lost, so none are sent until the peer answers a heartbeat. */
+  /**
+   * Notes that the peer's connection has closed. Entries would be lost, so none are sent until the
+   * peer answers a heartbeat.
+   */
   onDisconnected(): void {
     if (this.#snapshotTransfer !== null) {
       this.#snapshotTransfer.sent = this.#snapshotTransfer.acknowledged;
       this.#link.onLost();
       return;
     }
-    // A peer that has not answered in this term has the match index 0, and would be sent the whole log or a snapshot from there.
+    // A peer that has not answered in this term has the match index 0, and would be sent the whole
+    // log or a snapshot from there.
     if (this.#state === 'replicate') this.becomeProbe();
     this.#isProbeInFlight = true;
   }
 
-  /** Searches again for the last entry that the peer shares with the leader, since messages in flight may be lost. */
+  /**
+   * Searches again for the last entry that the peer shares with the leader, since messages in
+   * flight may be lost.
+   */
   becomeProbe(nextIndex: LogIndex = logIndexAfter(this.#matchIndex)): void {
     this.#state = 'probe';
     this.#isProbeInFlight = false;
@@ -233,12 +275,19 @@ export class Progress {
   becomeSnapshot(snapshot: SnapshotContentId, now: Millis): void {
     this.becomeProbe(this.#nextIndex);
     this.#state = 'snapshot';
-    this.#snapshotTransfer = { snapshot, acknowledged: 0, wanted: 0, sent: 0, waitUntil: now, readRound: 0 };
+    this.#snapshotTransfer = {
+      snapshot,
+      acknowledged: 0,
+      wanted: 0,
+      sent: 0,
+      waitUntil: now,
+      readRound: 0,
+    };
   }
 
   /**
-   * Returns the next piece of the snapshot to send. The leader calls this until it returns null: all is sent, or enough is in
-   * flight.
+   * Returns the next piece of the snapshot to send. The leader calls this until it returns null:
+   * all is sent, or enough is in flight.
    */
   nextPiece(
     now: Millis,
@@ -265,18 +314,27 @@ export class Progress {
   }
 
   /**
-   * Whether the leader must begin a read round to find out if overdue pieces are lost. They are lost if the peer answers a round
-   * that was sent after them. Otherwise the link is only slow, and copies would clog it.
+   * Whether the leader must begin a read round to find out if overdue pieces are lost. They are
+   * lost if the peer answers a round that was sent after them. Otherwise the link is only slow, and
+   * copies would clog it.
    */
   needsRoundForPieces(now: Millis): boolean {
     const sending = this.#snapshotTransfer;
     return sending !== null && isOverdue(sending, now) && this.#readRoundSent <= sending.readRound;
   }
 
-  /** Notes that the peer asks for the piece at byte `next`. That is 0 if the peer has lost the earlier pieces. */
+  /**
+   * Notes that the peer asks for the piece at byte `next`. That is 0 if the peer has lost the
+   * earlier pieces.
+   */
   onPieceAnswered(last: LogEntryId, next: number, now: Millis, timeoutMs: number): void {
     const sending = this.#snapshotTransfer;
-    if (sending === null || sending.snapshot.last.index !== last.index || next > sending.snapshot.sizeBytes) return;
+    if (
+      sending === null ||
+      sending.snapshot.last.index !== last.index ||
+      next > sending.snapshot.sizeBytes
+    )
+      return;
     sending.wanted = next;
     if (next > sending.acknowledged) {
       this.#link.onAcknowledged(now, next);

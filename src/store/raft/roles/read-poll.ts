@@ -1,7 +1,7 @@
 /**
- * Selects the members that a leader asks to confirm that it still leads, for a linearizable read. They are as few as make a
- * majority with the leader, and those that answered the newest rounds first. So a single read costs half the messages. If one of
- * them is slow, all members are asked.
+ * Selects the members that a leader asks to confirm that it still leads, for a linearizable read.
+ * They are as few as make a majority with the leader, and those that answered the newest rounds
+ * first. So a single read costs half the messages. If one of them is slow, all members are asked.
  */
 import type { Millis, NodeId } from '../../../base/brand.ts';
 import { asMillis } from '../../../base/brand.ts';
@@ -20,12 +20,18 @@ export class ReadPoll {
   #order: NodeId[] = [];
   #waitUntil = NEVER;
 
-  /** The leader waits `timeoutMs` for the selected members before it asks all of them. With 0, it asks all at once. */
+  /**
+   * The leader waits `timeoutMs` for the selected members before it asks all of them. With 0, it
+   * asks all at once.
+   */
   constructor(timeoutMs: number) {
     this.#timeoutMs = timeoutMs;
   }
 
-  /** Time at which all members are asked to confirm the read round, if the selected few have not done so. */
+  /**
+   * Time at which all members are asked to confirm the read round, if the selected few have not
+   * done so.
+   */
   get deadline(): Millis {
     return this.#waitUntil;
   }
@@ -39,9 +45,13 @@ export class ReadPoll {
     this.#waitUntil = NEVER;
   }
 
-  /** Notes that a peer has confirmed a read round. It moves before those that have not confirmed as much. */
+  /**
+   * Notes that a peer has confirmed a read round. It moves before those that have not confirmed as
+   * much.
+   */
   answered(peers: ReadonlyMap<NodeId, Asked>): void {
-    // Usually the peer that answered was asked because it is the quickest, so the order stays the same.
+    // Usually the peer that answered was asked because it is the quickest, so the order stays the
+    // same.
     if (this.#isInOrder(peers)) return;
     const known = this.#order.filter((id) => peers.has(id));
     const added = [...peers.keys()].filter((id) => !known.includes(id));
@@ -60,9 +70,14 @@ export class ReadPoll {
   }
 
   /** Whether the leader should ask `peer` now to confirm the newest read round. */
-  asks(peer: NodeId, self: NodeId, { voters, outgoing }: MembershipConfiguration, now: Millis): boolean {
-    // In a joint configuration, or without its own vote, the leader asks all voters to confirm the read round: finding a
-    // smallest sufficient set is not worth it.
+  asks(
+    peer: NodeId,
+    self: NodeId,
+    { voters, outgoing }: MembershipConfiguration,
+    now: Millis,
+  ): boolean {
+    // In a joint configuration, or without its own vote, the leader asks all voters to confirm the
+    // read round: finding a smallest sufficient set is not worth it.
     if (now >= this.#waitUntil || outgoing.length > 0 || !voters.includes(self)) return true;
     let others = 0;
     let position = -1;

@@ -15,12 +15,17 @@ import type {
 } from '../messages.ts';
 import type { LogEntryId } from '../stored-state.ts';
 
-/** The base class of the roles. It has one method for each input, which does nothing by default. The time is `state.now`. */
+/**
+ * The base class of the roles. It has one method for each input, which does nothing by default. The
+ * time is `state.now`.
+ */
 export abstract class RaftRoleHandler {
   abstract readonly role: Exclude<RaftRole, 'learner'>;
   abstract readonly deadline: Millis;
   abstract tick(): void;
-  /** Messages passed to these methods are of the current term, well formed, and from another member. */
+  /**
+   * Messages passed to these methods are of the current term, well formed, and from another member.
+   */
   onAppendRequest(_request: AppendRequest): void {}
   onAppendReply(_reply: AppendReply): void {}
   onLeasePromise(_promise: LeaderLeaseAck): void {}
@@ -29,7 +34,10 @@ export abstract class RaftRoleHandler {
   onInstallSnapshot(_piece: InstallSnapshot): void {}
   onInstallSnapshotReply(_reply: InstallSnapshotReply): void {}
   onSnapshotUnreadable(_peer: NodeId, _last: LogEntryId): void {}
-  /** The core calls this before it compacts the log up to `upTo`. Returns the last index that may be compacted now. */
+  /**
+   * The core calls this before it compacts the log up to `upTo`. Returns the last index that may be
+   * compacted now.
+   */
   release(upTo: LogIndex): LogIndex {
     return upTo;
   }
@@ -46,7 +54,10 @@ export abstract class RaftRoleHandler {
   /** The core calls this once before every Ready, so that the role sends what it has collected. */
   beforeReady(): void {}
   leave(): void {}
-  get votes(): { readonly granted: ReadonlySet<NodeId>; readonly refused: ReadonlySet<NodeId> } | null {
+  get votes(): {
+    readonly granted: ReadonlySet<NodeId>;
+    readonly refused: ReadonlySet<NodeId>;
+  } | null {
     return null;
   }
   get peers(): readonly PeerReplicationStatus[] {

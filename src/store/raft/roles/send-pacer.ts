@@ -1,12 +1,15 @@
 /**
- * Reduces the messages of a busy leader by delaying what no client waits for: the commit index, and entries for followers beyond
- * a majority. While writes follow each other closely, these wait for a few milliseconds and share a message.
+ * Reduces the messages of a busy leader by delaying what no client waits for: the commit index, and
+ * entries for followers beyond a majority. While writes follow each other closely, these wait for a
+ * few milliseconds and share a message.
  *
- * `RaftLeader` reports each proposal and commit, from which the pacer learns whether it is busy. When the leader sends, it skips
- * what can wait if `isHolding` is true, and then calls `onSent`. At `deadline`, it sends everything.
+ * `RaftLeader` reports each proposal and commit, from which the pacer learns whether it is busy.
+ * When the leader sends, it skips what can wait if `isHolding` is true, and then calls `onSent`. At
+ * `deadline`, it sends everything.
  *
- * A client that waits for each reply adds few entries in that time, so every follower would still sync after nearly every write.
- * A commit that leaves nothing uncommitted therefore postpones the deadline, up to a limit.
+ * A client that waits for each reply adds few entries in that time, so every follower would still
+ * sync after nearly every write. A commit that leaves nothing uncommitted therefore postpones the
+ * deadline, up to a limit.
  */
 import { asMillis, type LogIndex, type Millis, type NodeId } from '../../../base/brand.ts';
 import { NO_DEADLINE_MS, type RaftState } from '../state.ts';
@@ -19,8 +22,8 @@ export class SendPacer {
   readonly #state: RaftState;
   #committedAt = Number.NEGATIVE_INFINITY;
   /**
-   * The number of writes since the last pause of `sendDelayMs`. A client that waits for a delayed message causes such a pause, so
-   * it is delayed at most once in `busyWrites` writes.
+   * The number of writes since the last pause of `sendDelayMs`. A client that waits for a delayed
+   * message causes such a pause, so it is delayed at most once in `busyWrites` writes.
    */
   #writesSincePause = 0;
   /** The time at which the leader sends all delayed messages. */
@@ -39,7 +42,9 @@ export class SendPacer {
   /** Whether messages may be delayed in this turn. */
   get isHolding(): boolean {
     const { limits, now } = this.#state;
-    return this.#writesSincePause >= limits.busyWrites && now < this.#dueAt && limits.sendDelayMs > 0;
+    return (
+      this.#writesSincePause >= limits.busyWrites && now < this.#dueAt && limits.sendDelayMs > 0
+    );
   }
 
   /** The leader calls this before it appends a client's entry. */
@@ -53,15 +58,23 @@ export class SendPacer {
     const { limits, log, now } = this.#state;
     this.#committedAt = now;
     if (this.#dueAt === NO_DEADLINE_MS || commitIndex < log.lastIndex) return;
-    this.#dueAt = asMillis(Math.max(this.#dueAt, Math.min(now + limits.sendDelayMs, this.#latestAt)));
+    this.#dueAt = asMillis(
+      Math.max(this.#dueAt, Math.min(now + limits.sendDelayMs, this.#latestAt)),
+    );
   }
 
-  /** Notes that a follower asks for a read index. Its client waits for the held messages, so they are postponed no further. */
+  /**
+   * Notes that a follower asks for a read index. Its client waits for the held messages, so they
+   * are postponed no further.
+   */
   onFollowerRead(): void {
     this.#latestAt = 0;
   }
 
-  /** The leader calls this after it has sent the messages of a turn. `hasHeld` is true if it delayed any message. */
+  /**
+   * The leader calls this after it has sent the messages of a turn. `hasHeld` is true if it delayed
+   * any message.
+   */
   onSent(hasHeld: boolean): void {
     const { limits, now } = this.#state;
     if (!hasHeld) this.#dueAt = asMillis(NO_DEADLINE_MS);
@@ -72,12 +85,13 @@ export class SendPacer {
   }
 
   /**
-   * Whether other voters are ahead of this follower and form a majority with the leader. If one of them stalls, this follower
-   * overtakes it with its next batch.
+   * Whether other voters are ahead of this follower and form a majority with the leader. If one of
+   * them stalls, this follower overtakes it with its next batch.
    */
   isSpare(follower: Progress, followers: ReadonlyMap<NodeId, Progress>): boolean {
     const { outgoing, voters } = this.#state.membership.current;
-    if (follower.state !== 'replicate' || outgoing.length > 0 || !voters.includes(this.#state.id)) return false;
+    if (follower.state !== 'replicate' || outgoing.length > 0 || !voters.includes(this.#state.id))
+      return false;
     const isLearner = !voters.includes(follower.id);
     let votersAhead = 0;
     // Of two followers with the same match index, the one that is listed first counts as ahead.

@@ -1,4 +1,7 @@
-/** The content of one file on a simulated disk: its durable bytes, and the changes that are not synced yet. */
+/**
+ * The content of one file on a simulated disk: its durable bytes, and the changes that are not
+ * synced yet.
+ */
 import type { RandomSource } from '../../../base/random.ts';
 
 export const SIM_DISK_SECTOR_BYTES = 512;
@@ -19,7 +22,9 @@ export class FileContents {
   }
 
   get hasUnsyncedData(): boolean {
-    return this.changes.some((change) => 'bytes' in change && change.bytes.some((byte) => byte !== 0));
+    return this.changes.some(
+      (change) => 'bytes' in change && change.bytes.some((byte) => byte !== 0),
+    );
   }
 
   apply(change: Change): void {
@@ -41,12 +46,18 @@ export class FileContents {
     return true;
   }
 
-  /** Models a kernel after a failed sync: the pages count as clean although the disk never got them (ATC'20). */
+  /**
+   * Models a kernel after a failed sync: the pages count as clean although the disk never got them
+   * (ATC'20).
+   */
   forget(): void {
     this.changes = [];
   }
 
-  /** The content after a power loss. Each sector of an unsynced write survives with probability `survivalRate`. */
+  /**
+   * The content after a power loss. Each sector of an unsynced write survives with probability
+   * `survivalRate`.
+   */
   afterPowerLoss(random: RandomSource, survivalRate: number): Buffer {
     let bytes: Buffer = Buffer.from(this.durable);
     for (const change of this.changes) {
@@ -55,11 +66,15 @@ export class FileContents {
         continue;
       }
       const end = change.at + change.bytes.length;
-      if (random.next() < 0.5) bytes = applyChange(bytes, { at: Math.max(bytes.length, end), bytes: Buffer.alloc(0) });
+      if (random.next() < 0.5)
+        bytes = applyChange(bytes, { at: Math.max(bytes.length, end), bytes: Buffer.alloc(0) });
       for (let from = change.at; from < end; ) {
         const to = Math.min(end, from - (from % SIM_DISK_SECTOR_BYTES) + SIM_DISK_SECTOR_BYTES);
         if (random.next() < survivalRate)
-          bytes = applyChange(bytes, { at: from, bytes: change.bytes.subarray(from - change.at, to - change.at) });
+          bytes = applyChange(bytes, {
+            at: from,
+            bytes: change.bytes.subarray(from - change.at, to - change.at),
+          });
         from = to;
       }
     }
@@ -68,7 +83,8 @@ export class FileContents {
 }
 
 function applyChange(bytes: Buffer, change: Change): Buffer {
-  if ('sizeBytes' in change) return Buffer.concat([bytes.subarray(0, change.sizeBytes)], change.sizeBytes);
+  if ('sizeBytes' in change)
+    return Buffer.concat([bytes.subarray(0, change.sizeBytes)], change.sizeBytes);
   const size = Math.max(bytes.length, change.at + change.bytes.length);
   const next = size === bytes.length ? bytes : Buffer.concat([bytes], size);
   change.bytes.copy(next, change.at);

@@ -1,18 +1,26 @@
 /**
- * A simulated disk in memory that can crash. Disk operations wait in one queue, so a test can crash before any of them. After a
- * process crash, everything written is kept. After a power loss, synced data is kept, and any part of the sectors and file names
- * that were not synced.
+ * A simulated disk in memory that can crash. Disk operations wait in one queue, so a test can crash
+ * before any of them. After a process crash, everything written is kept. After a power loss, synced
+ * data is kept, and any part of the sectors and file names that were not synced.
  */
 import type { RandomSource } from '../../../base/random.ts';
 import type { ErrorFirstCallback } from '../../replica/ports.ts';
-import { type Disk, type DiskFile, type ErrorFirstResultCallback, writeAndSyncFile } from '../disk.ts';
+import {
+  type Disk,
+  type DiskFile,
+  type ErrorFirstResultCallback,
+  writeAndSyncFile,
+} from '../disk.ts';
 import { FileContents, SIM_DISK_SECTOR_BYTES } from './file-contents.ts';
 
 export interface PendingSimDiskOperation {
   readonly operation: SimDiskOperationKind;
   readonly path: string;
   readonly run: () => void;
-  /** Writes only part of the data to the simulated disk, as a crash during the write would; null for other operations. */
+  /**
+   * Writes only part of the data to the simulated disk, as a crash during the write would; null for
+   * other operations.
+   */
   readonly tear: ((random: RandomSource) => void) | null;
 }
 
@@ -41,16 +49,20 @@ export class CrashableMemoryDisk implements Disk {
   /** Number of the operation before which the simulated disk crashes. Default: never. */
   crashAt = Number.POSITIVE_INFINITY;
   /**
-   * Returns the error with which an operation of the simulated disk must fail, or null. A failing write still writes part of its
-   * data. `grows`: the write would make the file longer.
+   * Returns the error with which an operation of the simulated disk must fail, or null. A failing
+   * write still writes part of its data. `grows`: the write would make the file longer.
    */
-  fault: (operation: SimDiskOperationKind, path: string, grows: boolean) => Error | null = () => null;
+  fault: (operation: SimDiskOperationKind, path: string, grows: boolean) => Error | null = () =>
+    null;
   /**
-   * Called for each operation requested from the simulated disk. The listener carries it out later, with `carryOut`. Without a
-   * listener, `run` executes all operations.
+   * Called for each operation requested from the simulated disk. The listener carries it out later,
+   * with `carryOut`. Without a listener, `run` executes all operations.
    */
   onStep: ((step: PendingSimDiskOperation) => void) | null = null;
-  /** Number of bytes that a failing write of `count` bytes at offset `at` still writes to the simulated disk. */
+  /**
+   * Number of bytes that a failing write of `count` bytes at offset `at` still writes to the
+   * simulated disk.
+   */
   shortWrite: (at: number, count: number) => number = (_at, count) => count;
   readonly trace: string[] = [];
   keepsTrace = true;
@@ -91,7 +103,10 @@ export class CrashableMemoryDisk implements Disk {
     return this.steps;
   }
 
-  /** The simulated disk after a crash of the process: everything written is kept, and some sectors of a write in progress. */
+  /**
+   * The simulated disk after a crash of the process: everything written is kept, and some sectors
+   * of a write in progress.
+   */
   afterProcessCrash(random: RandomSource | null = null): CrashableMemoryDisk {
     if (random !== null) for (const { tear } of this.#queue) tear?.(random);
     const next = new CrashableMemoryDisk();
@@ -102,8 +117,14 @@ export class CrashableMemoryDisk implements Disk {
     return next;
   }
 
-  /** The simulated disk after a power loss. Each change that was not synced is kept with probability `survivalRate`. */
-  afterPowerLoss(random: RandomSource, survivalRate = [0, 0.5, 0.9, 1][random.integer(0, 4)] ?? 0): CrashableMemoryDisk {
+  /**
+   * The simulated disk after a power loss. Each change that was not synced is kept with probability
+   * `survivalRate`.
+   */
+  afterPowerLoss(
+    random: RandomSource,
+    survivalRate = [0, 0.5, 0.9, 1][random.integer(0, 4)] ?? 0,
+  ): CrashableMemoryDisk {
     const names = new Map(this.#durableNames);
     for (const change of this.#nameChanges) {
       if (random.next() >= survivalRate) continue;
@@ -111,7 +132,8 @@ export class CrashableMemoryDisk implements Disk {
     }
     const next = new CrashableMemoryDisk();
     next.#dirs = new Set(this.#dirs);
-    for (const [path, contents] of names) next.put(path, contents.afterPowerLoss(random, survivalRate));
+    for (const [path, contents] of names)
+      next.put(path, contents.afterPowerLoss(random, survivalRate));
     return next;
   }
 
@@ -122,7 +144,10 @@ export class CrashableMemoryDisk implements Disk {
     return next;
   }
 
-  /** Creates a file on the simulated disk whose content and name are already durable; `bytes` null removes the file. */
+  /**
+   * Creates a file on the simulated disk whose content and name are already durable; `bytes` null
+   * removes the file.
+   */
   put(path: string, bytes: Buffer | null): void {
     if (bytes === null) {
       this.#names.delete(path);
@@ -138,7 +163,10 @@ export class CrashableMemoryDisk implements Disk {
     return this.#contents(path).current;
   }
 
-  /** The durable content of a file; null if a power loss could take its name or some of its data. Zeros are not data. */
+  /**
+   * The durable content of a file; null if a power loss could take its name or some of its data.
+   * Zeros are not data.
+   */
   peekSynced(path: string): Buffer | null {
     const contents = this.#durableNames.get(path);
     return contents === undefined || contents.hasUnsyncedData ? null : contents.durable;
@@ -240,10 +268,12 @@ export class CrashableMemoryDisk implements Disk {
           open.push(change);
           continue;
         }
-        // If the renamed file was created in another directory that is not synced yet, that creation is applied first. Otherwise
-        // the old name would reappear when that directory is synced.
+        // If the renamed file was created in another directory that is not synced yet, that
+        // creation is applied first. Otherwise the old name would reappear when that directory is
+        // synced.
         const made = open.findIndex(({ added }) => added !== null && added.path === change.removed);
-        for (const earlier of made < 0 ? [] : open.splice(made, 1)) rename(this.#durableNames, earlier);
+        for (const earlier of made < 0 ? [] : open.splice(made, 1))
+          rename(this.#durableNames, earlier);
         rename(this.#durableNames, change);
       }
       this.#nameChanges = open;
@@ -253,7 +283,8 @@ export class CrashableMemoryDisk implements Disk {
 
   /** Like the creation of a directory, its move is durable at once. */
   #moveDir(from: string, to: string): void {
-    const moved = (path: string): string => (path === from || path.startsWith(`${from}/`) ? to + path.slice(from.length) : path);
+    const moved = (path: string): string =>
+      path === from || path.startsWith(`${from}/`) ? to + path.slice(from.length) : path;
     const withMovedNames = (names: ReadonlyMap<string, FileContents>): Map<string, FileContents> =>
       new Map([...names].map(([path, contents]) => [moved(path), contents]));
     this.#names = withMovedNames(this.#names);
@@ -272,7 +303,10 @@ export class CrashableMemoryDisk implements Disk {
       write: (bytes, at, done) => {
         const failed = (error: Error | null): void => {
           if (error !== null)
-            contents.apply({ at, bytes: Buffer.from(bytes.subarray(0, this.shortWrite(at, bytes.length >> 1))) });
+            contents.apply({
+              at,
+              bytes: Buffer.from(bytes.subarray(0, this.shortWrite(at, bytes.length >> 1))),
+            });
           done(error);
         };
         const carryOut = (): void => {
@@ -283,7 +317,10 @@ export class CrashableMemoryDisk implements Disk {
           const carried = bytesInFullSectors(at, random.integer(0, bytes.length + 1));
           contents.apply({ at, bytes: Buffer.from(bytes.subarray(0, carried)) });
         };
-        this.#step('write', path, failed, carryOut, { tear, grows: () => at + bytes.length > contents.current.length });
+        this.#step('write', path, failed, carryOut, {
+          tear,
+          grows: () => at + bytes.length > contents.current.length,
+        });
       },
       writeDurably: (bytes, at, done) => writeAndSyncFile(file, bytes, at, done),
       read: (at, count, done) =>
@@ -339,7 +376,10 @@ export class CrashableMemoryDisk implements Disk {
     path: string,
     failed: (error: Error | null) => void,
     carryOut: () => void,
-    write: { readonly tear: NonNullable<PendingSimDiskOperation['tear']>; readonly grows: () => boolean } | null = null,
+    write: {
+      readonly tear: NonNullable<PendingSimDiskOperation['tear']>;
+      readonly grows: () => boolean;
+    } | null = null,
   ): void {
     const run = (): void => {
       if (this.keepsTrace) this.trace.push(`${operation} ${path}`);

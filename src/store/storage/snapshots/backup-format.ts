@@ -1,20 +1,35 @@
 /**
- * The format of a backup: a snapshot (snapshot-format.ts) that belongs to no log. Its index, term and cluster id are 0,
- * and it contains no sessions. Every program that reads backups can therefore also read the snapshots of nodes, and
- * every release can read those of all earlier ones.
+ * The format of a backup: a snapshot (snapshot-format.ts) that belongs to no log. Its index, term
+ * and cluster id are 0, and it contains no sessions. Every program that reads backups can therefore
+ * also read the snapshots of nodes, and every release can read those of all earlier ones.
  */
 
 import { createHash } from 'node:crypto';
-import { asLogIndex, asTerm, asWallClockTime, type Revision, type WallClockTime } from '../../../base/brand.ts';
+import {
+  asLogIndex,
+  asTerm,
+  asWallClockTime,
+  type Revision,
+  type WallClockTime,
+} from '../../../base/brand.ts';
 import { LIMITS } from '../../../base/limits.ts';
 import type { StoredKeyValue } from '../../kv/commands.ts';
 import type { KvMachine } from '../../kv/machine.ts';
 import { packKeyValue } from '../../kv/memory/packed-key-value.ts';
 import { SnapshotRestorer } from '../../kv/snapshot.ts';
 import { SnapshotChunkEncoder } from '../../kv/snapshot-records.ts';
-import { formatKeysHash, type SnapshotContentSummary, SnapshotSummarizer } from '../../kv/snapshot-summarizer.ts';
+import {
+  formatKeysHash,
+  type SnapshotContentSummary,
+  SnapshotSummarizer,
+} from '../../kv/snapshot-summarizer.ts';
 import { StateHashSum } from '../../kv/state-hash.ts';
-import { hashKeyValue, hashLease, hashTransactionMarker, hashWithRevision } from '../../kv/state-parts.ts';
+import {
+  hashKeyValue,
+  hashLease,
+  hashTransactionMarker,
+  hashWithRevision,
+} from '../../kv/state-parts.ts';
 import {
   type EncodedSnapshotFrame,
   encodeSnapshotFooter,
@@ -48,7 +63,14 @@ export class BackupEncoder {
 
   begin(quotaBytes?: number, mayBeStale = false): Buffer {
     this.#chunk.state(this.#revision);
-    return this.#addToHash(encodeSnapshotHeader({ last: NO_PLACE, time: this.#time }, NO_CLUSTER, quotaBytes, mayBeStale));
+    return this.#addToHash(
+      encodeSnapshotHeader(
+        { last: NO_PLACE, time: this.#time },
+        NO_CLUSTER,
+        quotaBytes,
+        mayBeStale,
+      ),
+    );
   }
 
   /** Adds keys to the backup. Returns the frames that are complete, which may be none. */
@@ -67,16 +89,32 @@ export class BackupEncoder {
   }
 
   /**
-   * Completes the backup. `leaseTtlsMs`: time to live of each lease. A missing lease has ended since the revision of
-   * the backup, so its keys are deleted soon after they are restored.
+   * Completes the backup. `leaseTtlsMs`: time to live of each lease. A missing lease has ended
+   * since the revision of the backup, so its keys are deleted soon after they are restored.
    */
-  end(leaseTtlsMs: ReadonlyMap<number, number> = new Map()): { readonly bytes: Buffer; readonly keysHash: string } {
+  end(leaseTtlsMs: ReadonlyMap<number, number> = new Map()): {
+    readonly bytes: Buffer;
+    readonly keysHash: string;
+  } {
     const keysHash = formatKeysHash(this.#sum);
     if (this.#hasOtherKeys) this.#addLeases(leaseTtlsMs);
     const rest = this.#chunk.size === 0 ? Buffer.alloc(0) : this.#frame();
-    const counts = { keys: this.#keys, sessions: 0, hash: hashWithRevision(this.#sum, this.#revision) };
-    const footer = { last: NO_PLACE, time: this.#time, configuration: NO_MEMBERS, counts, hash: this.#hash.digest('hex') };
-    return { bytes: Buffer.concat([rest, encodeSnapshotFooter(footer, this.#chain).bytes]), keysHash };
+    const counts = {
+      keys: this.#keys,
+      sessions: 0,
+      hash: hashWithRevision(this.#sum, this.#revision),
+    };
+    const footer = {
+      last: NO_PLACE,
+      time: this.#time,
+      configuration: NO_MEMBERS,
+      counts,
+      hash: this.#hash.digest('hex'),
+    };
+    return {
+      bytes: Buffer.concat([rest, encodeSnapshotFooter(footer, this.#chain).bytes]),
+      keysHash,
+    };
   }
 
   #addLeases(ttlsMs: ReadonlyMap<number, number>): void {
@@ -102,7 +140,10 @@ export class BackupEncoder {
 
 export interface BackupDescription extends SnapshotContentSummary {
   readonly time: WallClockTime;
-  /** Id of the last log entry that a node's snapshot covers. A backup belongs to no log and has index 0. */
+  /**
+   * Id of the last log entry that a node's snapshot covers. A backup belongs to no log and has
+   * index 0.
+   */
   readonly last: SnapshotFooter['last'];
   readonly quotaBytes: number | null;
   /** Whether it was read from one node without a quorum. */
@@ -114,7 +155,10 @@ export class BackupVerifier {
   readonly #summary = new SnapshotSummarizer();
   readonly #parser: SnapshotParser;
 
-  /** `onChunk` receives each chunk of the backup whose checksum is valid. The chunk is valid only until the next call. */
+  /**
+   * `onChunk` receives each chunk of the backup whose checksum is valid. The chunk is valid only
+   * until the next call.
+   */
   constructor(onChunk: (chunk: Buffer) => void = () => {}) {
     this.#parser = new SnapshotParser(null, (chunk) => {
       this.#summary.add(chunk);

@@ -24,9 +24,15 @@ import {
 
 /** With more unsynced bytes of a snapshot, a write of the log might have to wait long for them. */
 export const SNAPSHOT_SYNC_BYTES = 256 * 1_024;
-/** Decoded in one turn of the event loop, which takes a millisecond or two. The next bytes are read meanwhile. */
+/**
+ * Decoded in one turn of the event loop, which takes a millisecond or two. The next bytes are read
+ * meanwhile.
+ */
 const READ_BYTES = 256 * 1_024;
-/** The first portion, which doubles up to READ_BYTES. Code that V8 has not optimized yet is ten times as slow. */
+/**
+ * The first portion, which doubles up to READ_BYTES. Code that V8 has not optimized yet is ten
+ * times as slow.
+ */
 const FIRST_BYTES = 32 * 1_024;
 
 export type FileContent = Pick<SnapshotChunkSource, 'counts' | 'next'>;
@@ -53,7 +59,10 @@ export class SnapshotFileWriter {
     this.#cancelled = true;
   }
 
-  /** Writes the snapshot. All of it is synced when `done` is called; `done` receives null if the snapshot was cancelled. */
+  /**
+   * Writes the snapshot. All of it is synced when `done` is called; `done` receives null if the
+   * snapshot was cancelled.
+   */
   run(clusterId: string, done: ErrorFirstResultCallback<StoredSnapshot | null>): void {
     const next = (error: Error | null): void => {
       if (error !== null || this.#cancelled) {
@@ -63,8 +72,8 @@ export class SnapshotFileWriter {
       }
       const chunk = this.#cut.next();
       if (chunk === null) this.#finish(done);
-      // An empty chunk means that the encoder has used up its time in this turn of the event loop. Reading one byte continues the
-      // snapshot in a later turn, so that other work is not delayed.
+      // An empty chunk means that the encoder has used up its time in this turn of the event loop.
+      // Reading one byte continues the snapshot in a later turn, so that other work is not delayed.
       else if (chunk.length === 0)
         this.#file.read(
           0,
@@ -84,7 +93,10 @@ export class SnapshotFileWriter {
 
   #finish(done: ErrorFirstResultCallback<StoredSnapshot | null>): void {
     const hash = this.#hash.digest('hex');
-    const footer = encodeSnapshotFooter({ ...this.#head, counts: this.#cut.counts, hash }, this.#chain);
+    const footer = encodeSnapshotFooter(
+      { ...this.#head, counts: this.#cut.counts, hash },
+      this.#chain,
+    );
     const steps = [
       (next: ErrorFirstCallback) => this.#file.write(footer.bytes, this.#end, next),
       (next: ErrorFirstCallback) => this.#file.sync(next),
@@ -136,8 +148,14 @@ export interface SnapshotLoadOptions {
   readonly onProgress?: (readBytes: number) => void;
 }
 
-/** Reads and verifies a whole snapshot file. `done` receives a StorageError of kind 'corrupt' if the file is damaged. */
-export function readVerifiedSnapshotFile(options: SnapshotLoadOptions, done: ErrorFirstResultCallback<LoadedSnapshot>): void {
+/**
+ * Reads and verifies a whole snapshot file. `done` receives a StorageError of kind 'corrupt' if the
+ * file is damaged.
+ */
+export function readVerifiedSnapshotFile(
+  options: SnapshotLoadOptions,
+  done: ErrorFirstResultCallback<LoadedSnapshot>,
+): void {
   const { disk, path } = options;
   disk.open(
     path,
@@ -160,9 +178,15 @@ class SnapshotReading {
   readonly #options: SnapshotLoadOptions;
   readonly #restore: SnapshotRestorer | null;
   readonly #parser: SnapshotParser;
-  /** Two buffers for reading the snapshot, used alternately. They grow as needed, so small snapshots use little memory. */
+  /**
+   * Two buffers for reading the snapshot, used alternately. They grow as needed, so small snapshots
+   * use little memory.
+   */
   #rooms: readonly [next: Buffer, other: Buffer] = [Buffer.alloc(0), Buffer.alloc(0)];
-  /** The error that ended the parsing of the snapshot. It is reported only after the last read has completed. */
+  /**
+   * The error that ended the parsing of the snapshot. It is reported only after the last read has
+   * completed.
+   */
   #ended: readonly [error: Error, loaded: null] | null = null;
 
   constructor(file: DiskFile, options: SnapshotLoadOptions) {
@@ -170,7 +194,11 @@ class SnapshotReading {
     this.#options = options;
     const restore = options.restores ? new SnapshotRestorer(options.sessionLimits) : null;
     this.#restore = restore;
-    this.#parser = new SnapshotParser(options.clusterId, options.onChunk ?? ((chunk) => restore?.add(chunk)), options.checksHash);
+    this.#parser = new SnapshotParser(
+      options.clusterId,
+      options.onChunk ?? ((chunk) => restore?.add(chunk)),
+      options.checksHash,
+    );
   }
 
   run(done: ErrorFirstResultCallback<LoadedSnapshot>): void {

@@ -1,14 +1,15 @@
 /**
- * The format of a snapshot file: a header of 64 bytes, frames, and a footer, which is a frame too. Every member that
- * takes or receives the same snapshot of the same cluster writes the same bytes. Numbers are little-endian; each field
- * is listed after its byte offset.
+ * The format of a snapshot file: a header of 64 bytes, frames, and a footer, which is a frame too.
+ * Every member that takes or receives the same snapshot of the same cluster writes the same bytes.
+ * Numbers are little-endian; each field is listed after its byte offset.
  *
  *    header   0 magic u32   4 checksum over bytes 8..63   8 version u32   12 in a backup, 1 if it may be stale u32
  *             16 index   24 term   32 time   40 cluster id, 16 bytes   56 in a backup, the cluster's quota u64, or 0
  *    frame    0 bytes of body u32, the top bit set in a footer   4 checksum u32   8 body
  *
- * The checksum of a frame is seeded with that of the previous frame, and that of the first frame with the header's: a
- * chain, as in the log. The footer is JSON; its `hash` is the SHA-256 of all bytes before it.
+ * The checksum of a frame is seeded with that of the previous frame, and that of the first frame
+ * with the header's: a chain, as in the log. The footer is JSON; its `hash` is the SHA-256 of all
+ * bytes before it.
  */
 import { createHash } from 'node:crypto';
 import { z } from 'zod';
@@ -44,8 +45,9 @@ const footerShape = lazyValue(() =>
       voters: names,
       outgoing: names,
       learners: names,
-      // Learners that become voters as soon as they have caught up; present only after a member change. Release 0.1.0 rejects a
-      // snapshot with this field, but clusters with a member of that release never change members.
+      // Learners that become voters as soon as they have caught up; present only after a member
+      // change. Release 0.1.0 rejects a snapshot with this field, but clusters with a member of
+      // that release never change members.
       joining: names.optional(),
       addresses: z.record(z.string(), z.string()).optional(),
       removed: z.array(z.string()).optional(),
@@ -58,7 +60,10 @@ const footerShape = lazyValue(() =>
   }),
 );
 
-/** Returns the name of a snapshot file. The alphabetical order of the names is the order of the snapshots' indexes. */
+/**
+ * Returns the name of a snapshot file. The alphabetical order of the names is the order of the
+ * snapshots' indexes.
+ */
 export const snapshotFileName = (index: number, inTerm: number): string =>
   `${String(index).padStart(16, '0')}-${String(inTerm).padStart(16, '0')}.snap`;
 export const isSnapshotFileName = (name: string): boolean => /^\d{16}-\d{16}\.snap$/.test(name);
@@ -90,8 +95,14 @@ export function encodeSnapshotHeader(
 
 export const encodedSnapshotFrameBytes = (body: Buffer): number => FRAME_HEADER_BYTES + body.length;
 
-/** A frame has its own checksum. `room` must have at least `encodedSnapshotFrameBytes(body)` bytes. */
-export function encodeSnapshotFrame(body: Buffer, previous: number, room?: Buffer): EncodedSnapshotFrame {
+/**
+ * A frame has its own checksum. `room` must have at least `encodedSnapshotFrameBytes(body)` bytes.
+ */
+export function encodeSnapshotFrame(
+  body: Buffer,
+  previous: number,
+  room?: Buffer,
+): EncodedSnapshotFrame {
   return frame(body, body.length, previous, room);
 }
 
@@ -101,13 +112,31 @@ export function encodeSnapshotFooter(
 ): EncodedSnapshotFrame {
   const { keys, sessions, hash: state } = counts;
   const body = Buffer.from(
-    JSON.stringify({ index: last.index, term: last.term, time, configuration, configuredAt, keys, sessions, state, hash }),
+    JSON.stringify({
+      index: last.index,
+      term: last.term,
+      time,
+      configuration,
+      configuredAt,
+      keys,
+      sessions,
+      state,
+      hash,
+    }),
   );
   return frame(body, (body.length | FOOTER_BIT) >>> 0, previous);
 }
 
-function frame(body: Buffer, length: number, previous: number, room?: Buffer): EncodedSnapshotFrame {
-  const bytes = (room ?? Buffer.allocUnsafe(encodedSnapshotFrameBytes(body))).subarray(0, encodedSnapshotFrameBytes(body));
+function frame(
+  body: Buffer,
+  length: number,
+  previous: number,
+  room?: Buffer,
+): EncodedSnapshotFrame {
+  const bytes = (room ?? Buffer.allocUnsafe(encodedSnapshotFrameBytes(body))).subarray(
+    0,
+    encodedSnapshotFrameBytes(body),
+  );
   bytes.writeUInt32LE(length, 0);
   body.copy(bytes, FRAME_HEADER_BYTES);
   const chain = seededCrc32(body, previous);
@@ -129,8 +158,8 @@ export class SnapshotCorruptionError extends Error {
 }
 
 /**
- * Parses a snapshot from portions of any size, and passes on each chunk whose checksum is valid. It allocates no buffer
- * per portion, since many external buffers would make V8 collect garbage.
+ * Parses a snapshot from portions of any size, and passes on each chunk whose checksum is valid. It
+ * allocates no buffer per portion, since many external buffers would make V8 collect garbage.
  */
 export class SnapshotParser {
   /** The quota in the header of a backup; null if it has none. */
@@ -141,7 +170,10 @@ export class SnapshotParser {
   readonly #onChunk: (chunk: Buffer) => void;
   readonly #checksHash: boolean;
   readonly #hash = createHash('sha256');
-  /** The snapshot's incomplete header or frame at the end of the last portion, to which the next portion is added. */
+  /**
+   * The snapshot's incomplete header or frame at the end of the last portion, to which the next
+   * portion is added.
+   */
   #rest = Buffer.allocUnsafeSlow(FIRST_REST_BYTES);
   #restBytes = 0;
   #offset = 0;
@@ -150,8 +182,8 @@ export class SnapshotParser {
   #head: Pick<SnapshotMetadata, 'last' | 'time'> | null = null;
 
   /**
-   * `clusterId`: the cluster to which the snapshot must belong; null accepts any cluster. Without `checksHash`, only the chain
-   * of checksums is verified.
+   * `clusterId`: the cluster to which the snapshot must belong; null accepts any cluster. Without
+   * `checksHash`, only the chain of checksums is verified.
    */
   constructor(clusterId: string | null, onChunk: (chunk: Buffer) => void, checksHash = true) {
     this.#checksHash = checksHash;
@@ -159,23 +191,33 @@ export class SnapshotParser {
     this.#onChunk = onChunk;
   }
 
-  /** Throws SnapshotCorruptionError. The caller may reuse `bytes`, so a chunk is valid only until the next call. */
+  /**
+   * Throws SnapshotCorruptionError. The caller may reuse `bytes`, so a chunk is valid only until
+   * the next call.
+   */
   push(bytes: Buffer): void {
     let at = 0;
     while (this.#restBytes > 0 && at < bytes.length) {
-      // Number of bytes that the incomplete frame of the snapshot still needs. Completing it may take two steps, since its size
-      // is known only once its header is complete.
-      const needed = Math.max(1, this.#bytesNeeded(this.#rest.subarray(0, this.#restBytes)) - this.#restBytes);
+      // Number of bytes that the incomplete frame of the snapshot still needs. Completing it may
+      // take two steps, since its size is known only once its header is complete.
+      const needed = Math.max(
+        1,
+        this.#bytesNeeded(this.#rest.subarray(0, this.#restBytes)) - this.#restBytes,
+      );
       const end = Math.min(bytes.length, at + needed);
       this.#keep(bytes.subarray(at, end));
       at = end;
       if (this.#take(this.#rest.subarray(0, this.#restBytes)) > 0) this.#restBytes = 0;
     }
-    for (let taken = -1; taken !== 0 && at < bytes.length; at += taken) taken = this.#take(bytes.subarray(at));
+    for (let taken = -1; taken !== 0 && at < bytes.length; at += taken)
+      taken = this.#take(bytes.subarray(at));
     this.#keep(bytes.subarray(at));
   }
 
-  /** Returns the footer after the last portion was parsed. Throws SnapshotCorruptionError if the snapshot is incomplete. */
+  /**
+   * Returns the footer after the last portion was parsed. Throws SnapshotCorruptionError if the
+   * snapshot is incomplete.
+   */
   end(): SnapshotFooter {
     if (this.#footer === null || this.#restBytes > 0) this.#fail(ENDS_WITHIN_SNAPSHOT);
     return this.#footer;
@@ -192,7 +234,10 @@ export class SnapshotParser {
     this.#restBytes = needed;
   }
 
-  /** Returns the size of the snapshot's next header or frame, as far as it is known from the bytes read so far. */
+  /**
+   * Returns the size of the snapshot's next header or frame, as far as it is known from the bytes
+   * read so far.
+   */
   #bytesNeeded(bytes: Buffer): number {
     if (this.#chain === null) return SNAPSHOT_HEADER_BYTES;
     return FRAME_HEADER_BYTES + (bytes.length < FRAME_HEADER_BYTES ? 0 : this.#bodyBytes(bytes));
@@ -204,7 +249,10 @@ export class SnapshotParser {
     return bodyBytes;
   }
 
-  /** Parses the snapshot's header or frame at the beginning of `bytes`. Returns its size, or 0 while it is incomplete. */
+  /**
+   * Parses the snapshot's header or frame at the beginning of `bytes`. Returns its size, or 0 while
+   * it is incomplete.
+   */
   #take(bytes: Buffer): number {
     const isHeader = this.#chain === null;
     if (!(isHeader ? this.#takeHeader(bytes) : this.#takeFrame(bytes))) return 0;
@@ -221,8 +269,12 @@ export class SnapshotParser {
     const version = bytes.readUInt32LE(8);
     if (version !== VERSION) this.#fail(`the format version ${version} is unknown`);
     const clusterId = bytes.toString('hex', 40, 56);
-    if (this.#clusterId !== null && clusterId !== this.#clusterId) this.#fail(`it belongs to cluster ${clusterId}`);
-    const last = { index: asLogIndex(readNeverAllZeroInteger(bytes, 16)), term: asTerm(readNeverAllZeroInteger(bytes, 24)) };
+    if (this.#clusterId !== null && clusterId !== this.#clusterId)
+      this.#fail(`it belongs to cluster ${clusterId}`);
+    const last = {
+      index: asLogIndex(readNeverAllZeroInteger(bytes, 16)),
+      term: asTerm(readNeverAllZeroInteger(bytes, 24)),
+    };
     this.quotaBytes = Number(bytes.readBigUInt64LE(56)) || null;
     this.mayBeStale = bytes.readUInt32LE(12) === 1;
     this.#head = { last, time: asWallClockTime(readNeverAllZeroInteger(bytes, 32)) };
@@ -268,10 +320,21 @@ export class SnapshotParser {
     }
     const checked = footerShape().safeParse(value);
     if (!checked.success) this.#fail('the footer is invalid');
-    const { index, term: inTerm, time, configuration, configuredAt, keys, sessions, state, hash } = checked.data;
+    const {
+      index,
+      term: inTerm,
+      time,
+      configuration,
+      configuredAt,
+      keys,
+      sessions,
+      state,
+      hash,
+    } = checked.data;
     if (this.#checksHash) this.#checkHash(hash);
     const head = this.#head;
-    if (head?.last.index !== index || head.last.term !== inTerm || head.time !== time) this.#fail('header and footer differ');
+    if (head?.last.index !== index || head.last.term !== inTerm || head.time !== time)
+      this.#fail('header and footer differ');
     const members = (of: readonly string[]) => of.map(asNodeId);
     const { voters, outgoing, learners, joining, addresses, removed } = configuration;
     this.#footer = {

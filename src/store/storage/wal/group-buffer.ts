@@ -1,5 +1,11 @@
 import type { RaftPersistBatch } from '../../raft/messages.ts';
-import { encodeLogRecord, FIRST_IN_BATCH, LAST_IN_BATCH, logRecordByteLength, readLogRecordHeaderChecksum } from './record.ts';
+import {
+  encodeLogRecord,
+  FIRST_IN_BATCH,
+  LAST_IN_BATCH,
+  logRecordByteLength,
+  readLogRecordHeaderChecksum,
+} from './record.ts';
 
 const MAX_IDLE_BYTES = 8 * 1_024 * 1_024;
 const FIRST_BYTES = 64 * 1_024;
@@ -12,12 +18,15 @@ interface GroupPlace {
   readonly seed: number;
 }
 
-/** Encodes the batches that are synced together. The buffer is reused, since only one group is written at a time. */
+/**
+ * Encodes the batches that are synced together. The buffer is reused, since only one group is
+ * written at a time.
+ */
 export class GroupBuffer {
   #bytes = Buffer.allocUnsafe(FIRST_BYTES);
   /**
-   * `#commitHint`: the commit index that is written to the log records. `#commitKnown`: the newest known commit index. All
-   * entries of a batch must be above the commit index in its records.
+   * `#commitHint`: the commit index that is written to the log records. `#commitKnown`: the newest
+   * known commit index. All entries of a batch must be above the commit index in its records.
    */
   #commitHint: number;
   #commitKnown: number;
@@ -35,8 +44,14 @@ export class GroupBuffer {
     return bytes;
   }
 
-  /** Encodes all entries as one batch of records. The next group continues with the returned `chain`. */
-  encode(batches: readonly RaftPersistBatch[], place: GroupPlace): { readonly bytes: Buffer; readonly chain: number } {
+  /**
+   * Encodes all entries as one batch of records. The next group continues with the returned
+   * `chain`.
+   */
+  encode(
+    batches: readonly RaftPersistBatch[],
+    place: GroupPlace,
+  ): { readonly bytes: Buffer; readonly chain: number } {
     const { batch, durableBatch, seed } = place;
     this.#fit(this.size(batches));
     let left = countEntries(batches);
@@ -67,7 +82,8 @@ export class GroupBuffer {
 
   #fit(bytes: number): void {
     if (bytes <= this.#bytes.length) {
-      if (this.#bytes.length > MAX_IDLE_BYTES && bytes < FIRST_BYTES) this.#bytes = Buffer.allocUnsafe(FIRST_BYTES);
+      if (this.#bytes.length > MAX_IDLE_BYTES && bytes < FIRST_BYTES)
+        this.#bytes = Buffer.allocUnsafe(FIRST_BYTES);
       return;
     }
     this.#bytes = Buffer.allocUnsafe(Math.max(bytes, this.#bytes.length * 2));

@@ -6,7 +6,12 @@ import type { DiskFile } from '../disk.ts';
 import { type Procedure, wait } from '../sequence.ts';
 import { StorageError } from '../storage-error.ts';
 import type { LoadedLogSegment, LogSegmentHighestIndex } from './scan-result.ts';
-import { decodeLogSegmentHeader, LOG_SEGMENT_HEADER_BYTES, type LogSegmentHeader, logSegmentFileName } from './segment.ts';
+import {
+  decodeLogSegmentHeader,
+  LOG_SEGMENT_HEADER_BYTES,
+  type LogSegmentHeader,
+  logSegmentFileName,
+} from './segment.ts';
 
 interface Head {
   readonly segment: number;
@@ -16,7 +21,10 @@ interface Head {
 
 export interface LoadedLog {
   readonly segments: readonly LoadedLogSegment[];
-  /** Earlier log segments, of which only the headers were read: the newest snapshot replaces their entries. */
+  /**
+   * Earlier log segments, of which only the headers were read: the newest snapshot replaces their
+   * entries.
+   */
   readonly skipped: readonly LogSegmentHighestIndex[];
   /** How many entries before the end of that snapshot to keep. */
   readonly tailEntries: number;
@@ -26,11 +34,15 @@ export interface LoadedLog {
 const COPIES_AT_START = 3;
 
 /**
- * Reads the log segments with these ascending numbers. A snapshot has the entries up to `covered`. Of those, only the tail for
- * lagging followers is read, which is limited in entries and in bytes, and left out if the memory is short. Of earlier segments only
- * the headers are read.
+ * Reads the log segments with these ascending numbers. A snapshot has the entries up to `covered`.
+ * Of those, only the tail for lagging followers is read, which is limited in entries and in bytes,
+ * and left out if the memory is short. Of earlier segments only the headers are read.
  */
-export function* readLogSegments(context: DirectoryContext, numbers: readonly number[], covered: number): Procedure<LoadedLog> {
+export function* readLogSegments(
+  context: DirectoryContext,
+  numbers: readonly number[],
+  covered: number,
+): Procedure<LoadedLog> {
   const { disk, walDir } = context;
   const { skipped, tailEntries } = yield* chooseSegments(context, numbers, covered);
   const segments: LoadedLogSegment[] = [];
@@ -50,7 +62,9 @@ export function* chooseSegments(
   const { sizes } = context;
   const tailSegments = Math.ceil(LIMITS.logTailKeptBytes / sizes.segmentBytes);
   const fitsFrom = (position: number): boolean =>
-    covered === 0 || COPIES_AT_START * (numbers.length - Math.max(0, position)) * sizes.segmentBytes <= context.freeMemoryBytes();
+    covered === 0 ||
+    COPIES_AT_START * (numbers.length - Math.max(0, position)) * sizes.segmentBytes <=
+      context.freeMemoryBytes();
   const heads: Head[] = [];
   if (covered > context.tailEntries || numbers.length > tailSegments + 1 || !fitsFrom(0)) {
     for (const segment of numbers) heads.push(yield* readHead(context, segment));
@@ -67,13 +81,16 @@ function positionOf(heads: readonly Head[], index: number): number {
   return heads.findLastIndex(({ header }) => header !== null && header.last.index < index);
 }
 
-/** Returns none if a header is damaged or a segment is missing: the recovery then needs all of them. */
+/**
+ * Returns none if a header is damaged or a segment is missing: the recovery then needs all of them.
+ */
 function segmentsBefore(heads: readonly Head[], from: number): readonly LogSegmentHighestIndex[] {
   const skipped: { segment: number; highest: LogIndex }[] = [];
   for (let at = 0; at < from; at += 1) {
     const head = heads[at];
     const next = heads[at + 1];
-    if (head?.header == null || next?.header == null || next.segment !== head.segment + 1) return [];
+    if (head?.header == null || next?.header == null || next.segment !== head.segment + 1)
+      return [];
     skipped.push({ segment: head.segment, highest: next.header.last.index });
   }
   return skipped;

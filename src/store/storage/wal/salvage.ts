@@ -1,4 +1,7 @@
-/** Finds the valid records of a log on both sides of any damage. Only `recover` uses it (docs/decisions/0013-recovery.md). */
+/**
+ * Finds the valid records of a log on both sides of any damage. Only `recover` uses it
+ * (docs/decisions/0013-recovery.md).
+ */
 
 import { asLogIndex, asTerm, type Term } from '../../../base/brand.ts';
 import type { BufferWithView } from '../../../base/packed-record-queue.ts';
@@ -38,14 +41,23 @@ export interface IntactRecord {
 export interface SalvagedEntry extends LogEntryId {
   /** Null if only the entry's index and term are known. */
   readonly record: IntactRecord | null;
-  /** The term of the entry before it, if no record is missing between the two. A missing one may have replaced that entry. */
+  /**
+   * The term of the entry before it, if no record is missing between the two. A missing one may
+   * have replaced that entry.
+   */
   readonly termBefore: Term | undefined;
-  /** Whether missing records, or an installed snapshot, lie between this entry and the one that was found before it. */
+  /**
+   * Whether missing records, or an installed snapshot, lie between this entry and the one that was
+   * found before it.
+   */
   readonly followsHole: boolean;
   readonly commitHint: number;
 }
 
-/** `lost-header`: the segment's records cannot be verified. `other-log`: it continues another copy of the record before it. */
+/**
+ * `lost-header`: the segment's records cannot be verified. `other-log`: it continues another copy
+ * of the record before it.
+ */
 export interface SegmentProblem {
   readonly kind: 'lost-header' | 'other-log';
   readonly path: string;
@@ -87,7 +99,10 @@ function* salvageSegment(bytes: Buffer, seed: number, chain: Chain): Generator<S
   }
 }
 
-/** Follows the chain of header checksums, and knows the terms of the log as far back as that chain is unbroken. */
+/**
+ * Follows the chain of header checksums, and knows the terms of the log as far back as that chain
+ * is unbroken.
+ */
 class Chain {
   #checksum: number | null = null;
   #lastRecord: LogRecordHeader | null = null;
@@ -101,7 +116,8 @@ class Chain {
 
   /** A segment names no life, so a folder that was copied over another can have segments of two. */
   isContradictedBy({ isReset, last, previous }: LogSegmentHeader): boolean {
-    const namesLastRecord = this.#lastRecord?.index === last.index && this.#lastRecord.term === last.term;
+    const namesLastRecord =
+      this.#lastRecord?.index === last.index && this.#lastRecord.term === last.term;
     return !isReset && namesLastRecord && previous !== this.#checksum;
   }
 
@@ -110,7 +126,13 @@ class Chain {
     if (followsHole) this.#terms = [last];
     this.#checksum = previous;
     this.#lastRecord = null;
-    return { ...last, record: null, termBefore: undefined, followsHole, commitHint: isReset ? last.index : 0 };
+    return {
+      ...last,
+      record: null,
+      termBefore: undefined,
+      followsHole,
+      commitHint: isReset ? last.index : 0,
+    };
   }
 
   addRecord(header: LogRecordHeader, record: IntactRecord | null): SalvagedEntry {
@@ -128,7 +150,9 @@ class Chain {
   }
 }
 
-/** In so few bytes, a CRC-32 identifies a single flipped bit. Any other header is returned as it is. */
+/**
+ * In so few bytes, a CRC-32 identifies a single flipped bit. Any other header is returned as it is.
+ */
 function undoFlippedBit(header: Buffer): Buffer {
   if (readLogSegmentOwner(header) !== null) return header;
   for (let bit = 0; bit < 8 * header.length; bit += 1) {
@@ -140,8 +164,15 @@ function undoFlippedBit(header: Buffer): Buffer {
   return header;
 }
 
-/** Any record would reveal its seed, but so would one of another cluster. So each candidate here is tied to the owner. */
-function findLostSeed(bytes: Buffer, owner: StorageOwner, snapshot: SnapshotMetadata | null): number | null {
+/**
+ * Any record would reveal its seed, but so would one of another cluster. So each candidate here is
+ * tied to the owner.
+ */
+function findLostSeed(
+  bytes: Buffer,
+  owner: StorageOwner,
+  snapshot: SnapshotMetadata | null,
+): number | null {
   if (bytes.length < LOG_SEGMENT_HEADER_BYTES) return null;
   const fitsRecords = (seed: number): boolean => findNextLogRecordHeader(bytes, 0, seed) !== null;
   const header = bytes.subarray(0, LOG_SEGMENT_HEADER_BYTES);
@@ -150,7 +181,11 @@ function findLostSeed(bytes: Buffer, owner: StorageOwner, snapshot: SnapshotMeta
   if (fitsRecords(recomputed)) return recomputed;
   const stored = logSegmentChecksumSeed(header);
   if (ownHeader.equals(header) && fitsRecords(stored)) return stored;
-  const ofFirstSegment = logSegmentChecksumSeed(encodeLogSegmentHeader(FIRST_LOG_SEGMENT_HEADER, owner));
+  const ofFirstSegment = logSegmentChecksumSeed(
+    encodeLogSegmentHeader(FIRST_LOG_SEGMENT_HEADER, owner),
+  );
   if (fitsRecords(ofFirstSegment)) return ofFirstSegment;
-  return snapshot === null ? null : findSeedOfEntry(bytes, { ...snapshot.last, time: snapshot.time });
+  return snapshot === null
+    ? null
+    : findSeedOfEntry(bytes, { ...snapshot.last, time: snapshot.time });
 }

@@ -20,8 +20,8 @@ export interface LogSegmentHighestIndex {
 export interface DurableBatchEvidence {
   readonly durableBatch: number;
   /**
-   * False if the durable mark, the file with the number of the last synced batch, is damaged or missing. An incomplete batch is
-   * then not cut off, since it may have been acknowledged.
+   * False if the durable mark, the file with the number of the last synced batch, is damaged or
+   * missing. An incomplete batch is then not cut off, since it may have been acknowledged.
    */
   readonly complete: boolean;
 }
@@ -34,24 +34,33 @@ export interface RaftLogScanResult {
   readonly entries: PackedRow;
   readonly commitHint: LogIndex;
   /**
-   * Number of the last complete batch in the log. Together with `chain`, `seed` (checksums), `segment` (number) and `endBytes`
-   * (offset), it describes where the next record continues.
+   * Number of the last complete batch in the log. Together with `chain`, `seed` (checksums),
+   * `segment` (number) and `endBytes` (offset), it describes where the next record continues.
    */
   readonly lastBatch: number;
   readonly chain: number;
   readonly seed: number;
   readonly segment: number;
   readonly endBytes: number;
-  /** Offset in the last log segment at which the last batch starts, if that batch is not known to be durable; null otherwise. */
+  /**
+   * Offset in the last log segment at which the last batch starts, if that batch is not known to be
+   * durable; null otherwise.
+   */
   readonly unprovedFrom: number | null;
   /**
-   * The bytes of the last log segment after `endBytes`, which are not part of the log; null if there are none. Unless there is
-   * damage, they were never acknowledged.
+   * The bytes of the last log segment after `endBytes`, which are not part of the log; null if
+   * there are none. Unless there is damage, they were never acknowledged.
    */
   readonly torn: { readonly from: number; readonly to: number } | null;
-  /** The damage at which the readable log ends; null when there is none. Later segments are then not part of the log. */
+  /**
+   * The damage at which the readable log ends; null when there is none. Later segments are then not
+   * part of the log.
+   */
   readonly damage: StorageError | null;
-  /** Valid entries of the log's incomplete last batch. They follow `entries` or replace the last of them. */
+  /**
+   * Valid entries of the log's incomplete last batch. They follow `entries` or replace the last of
+   * them.
+   */
   readonly salvaged: readonly LogEntry[];
 }
 
@@ -59,4 +68,5 @@ export interface RaftLogScanResult {
 export const lastScannedLogEntryId = ({
   entries: { packed },
   offset,
-}: Pick<RaftLogScanResult, 'entries' | 'offset'>): LogEntryId => lastPackedLogEntryId(packed, offset);
+}: Pick<RaftLogScanResult, 'entries' | 'offset'>): LogEntryId =>
+  lastPackedLogEntryId(packed, offset);

@@ -1,18 +1,22 @@
 /**
- * Reads the segments of a log in order, and decides whether its end is complete, torn or damaged. It does no I/O.
+ * Reads the segments of a log in order, and decides whether its end is complete, torn or damaged.
+ * It does no I/O.
  *
- * Every batch is written with one write and one sync, and the next batch only after that sync returned. So at most the
- * last batch is not proved to be durable, and any of its sectors may be missing. A missing sector reads as zeros. No
- * undamaged record has a sector, or its part of a sector, that is all zeros (bytes.ts, INVERTED in record.ts). Hence:
+ * Every batch is written with one write and one sync, and the next batch only after that sync
+ * returned. So at most the last batch is not proved to be durable, and any of its sectors may be
+ * missing. A missing sector reads as zeros. No undamaged record has a sector, or its part of a
+ * sector, that is all zeros (bytes.ts, INVERTED in record.ts). Hence:
  * - Invalid bytes in a batch that is known to be durable are damage.
- * - Invalid bytes in the batch after it are a torn write, which is cut off, but only if missing sectors or the end of
- *   the written data explain them.
- * - Anything else is suspect, because it may contain an acknowledged entry, and is treated as damage.
+ * - Invalid bytes in the batch after it are a torn write, which is cut off, but only if missing
+ *   sectors or the end of the written data explain them.
+ * - Anything else is suspect, because it may contain an acknowledged entry, and is treated as
+ *   damage.
  *
- * A body in which only the last one to seven bytes are zeros is suspect too. No write stops there: records, sectors and
- * pages all begin at multiples of eight, and a file that ends there is too short. But a flipped bit can turn the last
- * letter (a space, 0x20) into a zero, and no checksum distinguishes the two cases: for any four missing bytes there is
- * one value that makes a CRC-32 valid.
+ * A body in which only the last one to seven bytes are zeros is suspect too. No write stops there:
+ * records, sectors and pages all begin at multiples of eight, and a file that ends there is too
+ * short. But a flipped bit can turn the last letter (a space, 0x20) into a zero, and no checksum
+ * distinguishes the two cases: for any four missing bytes there is one value that makes a CRC-32
+ * valid.
  */
 import { asLogIndex, asTerm, type LogIndex } from '../../../base/brand.ts';
 import type { BufferWithView } from '../../../base/packed-record-queue.ts';
@@ -41,13 +45,17 @@ import {
 } from './segment.ts';
 
 const SECTOR_BYTES = 512;
-/** A write that stopped within a record leaves at least this many zeros at its end. Valid records have fewer. */
+/**
+ * A write that stopped within a record leaves at least this many zeros at its end. Valid records
+ * have fewer.
+ */
 const UNWRITTEN_BYTES = 8;
 
 /**
- * Reads the entries of `segments`, the log's files, which must be in ascending order. Returns an error if they belong to another
- * node or have another format version, since this node must not repair them. Entries before `keepFrom` are checked like all
- * others but not kept, so the result begins there unless the log is damaged.
+ * Reads the entries of `segments`, the log's files, which must be in ascending order. Returns an
+ * error if they belong to another node or have another format version, since this node must not
+ * repair them. Entries before `keepFrom` are checked like all others but not kept, so the result
+ * begins there unless the log is damaged.
  */
 export function scanLogSegments(
   segments: readonly LoadedLogSegment[],
@@ -57,7 +65,12 @@ export function scanLogSegments(
 ): RaftLogScanResult | StorageError {
   const scan = new Scan(known, keepFrom);
   for (const [position, segment] of segments.entries()) {
-    const failure = scan.segment(segment, segments[position + 1] ?? null, identity, (segments[0]?.segment ?? 1) + position);
+    const failure = scan.segment(
+      segment,
+      segments[position + 1] ?? null,
+      identity,
+      (segments[0]?.segment ?? 1) + position,
+    );
     if (failure?.kind === 'foreign' || failure?.kind === 'version') return failure;
     if (failure !== null) return scan.damaged(failure);
   }
@@ -98,8 +111,9 @@ class Scan {
   #lastBatch = 0;
   #lastBatchAt = 0;
   /**
-   * State of the scan before the current, incomplete batch of the log, needed to undo it; null between batches. `undo` has the
-   * log's length and the removed entries for each replacement within the batch.
+   * State of the scan before the current, incomplete batch of the log, needed to undo it; null
+   * between batches. `undo` has the log's length and the removed entries for each replacement
+   * within the batch.
    */
   #open: {
     readonly at: number;
@@ -127,7 +141,12 @@ class Scan {
     expected: number,
   ): StorageError | null {
     if (current.segment !== expected) {
-      return this.#failure('corrupt', current, 0, `the segment before it, ${logSegmentFileName(expected)}, is missing`);
+      return this.#failure(
+        'corrupt',
+        current,
+        0,
+        `the segment before it, ${logSegmentFileName(expected)}, is missing`,
+      );
     }
     const header = decodeLogSegmentHeader(current.bytes, current.file, identity);
     if (header instanceof StorageError) return header;
@@ -138,14 +157,16 @@ class Scan {
       this.#lastBatch = header.batchesBefore;
     }
     const end = this.#entries.last;
-    const follows = header.isReset || (header.last.index === end.index && header.last.term === end.term);
+    const follows =
+      header.isReset || (header.last.index === end.index && header.last.term === end.term);
     if (header.previous !== this.#chain || header.batchesBefore !== this.#lastBatch || !follows) {
       const detail = `the log stops here after batch ${this.#lastBatch}, but ${logSegmentFileName(expected)} continues batch ${header.batchesBefore}`;
       return this.#failure('corrupt', this.#file, this.#end, detail);
     }
     if (header.isReset) this.#entries.beginAfter(header.last);
     this.#extents.push({ segment: header.segment, highest: header.last.index });
-    // All batches before a log segment are durable, because a segment is begun only after everything before it is.
+    // All batches before a log segment are durable, because a segment is begun only after
+    // everything before it is.
     this.#durableBatch = Math.max(this.#durableBatch, header.batchesBefore);
     this.#file = current;
     this.#view = viewOf(current.bytes);
@@ -160,7 +181,10 @@ class Scan {
     for (;;) {
       const header = readLogRecordHeader(bytes, this.#end, this.#seed);
       const objection = header === null ? null : this.#findProblem(header);
-      const time = header === null || objection !== null ? -1 : readVerifiedEntryTime(bytes, this.#end, header, this.#seed);
+      const time =
+        header === null || objection !== null
+          ? -1
+          : readVerifiedEntryTime(bytes, this.#end, header, this.#seed);
       if (header === null || time < 0) {
         if (findEndOfNonZeroBytes(bytes) <= this.#end) return this.#cleanEnd(isLast);
         return this.#badRecord(isLast, header, objection);
@@ -169,19 +193,25 @@ class Scan {
     }
   }
 
-  /** Why a valid header is wrong at this position: it is stale, misplaced or repeated. Null if it is right. */
+  /**
+   * Why a valid header is wrong at this position: it is stale, misplaced or repeated. Null if it is
+   * right.
+   */
   #findProblem(header: LogRecordHeader): string | null {
     const { index, term: inTerm, batch } = header;
     const starts = (header.flags & FIRST_IN_BATCH) !== 0;
     if (header.previous !== this.#chain) return 'the record does not continue the one before it';
-    if (starts !== (this.#open === null) || batch !== this.#lastBatch + 1) return `the record belongs to batch ${batch}`;
-    if (header.durableBatch >= batch || header.durableBatch < this.#recordedDurable) return 'its durable batch is impossible';
+    if (starts !== (this.#open === null) || batch !== this.#lastBatch + 1)
+      return `the record belongs to batch ${batch}`;
+    if (header.durableBatch >= batch || header.durableBatch < this.#recordedDurable)
+      return 'its durable batch is impossible';
     if (header.commitHint < this.#commitHint) return 'its commit hint runs backwards';
     if (header.commitHint >= index) return 'its commit hint is impossible';
     const end = this.#entries.offset.index + this.#entries.length;
     if (index < 1 || index > end + 1) return `index ${index} does not follow index ${end}`;
     if (index <= this.#commitHint) return `it would replace the committed index ${index}`;
-    if (inTerm < this.#entries.termBefore(index)) return `term ${inTerm} is older than the term before it`;
+    if (inTerm < this.#entries.termBefore(index))
+      return `term ${inTerm} is older than the term before it`;
     return null;
   }
 
@@ -200,10 +230,18 @@ class Scan {
       this.#entries.cut(validCount);
     }
     const index = asLogIndex(header.index);
-    // If the previous log entry was in a removed segment, its term is unknown. This entry then only marks the start of the kept
-    // log.
+    // If the previous log entry was in a removed segment, its term is unknown. This entry then only
+    // marks the start of the kept log.
     if (position < 0) this.#entries.offset = { index, term: asTerm(header.term) };
-    else appendRecordTo(this.#view, this.#end, header, time, this.#entries.packed, index >= this.#keepFrom);
+    else
+      appendRecordTo(
+        this.#view,
+        this.#end,
+        header,
+        time,
+        this.#entries.packed,
+        index >= this.#keepFrom,
+      );
     const extent = this.#extents.at(-1);
     if (extent !== undefined && extent.highest < index) extent.highest = index;
     this.#chain = header.headerChecksum;
@@ -217,12 +255,18 @@ class Scan {
     this.#open = null;
   }
 
-  /** Drops the entries before `keepFrom`, which were read without text. No batch is open, so nothing must be undone. */
+  /**
+   * Drops the entries before `keepFrom`, which were read without text. No batch is open, so nothing
+   * must be undone.
+   */
   #dropOld(): void {
     this.#entries.forgetBefore(this.#keepFrom);
   }
 
-  /** Handles a log segment in which only zeros follow the last record: checks that no durable batch is missing or incomplete. */
+  /**
+   * Handles a log segment in which only zeros follow the last record: checks that no durable batch
+   * is missing or incomplete.
+   */
   #cleanEnd(isLast: boolean): StorageError | null {
     const reached = `the log stops here after batch ${this.#lastBatch}`;
     if (this.#open !== null) {
@@ -235,10 +279,15 @@ class Scan {
           `${reached}, in the middle of the durable batch ${batch}${this.#last()}`,
         );
       }
-      // If the durable mark, the file with the number of the last synced batch, is damaged or missing, these zeros may have
-      // replaced an acknowledged batch.
+      // If the durable mark, the file with the number of the last synced batch, is damaged or
+      // missing, these zeros may have replaced an acknowledged batch.
       if (!this.#complete)
-        return this.#failure('suspect', this.#file, this.#end, `${reached}, in the middle of batch ${batch}${this.#last()}`);
+        return this.#failure(
+          'suspect',
+          this.#file,
+          this.#end,
+          `${reached}, in the middle of batch ${batch}${this.#last()}`,
+        );
       return this.#cut(this.#end);
     }
     if (isLast && this.#lastBatch < this.#durableBatch) {
@@ -252,32 +301,60 @@ class Scan {
     return null;
   }
 
-  #badRecord(isLast: boolean, header: LogRecordHeader | null, objection: string | null): StorageError | null {
+  #badRecord(
+    isLast: boolean,
+    header: LogRecordHeader | null,
+    objection: string | null,
+  ): StorageError | null {
     const { bytes } = this.#file;
-    const why = objection ?? (header === null ? 'there is no undamaged header' : 'the body of the record is damaged');
+    const why =
+      objection ??
+      (header === null ? 'there is no undamaged header' : 'the body of the record is damaged');
     const batch = this.#lastBatch + 1;
     const durable = Math.max(this.#durableBatch, this.#laterEvidence(header));
-    const lost = header === null ? this.#last() : `; the record is of index ${header.index} in term ${header.term}`;
+    const lost =
+      header === null
+        ? this.#last()
+        : `; the record is of index ${header.index} in term ${header.term}`;
     if (!isLast || batch <= durable)
-      return this.#failure('corrupt', this.#file, this.#end, `${why}, in the durable batch ${batch}${lost}`);
+      return this.#failure(
+        'corrupt',
+        this.#file,
+        this.#end,
+        `${why}, in the durable batch ${batch}${lost}`,
+      );
     if (!this.#complete)
-      return this.#failure('suspect', this.#file, this.#end, `${why}, and the durable mark is damaged too${lost}`);
-    const recordEnd = header === null ? this.#end + LOG_RECORD_HEADER_BYTES : logRecordEnd(this.#end, header);
+      return this.#failure(
+        'suspect',
+        this.#file,
+        this.#end,
+        `${why}, and the durable mark is damaged too${lost}`,
+      );
+    const recordEnd =
+      header === null ? this.#end + LOG_RECORD_HEADER_BYTES : logRecordEnd(this.#end, header);
     const explained =
       recordEnd > bytes.length ||
       hasZeroedSector(bytes, this.#end, recordEnd) ||
-      // True if only zeros follow the invalid log record, so that the write stopped within it: a valid record has fewer zeros at
-      // its end.
+      // True if only zeros follow the invalid log record, so that the write stopped within it: a
+      // valid record has fewer zeros at its end.
       isAllZeros(bytes, header === null ? recordEnd : recordEnd - UNWRITTEN_BYTES, bytes.length);
-    // The invalid bytes are suspect, and not the rest of a torn write, if no missing sector explains them, or if they have a
-    // valid header at the wrong position.
+    // The invalid bytes are suspect, and not the rest of a torn write, if no missing sector
+    // explains them, or if they have a valid header at the wrong position.
     if (objection !== null || !explained) {
-      return this.#failure('suspect', this.#file, this.#end, `${why}, and no missing sector explains it${lost}`);
+      return this.#failure(
+        'suspect',
+        this.#file,
+        this.#end,
+        `${why}, and no missing sector explains it${lost}`,
+      );
     }
     return this.#cut(findEndOfNonZeroBytes(bytes));
   }
 
-  /** The highest durable batch in this header and all later ones. It may prove that the damaged batch was durable. */
+  /**
+   * The highest durable batch in this header and all later ones. It may prove that the damaged
+   * batch was durable.
+   */
   #laterEvidence(header: LogRecordHeader | null): number {
     let durable = header?.durableBatch ?? 0;
     let from = this.#end + 8;
@@ -306,7 +383,10 @@ class Scan {
 
   /** Returns the log up to the last complete batch before the damage. */
   damaged(damage: StorageError): RaftLogScanResult {
-    const from = Math.min(this.#entries.length, ...(this.#open?.undo.map(({ length }) => length) ?? []));
+    const from = Math.min(
+      this.#entries.length,
+      ...(this.#open?.undo.map(({ length }) => length) ?? []),
+    );
     const salvaged = this.#entries.from(from);
     this.#cut(findEndOfNonZeroBytes(this.#file.bytes));
     return { ...this.result(), damage, salvaged };
@@ -333,10 +413,17 @@ class Scan {
 
   #last(): string {
     const { index, term: inTerm } = this.#entries.last;
-    return this.#entries.length === 0 ? '; no entry before it' : `; the last good entry is index ${index} in term ${inTerm}`;
+    return this.#entries.length === 0
+      ? '; no entry before it'
+      : `; the last good entry is index ${index} in term ${inTerm}`;
   }
 
-  #failure(kind: StorageErrorKind, { file }: LoadedLogSegment, offset: number, detail: string): StorageError {
+  #failure(
+    kind: StorageErrorKind,
+    { file }: LoadedLogSegment,
+    offset: number,
+    detail: string,
+  ): StorageError {
     return new StorageError({ kind, file, offset, detail });
   }
 }
@@ -346,7 +433,10 @@ export const viewOf = (bytes: Buffer): BufferWithView => ({
   view: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength),
 });
 
-/** No valid record has a sector, or the part of one within these bytes, that is all zeros: it was not written. */
+/**
+ * No valid record has a sector, or the part of one within these bytes, that is all zeros: it was
+ * not written.
+ */
 function hasZeroedSector(bytes: Buffer, from: number, to: number): boolean {
   for (let at = from; at < to; ) {
     const end = Math.min(to, at - (at % SECTOR_BYTES) + SECTOR_BYTES);

@@ -7,7 +7,10 @@ import type { LogEntry, LogEntryId } from '../../raft/stored-state.ts';
 
 export class ScannedEntries {
   readonly packed = new PackedEntries();
-  /** Index and term of the entry before the first kept log entry. A snapshot replaces all entries up to it. */
+  /**
+   * Index and term of the entry before the first kept log entry. A snapshot replaces all entries up
+   * to it.
+   */
   offset: LogEntryId = BEFORE_FIRST_LOG_ENTRY;
 
   get length(): number {
@@ -41,14 +44,19 @@ export class ScannedEntries {
   /** Returns copies of the log entries from position `position` on. */
   from(position: number): readonly LogEntry[] {
     const index = (at: number): LogIndex => asLogIndex(this.offset.index + 1 + at);
-    return Array.from({ length: this.length - position }, (_, i) => this.packed.get(position + i, index(position + i)));
+    return Array.from({ length: this.length - position }, (_, i) =>
+      this.packed.get(position + i, index(position + i)),
+    );
   }
 
   /** Removes the log entries before `index`, which a snapshot replaces. */
   forgetBefore(index: number): void {
     const count = Math.min(this.length, index - this.offset.index - 1);
     if (count <= 0) return;
-    this.offset = { index: asLogIndex(this.offset.index + count), term: this.packed.termAt(count - 1) };
+    this.offset = {
+      index: asLogIndex(this.offset.index + count),
+      term: this.packed.termAt(count - 1),
+    };
     this.packed.drop(count);
   }
 }
@@ -56,5 +64,7 @@ export class ScannedEntries {
 /** Returns index and term of the last log entry, or of the entry before the log if it is empty. */
 export function lastPackedLogEntryId(packed: PackedEntries, offset: LogEntryId): LogEntryId {
   const { length } = packed;
-  return length === 0 ? offset : { index: asLogIndex(offset.index + length), term: packed.termAt(length - 1) };
+  return length === 0
+    ? offset
+    : { index: asLogIndex(offset.index + length), term: packed.termAt(length - 1) };
 }

@@ -28,24 +28,42 @@ export function* writeSegmentDraft(
   { disk, walDir, identity, sizes }: SegmentContext,
   header: LogSegmentHeader,
 ): Procedure<NewSegment> {
-  const file = yield* wait<DiskFile>((done) => disk.create(`${walDir}/${logSegmentFileName(header.segment)}.tmp`, done));
+  const file = yield* wait<DiskFile>((done) =>
+    disk.create(`${walDir}/${logSegmentFileName(header.segment)}.tmp`, done),
+  );
   const head = encodeLogSegmentHeader(header, identity);
   const bytes = Buffer.concat([head], LOG_SEGMENT_HEADER_BYTES + sizes.aheadBytes);
-  yield closeOnError(file, (done) => runInSequence([(next) => file.write(bytes, 0, next), (next) => file.sync(next)], done));
+  yield closeOnError(file, (done) =>
+    runInSequence([(next) => file.write(bytes, 0, next), (next) => file.sync(next)], done),
+  );
   return { file, seed: logSegmentChecksumSeed(head), allocatedBytes: bytes.length };
 }
 
-/** Gives a draft its final name, which makes it a part of the log. After `onNamed`, a start may find it even if this fails. */
-export function* publishSegment(disk: Disk, walDir: string, segment: number, onNamed?: () => void): Procedure {
+/**
+ * Gives a draft its final name, which makes it a part of the log. After `onNamed`, a start may find
+ * it even if this fails.
+ */
+export function* publishSegment(
+  disk: Disk,
+  walDir: string,
+  segment: number,
+  onNamed?: () => void,
+): Procedure {
   const path = `${walDir}/${logSegmentFileName(segment)}`;
   yield (done) => disk.rename(`${path}.tmp`, path, done);
   onNamed?.();
   yield (done) => disk.syncDir(walDir, done);
 }
 
-export function* createSegment(context: SegmentContext, header: LogSegmentHeader, onNamed?: () => void): Procedure<NewSegment> {
+export function* createSegment(
+  context: SegmentContext,
+  header: LogSegmentHeader,
+  onNamed?: () => void,
+): Procedure<NewSegment> {
   const created = yield* writeSegmentDraft(context, header);
-  yield closeOnError(created.file, (done) => run(publishSegment(context.disk, context.walDir, header.segment, onNamed), done));
+  yield closeOnError(created.file, (done) =>
+    run(publishSegment(context.disk, context.walDir, header.segment, onNamed), done),
+  );
   return created;
 }
 

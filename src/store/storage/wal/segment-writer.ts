@@ -15,7 +15,10 @@ import { withSyncDurationRecording } from './sync-times.ts';
 export interface LogSegmentSizeLimits {
   /** Size of a log segment in bytes at which the next one is begun. */
   readonly segmentBytes: number;
-  /** Number of zero bytes that are written ahead of the log's end, so that a sync need not change the file's size. 0: none. */
+  /**
+   * Number of zero bytes that are written ahead of the log's end, so that a sync need not change
+   * the file's size. 0: none.
+   */
   readonly aheadBytes: number;
 }
 
@@ -33,7 +36,9 @@ export interface SegmentWriterOptions {
   readonly opened: NewSegment;
   readonly endBytes: number;
   readonly chain: number;
-  /** The highest log index in each segment, which shows when a snapshot has replaced the segment. */
+  /**
+   * The highest log index in each segment, which shows when a snapshot has replaced the segment.
+   */
   readonly extents: readonly LogSegmentHighestIndex[];
 }
 
@@ -42,11 +47,17 @@ export interface DurableLogEnd {
   readonly last: LogEntryId;
 }
 
-/** Share of the preallocated space that a full disk keeps for deletes and the first entries of new leaders. */
+/**
+ * Share of the preallocated space that a full disk keeps for deletes and the first entries of new
+ * leaders.
+ */
 const RESERVED_SHARE = 1 / 4;
 const SMALL_SHARE = 1 / 16;
 const PROBE_BYTES = 4_096;
-/** After this many checks, the log tries to grow although too few bytes seem free: that number is only a hint. */
+/**
+ * After this many checks, the log tries to grow although too few bytes seem free: that number is
+ * only a hint.
+ */
 const LOOKS_PER_TRY = 25;
 
 interface Group {
@@ -55,7 +66,10 @@ interface Group {
   readonly highest: LogIndex;
 }
 
-/** Appends to the last segment, and starts the next when it is full. The caller makes one call at a time. */
+/**
+ * Appends to the last segment, and starts the next when it is full. The caller makes one call at a
+ * time.
+ */
 export class SegmentWriter {
   readonly #options: SegmentWriterOptions;
   #file: DiskFile;
@@ -70,17 +84,27 @@ export class SegmentWriter {
   #isResizing = false;
   #deferredFill: (() => void) | null = null;
   #zeros: Buffer | null = null;
-  /** Writing zeros ahead has failed for another reason than a full disk. The log can be written without them. */
+  /**
+   * Writing zeros ahead has failed for another reason than a full disk. The log can be written
+   * without them.
+   */
   #fillOff = false;
-  /** Error of the last attempt to extend the log's file, as long as the disk is full; null otherwise. */
+  /**
+   * Error of the last attempt to extend the log's file, as long as the disk is full; null
+   * otherwise.
+   */
   #lack: Error | null = null;
   #isClosed = false;
   #takesSmall = false;
-  /** The file may have a part of a refused group after `#end`. Nothing is appended until that is cut off. */
+  /**
+   * The file may have a part of a refused group after `#end`. Nothing is appended until that is cut
+   * off.
+   */
   #hasRemnant = false;
   /**
-   * The next segment has got its name, but the sync of the folder has failed. Its header records where this segment ends, so nothing
-   * may be appended here. The next segment is written again instead.
+   * The next segment has got its name, but the sync of the folder has failed. Its header records
+   * where this segment ends, so nothing may be appended here. The next segment is written again
+   * instead.
    */
   #isSealed = false;
   #extents: readonly LogSegmentHighestIndex[];
@@ -101,7 +125,9 @@ export class SegmentWriter {
     return this.#file.path;
   }
 
-  /** Whether the last group that found no room was a large one, and a small one would have fitted. */
+  /**
+   * Whether the last group that found no room was a large one, and a small one would have fitted.
+   */
   get takesSmall(): boolean {
     return this.#takesSmall && !this.#isSealed;
   }
@@ -137,8 +163,9 @@ export class SegmentWriter {
   }
 
   /**
-   * Makes sure that `bytes` more fit into the log's last segment, or starts a new one. Records overwrite the zeros written ahead,
-   * whose disk blocks are already allocated, so most file systems need no further space.
+   * Makes sure that `bytes` more fit into the log's last segment, or starts a new one. Records
+   * overwrite the zeros written ahead, whose disk blocks are already allocated, so most file
+   * systems need no further space.
    */
   makeRoom(bytes: number, end: DurableLogEnd, done: ErrorFirstCallback): void {
     if (this.#hasRemnant) {
@@ -146,13 +173,18 @@ export class SegmentWriter {
       return;
     }
     const { segmentBytes } = this.#options.sizes;
-    const isFull = this.#isSealed || (this.#end > LOG_SEGMENT_HEADER_BYTES && this.#end + bytes > segmentBytes);
-    if (isFull) this.#resize((next) => this.#rotate(end, false, next), this.#unlessSmall(bytes, done));
+    const isFull =
+      this.#isSealed || (this.#end > LOG_SEGMENT_HEADER_BYTES && this.#end + bytes > segmentBytes);
+    if (isFull)
+      this.#resize((next) => this.#rotate(end, false, next), this.#unlessSmall(bytes, done));
     else if (this.#fits(bytes)) done(null);
     else this.#resize((next) => this.#growFor(bytes, next), this.#unlessSmall(bytes, done));
   }
 
-  /** Lets a small group be written even if the disk is full: the zeros written ahead may have room for it. */
+  /**
+   * Lets a small group be written even if the disk is full: the zeros written ahead may have room
+   * for it.
+   */
   #unlessSmall(bytes: number, done: ErrorFirstCallback): ErrorFirstCallback {
     return (error) => {
       if (!this.#options.room.shouldRetry(error) || this.#isSealed) done(error);
@@ -161,7 +193,10 @@ export class SegmentWriter {
     };
   }
 
-  /** Overwrites zeros with zeros. That fails where the room that the log has kept is not real, as with copy on write. */
+  /**
+   * Overwrites zeros with zeros. That fails where the room that the log has kept is not real, as
+   * with copy on write.
+   */
   #probe(done: () => void): void {
     if (!this.#options.probesRoom || this.#end + PROBE_BYTES > this.#allocated) {
       this.#takesSmall = false;
@@ -209,14 +244,17 @@ export class SegmentWriter {
         this.#allocated = from + aheadBytes;
         done(null);
       } else {
-        // The log's file could be extended only in part, because the disk is full. Truncating it frees the blocks for other
-        // files.
+        // The log's file could be extended only in part, because the disk is full. Truncating it
+        // frees the blocks for other files.
         this.#file.truncate(from, () => done(error));
       }
     });
   }
 
-  /** Records whether the log's file could be extended. If the disk is full, further attempts follow until there is space. */
+  /**
+   * Records whether the log's file could be extended. If the disk is full, further attempts follow
+   * until there is space.
+   */
   #noteRoom(error: Error | null): void {
     const { room } = this.#options;
     room.onLogExtended(error);
@@ -225,42 +263,59 @@ export class SegmentWriter {
     room.later(() => this.#lookForRoom());
   }
 
-  /** Extends the file once enough bytes are free. Trying earlier would take the room that a vote may need. */
+  /**
+   * Extends the file once enough bytes are free. Trying earlier would take the room that a vote may
+   * need.
+   */
   #lookForRoom(looks = 1): void {
     const { disk, room, sizes, walDir } = this.#options;
     disk.freeBytes(walDir, (error, freeBytes) => {
       const seemsFull = error === null && freeBytes < 2 * sizes.aheadBytes;
-      if (seemsFull && looks % LOOKS_PER_TRY !== 0) return room.later(() => this.#lookForRoom(looks + 1));
+      if (seemsFull && looks % LOOKS_PER_TRY !== 0)
+        return room.later(() => this.#lookForRoom(looks + 1));
       this.#lack = null;
       this.#fillAhead();
     });
   }
 
-  /** Detects a full disk before the zeros written ahead are used up, so all nodes on it refuse writes at about one time. */
+  /**
+   * Detects a full disk before the zeros written ahead are used up, so all nodes on it refuse
+   * writes at about one time.
+   */
   #lookAhead(): void {
     const { disk, sizes, walDir } = this.#options;
     disk.freeBytes(walDir, (error, freeBytes) => {
       const isShort = this.#allocated - this.#end < 3 * sizes.aheadBytes;
-      if (error === null && freeBytes < sizes.aheadBytes && isShort && this.#lack === null) this.#fillAhead(true);
+      if (error === null && freeBytes < sizes.aheadBytes && isShort && this.#lack === null)
+        this.#fillAhead(true);
     });
   }
 
-  /** Restarts the log after `end`, the last entry of a received snapshot, and removes the old segments. */
+  /**
+   * Restarts the log after `end`, the last entry of a received snapshot, and removes the old
+   * segments.
+   */
   reset(end: DurableLogEnd, done: ErrorFirstCallback): void {
-    const begin = (next: ErrorFirstCallback): void => this.#resize((rotated) => this.#rotate(end, true, rotated), next);
+    const begin = (next: ErrorFirstCallback): void =>
+      this.#resize((rotated) => this.#rotate(end, true, rotated), next);
     this.#options.room.attempt(begin, (error) => {
       if (error !== null) return done(error);
-      // Old log segments that cannot be removed are not an error, since the next start ignores them.
+      // Old log segments that cannot be removed are not an error, since the next start ignores
+      // them.
       this.remove(end.last.index, () => {});
       done(null);
     });
   }
 
-  /** Removes the segments without entries after `upTo`. After a crash, some of them may still exist. */
+  /**
+   * Removes the segments without entries after `upTo`. After a crash, some of them may still exist.
+   */
   remove(upTo: LogIndex, done: ErrorFirstCallback): void {
-    const gone = this.#extents.filter(({ segment, highest }) => highest <= upTo && segment !== this.#segment);
-    // Position of the first log segment that is still needed. Only the segments before it are removed, since each one is needed
-    // to verify the next.
+    const gone = this.#extents.filter(
+      ({ segment, highest }) => highest <= upTo && segment !== this.#segment,
+    );
+    // Position of the first log segment that is still needed. Only the segments before it are
+    // removed, since each one is needed to verify the next.
     const until = this.#extents.findIndex((extent) => !gone.includes(extent));
     const removed = until < 0 ? [] : this.#extents.slice(0, until);
     if (removed.length === 0) {
@@ -278,13 +333,15 @@ export class SegmentWriter {
   }
 
   /**
-   * Writes and syncs a group of log records. If the disk is full, the log stays as it was. `chain`: header checksum of the last
-   * record in `bytes`. `highest`: highest index in the group.
+   * Writes and syncs a group of log records. If the disk is full, the log stays as it was. `chain`:
+   * header checksum of the last record in `bytes`. `highest`: highest index in the group.
    */
   append({ bytes, chain, highest }: Group, done: ErrorFirstCallback): void {
     const file = this.#file;
     this.#extents = this.#extents.map((extent) =>
-      extent.segment === this.#segment && extent.highest < highest ? { segment: extent.segment, highest } : extent,
+      extent.segment === this.#segment && extent.highest < highest
+        ? { segment: extent.segment, highest }
+        : extent,
     );
     assert(this.#end >= LOG_SEGMENT_HEADER_BYTES, 'records follow the header of their segment');
     const { reserve, room, syncTimes } = this.#options;
@@ -306,7 +363,10 @@ export class SegmentWriter {
     else attempt(finish);
   }
 
-  /** Removes a group of log records of which a full disk has stored only a part. The next start would take it for damage. */
+  /**
+   * Removes a group of log records of which a full disk has stored only a part. The next start
+   * would take it for damage.
+   */
   #takeBack(error: Error | null, done: ErrorFirstCallback): void {
     this.#takesSmall = false;
     this.#noteRoom(error);
@@ -316,7 +376,11 @@ export class SegmentWriter {
   #cutRemnant(done: ErrorFirstCallback): void {
     const file = this.#file;
     this.#resize(
-      (truncated) => runInSequence([(next) => file.truncate(this.#end, next), (next) => file.sync(next)], truncated),
+      (truncated) =>
+        runInSequence(
+          [(next) => file.truncate(this.#end, next), (next) => file.sync(next)],
+          truncated,
+        ),
       (failed) => {
         this.#allocated = this.#end;
         this.#hasRemnant = failed !== null;
@@ -337,7 +401,13 @@ export class SegmentWriter {
       return;
     }
     const { disk, walDir } = this.#options;
-    const header = { segment: this.#segment + 1, previous: this.#chain, batchesBefore: batch, last, isReset };
+    const header = {
+      segment: this.#segment + 1,
+      previous: this.#chain,
+      batchesBefore: batch,
+      last,
+      isReset,
+    };
     const failed = (error: Error): void => {
       this.#noteRoom(error);
       // Removes the unfinished new log segment, so that it takes no space on the full disk.
@@ -354,7 +424,8 @@ export class SegmentWriter {
         const old = this.#file;
         this.#file = created.file;
         this.#segment = header.segment;
-        if (isReset) this.#extents = this.#extents.map(({ segment }) => ({ segment, highest: asLogIndex(0) }));
+        if (isReset)
+          this.#extents = this.#extents.map(({ segment }) => ({ segment, highest: asLogIndex(0) }));
         this.#extents = [...this.#extents, { segment: header.segment, highest: last.index }];
         this.#seed = created.seed;
         this.#end = LOG_SEGMENT_HEADER_BYTES;
@@ -365,8 +436,9 @@ export class SegmentWriter {
   }
 
   /**
-   * Runs a step that changes the size of the log's file, or replaces the file. No zeros are written ahead meanwhile: they begin at
-   * the old end of the file, so they would overwrite a record there, and a failed attempt would truncate it.
+   * Runs a step that changes the size of the log's file, or replaces the file. No zeros are written
+   * ahead meanwhile: they begin at the old end of the file, so they would overwrite a record there,
+   * and a failed attempt would truncate it.
    */
   #resize(step: (done: ErrorFirstCallback) => void, done: ErrorFirstCallback): void {
     this.#onFilled(() => {
@@ -386,12 +458,16 @@ export class SegmentWriter {
     else next();
   }
 
-  /** Writes zeros ahead of the log's end, in the background. The log's next sync makes them durable. */
+  /**
+   * Writes zeros ahead of the log's end, in the background. The log's next sync makes them durable.
+   */
   #fillAhead(isEarly = false): void {
     const { room, sizes } = this.#options;
-    const isDue = this.#allocated - this.#end < sizes.aheadBytes / 2 && this.#allocated < sizes.segmentBytes;
+    const isDue =
+      this.#allocated - this.#end < sizes.aheadBytes / 2 && this.#allocated < sizes.segmentBytes;
     const isNeeded = isEarly || isDue || room.isFull;
-    if (!isNeeded || sizes.aheadBytes === 0 || this.#filling || this.#fillOff || this.#isClosed) return;
+    if (!isNeeded || sizes.aheadBytes === 0 || this.#filling || this.#fillOff || this.#isClosed)
+      return;
     if (this.#isResizing) {
       this.#deferredFill = () => this.#fillAhead(isEarly);
       return;
@@ -399,8 +475,8 @@ export class SegmentWriter {
     this.#filling = true;
     this.#grow((error) => {
       this.#filling = false;
-      // After an error, no more zeros are written ahead of the log's end, except when the disk is only full. Nothing is lost: if
-      // the disk has failed, the log's next write reports it.
+      // After an error, no more zeros are written ahead of the log's end, except when the disk is
+      // only full. Nothing is lost: if the disk has failed, the log's next write reports it.
       this.#fillOff = error !== null && !room.shouldRetry(error);
       const waiting = this.#whenFilled;
       this.#whenFilled = null;

@@ -1,7 +1,8 @@
 /**
- * The format of a log segment: a header of 144 bytes that names its owner and the end of the segment before it, then
- * records. The header is durable before the file gets its name, so a segment with an invalid header is damaged, never
- * unfinished. Numbers are little-endian; each field is listed after its byte offset.
+ * The format of a log segment: a header of 144 bytes that names its owner and the end of the
+ * segment before it, then records. The header is durable before the file gets its name, so a
+ * segment with an invalid header is damaged, never unfinished. Numbers are little-endian; each
+ * field is listed after its byte offset.
  *
  *     0 magic u32   4 checksum over bytes 8..143   8 version u32   12 previous u32: header checksum of the last record
  *    16 segment    24 last batch before
@@ -27,7 +28,10 @@ const NAME_BYTES = 64;
 const LAST_TERM_AT = NAME_AT + NAME_BYTES;
 const RESET_FLAG = 1;
 
-/** The node and the cluster to which a data file belongs. The cluster's id has 32 hexadecimal digits. */
+/**
+ * The node and the cluster to which a data file belongs. The cluster's id has 32 hexadecimal
+ * digits.
+ */
 export interface StorageOwner {
   readonly clusterId: string;
   readonly nodeId: NodeId;
@@ -37,11 +41,17 @@ export interface LogSegmentHeader {
   readonly segment: number;
   /** Header checksum of the last log record before this segment. */
   readonly previous: number;
-  /** Number of the last batch before this log segment. That batch is durable before the segment is started. */
+  /**
+   * Number of the last batch before this log segment. That batch is durable before the segment is
+   * started.
+   */
   readonly batchesBefore: number;
   /** Index and term of the last log entry before this segment. */
   readonly last: LogEntryId;
-  /** True if the log restarts with this segment: a snapshot replaces all entries up to `last` (Raft §7). */
+  /**
+   * True if the log restarts with this segment: a snapshot replaces all entries up to `last` (Raft
+   * §7).
+   */
   readonly isReset: boolean;
 }
 
@@ -59,7 +69,8 @@ export function assertValidStorageOwner({ clusterId, nodeId }: StorageOwner): vo
   assert(bytes > 0 && bytes <= NAME_BYTES, 'the name of a node has 1 to 64 bytes');
 }
 
-export const logSegmentFileName = (segment: number): string => `${String(segment).padStart(8, '0')}.log`;
+export const logSegmentFileName = (segment: number): string =>
+  `${String(segment).padStart(8, '0')}.log`;
 
 /** Returns the number in the name of a log segment's file; null for any other file. */
 export function parseLogSegmentNumber(name: string): number | null {
@@ -67,13 +78,20 @@ export function parseLogSegmentNumber(name: string): number | null {
 }
 
 /** Writes the length of the node id, the cluster id and the node id, in at most 88 bytes. */
-export function encodeStorageOwner(target: Buffer, at: number, { clusterId, nodeId }: StorageOwner): void {
+export function encodeStorageOwner(
+  target: Buffer,
+  at: number,
+  { clusterId, nodeId }: StorageOwner,
+): void {
   target.writeUInt8(Buffer.byteLength(nodeId), at);
   target.write(clusterId, at + 8, 'hex');
   target.write(nodeId, at + 24, 'utf8');
 }
 
-export function decodeStorageOwner(source: Buffer, at: number): { readonly clusterId: string; readonly nodeId: string } {
+export function decodeStorageOwner(
+  source: Buffer,
+  at: number,
+): { readonly clusterId: string; readonly nodeId: string } {
   const length = source.readUInt8(at);
   return {
     clusterId: source.toString('hex', at + 8, at + 24),
@@ -106,24 +124,41 @@ export function withLogSegmentOwner(header: Buffer, owner: StorageOwner): Buffer
 /** Returns the node that wrote the log segment; null when the segment's header is damaged. */
 export function readLogSegmentOwner(bytes: Buffer): StorageOwner | null {
   if (bytes.length < LOG_SEGMENT_HEADER_BYTES || bytes.readUInt32LE(0) !== MAGIC) return null;
-  if (seededCrc32(bytes.subarray(8, LOG_SEGMENT_HEADER_BYTES), 0) !== bytes.readUInt32LE(4)) return null;
+  if (seededCrc32(bytes.subarray(8, LOG_SEGMENT_HEADER_BYTES), 0) !== bytes.readUInt32LE(4))
+    return null;
   const { clusterId, nodeId } = decodeStorageOwner(bytes, CLUSTER_AT - 8);
   return { clusterId, nodeId: asNodeId(nodeId) };
 }
 
-/** The checksum of the header seeds those of all records, so a record of another segment is never valid. */
+/**
+ * The checksum of the header seeds those of all records, so a record of another segment is never
+ * valid.
+ */
 export const logSegmentChecksumSeed = (bytes: Buffer): number => bytes.readUInt32LE(4);
 
-/** Returns an error for a damaged header, for a file of another member, and for one with a wrong name. */
-export function decodeLogSegmentHeader(bytes: Buffer, file: string, expected: StorageOwner): LogSegmentHeader | StorageError {
-  const damaged = (offset: number, detail: string): StorageError => new StorageError({ kind: 'corrupt', file, offset, detail });
-  if (bytes.length < LOG_SEGMENT_HEADER_BYTES) return damaged(bytes.length, 'the file ends within its header');
+/**
+ * Returns an error for a damaged header, for a file of another member, and for one with a wrong
+ * name.
+ */
+export function decodeLogSegmentHeader(
+  bytes: Buffer,
+  file: string,
+  expected: StorageOwner,
+): LogSegmentHeader | StorageError {
+  const damaged = (offset: number, detail: string): StorageError =>
+    new StorageError({ kind: 'corrupt', file, offset, detail });
+  if (bytes.length < LOG_SEGMENT_HEADER_BYTES)
+    return damaged(bytes.length, 'the file ends within its header');
   if (bytes.readUInt32LE(0) !== MAGIC) return damaged(0, 'this is not a log segment');
   if (seededCrc32(bytes.subarray(8, LOG_SEGMENT_HEADER_BYTES), 0) !== bytes.readUInt32LE(4))
     return damaged(0, 'the header is damaged');
   const version = bytes.readUInt32LE(8);
   if (version !== VERSION) return unknownFormatError(version, file);
-  const foreign = findStorageOwnerMismatch(decodeStorageOwner(bytes, CLUSTER_AT - 8), expected, file);
+  const foreign = findStorageOwnerMismatch(
+    decodeStorageOwner(bytes, CLUSTER_AT - 8),
+    expected,
+    file,
+  );
   if (foreign !== null) return foreign;
   const header = {
     segment: readNeverAllZeroInteger(bytes, 16),
@@ -141,7 +176,12 @@ export function decodeLogSegmentHeader(bytes: Buffer, file: string, expected: St
 
 /** The file's checksum is valid, so another release of this program wrote it. */
 export function unknownFormatError(version: number, file: string): StorageError {
-  return new StorageError({ kind: 'version', file, offset: 8, detail: `the format version ${version} is unknown` });
+  return new StorageError({
+    kind: 'version',
+    file,
+    offset: 8,
+    detail: `the format version ${version} is unknown`,
+  });
 }
 
 /** Returns an error if a data file belongs to another node or cluster; null otherwise. */

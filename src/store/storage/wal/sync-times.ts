@@ -24,8 +24,15 @@ export class SyncTimes {
   /** Returns statistics of the node's last 1,024 disk syncs; `count` covers all since the start. */
   summary(nowMs: number): ReturnType<RaftLogStore['syncTimes']> {
     const recent = this.#ring.slice(0, Math.min(this.#count, MAX_SAMPLES)).sort();
-    const at = (share: number): number => recent[Math.min(recent.length - 1, Math.floor(recent.length * share))] ?? 0;
-    return { p50Ms: at(0.5), p99Ms: at(0.99), maxMs: at(1), count: this.#count, recentMaxMs: this.#recent.read(nowMs) };
+    const at = (share: number): number =>
+      recent[Math.min(recent.length - 1, Math.floor(recent.length * share))] ?? 0;
+    return {
+      p50Ms: at(0.5),
+      p99Ms: at(0.99),
+      maxMs: at(1),
+      count: this.#count,
+      recentMaxMs: this.#recent.read(nowMs),
+    };
   }
 }
 

@@ -1,11 +1,12 @@
 /**
- * A node's write-ahead log. The replica calls `append` for each batch without waiting for earlier ones. Only one write is in
- * progress at a time, and the batches that arrive meanwhile are written together as the next group (group commit). Each `done` is
- * called after the sync of its group, in the order of the appends. The records on the disk call such a group a batch, so
- * `lastBatch` counts groups, not calls of `append`.
+ * A node's write-ahead log. The replica calls `append` for each batch without waiting for earlier
+ * ones. Only one write is in progress at a time, and the batches that arrive meanwhile are written
+ * together as the next group (group commit). Each `done` is called after the sync of its group, in
+ * the order of the appends. The records on the disk call such a group a batch, so `lastBatch`
+ * counts groups, not calls of `append`.
  *
- * If the disk is full, the entries are refused and the log stays usable. Any other error is final: all later appends fail with
- * it.
+ * If the disk is full, the entries are refused and the log stays usable. Any other error is final:
+ * all later appends fail with it.
  */
 import { assert } from '../../../base/assert.ts';
 import { asLogIndex, type LogIndex } from '../../../base/brand.ts';
@@ -52,9 +53,9 @@ export interface WriteAheadLogOptions {
 }
 
 /**
- * Writes log batches to the disk in groups. Within a group the newest hard state (term and vote) is written first, then the
- * entries. So a term or a vote may become durable before entries of an earlier batch. That is safe: it is acknowledged only after
- * all earlier batches are durable.
+ * Writes log batches to the disk in groups. Within a group the newest hard state (term and vote) is
+ * written first, then the entries. So a term or a vote may become durable before entries of an
+ * earlier batch. That is safe: it is acknowledged only after all earlier batches are durable.
  */
 export class WriteAheadLog implements RaftLogStore {
   readonly #options: WriteAheadLogOptions;
@@ -62,8 +63,8 @@ export class WriteAheadLog implements RaftLogStore {
   #pending: PendingAppend[] = [];
   #isWriting = false;
   /**
-   * True from when entries did not fit on the disk until no append waits. Those that wait are refused too, even after a snapshot,
-   * because the caller appends them all again.
+   * True from when entries did not fit on the disk until no append waits. Those that wait are
+   * refused too, even after a snapshot, because the caller appends them all again.
    */
   #refusesEntries = false;
   #failure: StorageError | null = null;
@@ -87,9 +88,13 @@ export class WriteAheadLog implements RaftLogStore {
     this.#buffer = new GroupBuffer(options.commitHint);
   }
 
-  /** `done` is called synchronously only after a failure, which is final, or if there is nothing to write. */
+  /**
+   * `done` is called synchronously only after a failure, which is final, or if there is nothing to
+   * write.
+   */
   append(batch: RaftPersistBatch, done: LogAppendCallback): void {
-    const refusal = this.#failure ?? (this.#onClosed === null ? null : closedError(this.#options.dir));
+    const refusal =
+      this.#failure ?? (this.#onClosed === null ? null : closedError(this.#options.dir));
     if (refusal !== null) {
       done(refusal);
       return;
@@ -117,7 +122,10 @@ export class WriteAheadLog implements RaftLogStore {
     return this.#options.syncTimes.summary(this.#options.disk.now());
   }
 
-  /** Closes the log after the earlier appends have ended. Appends that wait for space on a full disk fail. */
+  /**
+   * Closes the log after the earlier appends have ended. Appends that wait for space on a full disk
+   * fail.
+   */
   close(done: ErrorFirstCallback): void {
     assert(this.#onClosed === null, 'a log is closed once');
     this.#onClosed = done;
@@ -125,21 +133,32 @@ export class WriteAheadLog implements RaftLogStore {
     if (!this.#isWriting) this.#closeFiles(done);
   }
 
-  /** Makes all waiting and later appends fail with the first error. Also called for errors of the durable mark. */
+  /**
+   * Makes all waiting and later appends fail with the first error. Also called for errors of the
+   * durable mark.
+   */
   readonly fail = (error: Error): void => {
     this.#failure ??= toStorageError(error, this.#options.dir);
   };
 
   #checkContinues({ entries, commit, reset }: RaftPersistBatch): void {
     if (reset !== undefined) {
-      assert(reset.last.index > this.#commitHint, 'a log is never reset below the commit index', () => reset.last);
+      assert(
+        reset.last.index > this.#commitHint,
+        'a log is never reset below the commit index',
+        () => reset.last,
+      );
       this.#lastIndex = reset.last.index;
       this.#commitHint = reset.last.index;
     }
     let previous: LogEntry | null = null;
     for (const entry of entries) {
-      const expected = previous === null ? Math.min(entry.index, this.#lastIndex + 1) : previous.index + 1;
-      assert(entry.index === expected, 'a log has no gaps', () => ({ index: entry.index, expected }));
+      const expected =
+        previous === null ? Math.min(entry.index, this.#lastIndex + 1) : previous.index + 1;
+      assert(entry.index === expected, 'a log has no gaps', () => ({
+        index: entry.index,
+        expected,
+      }));
       assert(entry.index > this.#commitHint, 'a committed entry is never replaced', () => ({
         index: entry.index,
         commit: this.#commitHint,
@@ -162,11 +181,14 @@ export class WriteAheadLog implements RaftLogStore {
     this.#writeHardState(group, (error) => {
       if (error !== null) this.fail(error);
       if (error !== null) return this.#complete(group);
-      runInSequence([(next) => this.#reset(group, next), (next) => this.#markAndWriteEntries(group, next)], (failed) => {
-        if (this.#options.room.shouldRetry(failed)) this.#refusesEntries = true;
-        else if (failed !== null) this.fail(failed);
-        this.#complete(group);
-      });
+      runInSequence(
+        [(next) => this.#reset(group, next), (next) => this.#markAndWriteEntries(group, next)],
+        (failed) => {
+          if (this.#options.room.shouldRetry(failed)) this.#refusesEntries = true;
+          else if (failed !== null) this.fail(failed);
+          this.#complete(group);
+        },
+      );
     });
   }
 
@@ -179,8 +201,8 @@ export class WriteAheadLog implements RaftLogStore {
   }
 
   /**
-   * Takes the oldest waiting batches for one write and sync: at least one, and no more once they have GROUP_BYTES, which the last
-   * one may exceed. A batch that restarts the log starts a group.
+   * Takes the oldest waiting batches for one write and sync: at least one, and no more once they
+   * have GROUP_BYTES, which the last one may exceed. A batch that restarts the log starts a group.
    */
   #takeGroup(): readonly PendingAppend[] {
     let count = 0;
@@ -201,7 +223,8 @@ export class WriteAheadLog implements RaftLogStore {
       return;
     }
     const hardState = newest;
-    const write = (next: ErrorFirstCallback): void => this.#options.hardState.write(hardState, this.#lastBatch, next);
+    const write = (next: ErrorFirstCallback): void =>
+      this.#options.hardState.write(hardState, this.#lastBatch, next);
     this.#options.room.attempt((next) => this.#options.reserve.attempt(write, next), done);
   }
 
@@ -221,15 +244,21 @@ export class WriteAheadLog implements RaftLogStore {
     });
   }
 
-  /** An older release would skip newer kinds of entries. It refuses a directory with their format mark, which is stored first. */
+  /**
+   * An older release would skip newer kinds of entries. It refuses a directory with their format
+   * mark, which is stored first.
+   */
   #markAndWriteEntries(group: readonly PendingAppend[], done: ErrorFirstCallback): void {
     if (this.#refusesEntries) {
       done(null);
       return;
     }
     let format = 0;
-    for (const { batch } of group) for (const { data } of batch.entries) format = Math.max(format, formatOfEntry(data));
-    this.#options.formatMark.raise(format, (error) => (error === null ? this.#writeEntries(group, done) : done(error)));
+    for (const { batch } of group)
+      for (const { data } of batch.entries) format = Math.max(format, formatOfEntry(data));
+    this.#options.formatMark.raise(format, (error) =>
+      error === null ? this.#writeEntries(group, done) : done(error),
+    );
   }
 
   #writeEntries(group: readonly PendingAppend[], done: ErrorFirstCallback): void {
@@ -240,8 +269,8 @@ export class WriteAheadLog implements RaftLogStore {
       return;
     }
     const batch = this.#lastBatch + 1;
-    // Room is made before the records are encoded, because it may be in a new segment, and their checksums are seeded with that
-    // of their segment.
+    // Room is made before the records are encoded, because it may be in a new segment, and their
+    // checksums are seeded with that of their segment.
     const end = { batch: this.#lastBatch, last: this.#last };
     segment.makeRoom(this.#buffer.size(batches), end, (error) => {
       if (error !== null) return done(error);
@@ -252,7 +281,9 @@ export class WriteAheadLog implements RaftLogStore {
         seed: segment.seed,
       });
       const last = batches.at(-1)?.entries.at(-1) ?? this.#last;
-      const highest = asLogIndex(Math.max(...batches.map(({ entries }) => entries.at(-1)?.index ?? 0)));
+      const highest = asLogIndex(
+        Math.max(...batches.map(({ entries }) => entries.at(-1)?.index ?? 0)),
+      );
       segment.append({ bytes, chain, highest }, (failed) => {
         if (failed === null) {
           this.#lastBatch = batch;
@@ -266,8 +297,10 @@ export class WriteAheadLog implements RaftLogStore {
   }
 
   #complete(group: readonly PendingAppend[]): void {
-    if (this.#failure === null && this.#pending.length === 0) this.#options.mark.set(this.#lastBatch);
-    for (const { batch, done } of group) done(this.#failure, this.#refusesEntries && batch.entries.length > 0);
+    if (this.#failure === null && this.#pending.length === 0)
+      this.#options.mark.set(this.#lastBatch);
+    for (const { batch, done } of group)
+      done(this.#failure, this.#refusesEntries && batch.entries.length > 0);
     this.#isWriting = false;
     if (this.#failure === null) this.#writeNextGroup();
     else this.#failPending();
@@ -283,7 +316,9 @@ export class WriteAheadLog implements RaftLogStore {
   /** Closes all files of the log, even after a failure; the first error is reported. */
   #closeFiles(done: ErrorFirstCallback): void {
     const { mark, segment, hardState, reserve } = this.#options;
-    const all = [mark, segment, hardState, reserve].map((part) => (next: ErrorFirstCallback) => part.close(next));
+    const all = [mark, segment, hardState, reserve].map(
+      (part) => (next: ErrorFirstCallback) => part.close(next),
+    );
     const steps = all.map((close) => (next: ErrorFirstCallback) => {
       close((error) => {
         if (error !== null) this.fail(error);

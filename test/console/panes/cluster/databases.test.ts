@@ -1,4 +1,7 @@
-/** The console on an engine with database files, at two sizes: the screen alone must tell who leads, who lags and why, what is full, and what is next. */
+/**
+ * The console on an engine with database files, at two sizes: the screen alone must tell who leads,
+ * who lags and why, what is full, and what is next.
+ */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
@@ -24,11 +27,29 @@ describe.each([
     const driver = new FakeDriver(statusOfFullDatabase());
     driver.isOwner = false;
     for (let job = 1; job <= 2_001; job++) driver.kv.set(`jobs/${job}`, 'done');
-    driver.setCapabilities(['transfer-leadership', 'member-changes', 'compaction', 'defragmentation', 'alarms']);
+    driver.setCapabilities([
+      'transfer-leadership',
+      'member-changes',
+      'compaction',
+      'defragmentation',
+      'alarms',
+    ]);
     const bench = new ConsoleBench(driver, columns, rows, { writable: false });
-    driver.emit({ node: asNodeId('n2'), severity: 'error', text: 'alarm NOSPACE: the cluster refuses writes' });
+    driver.emit({
+      node: asNodeId('n2'),
+      severity: 'error',
+      text: 'alarm NOSPACE: the cluster refuses writes',
+    });
     const overview = await bench.output.until(
-      has('LEADER', '32,427', 'WRITES STOPPED', 'compact; defragment all; disarm', 'read-only', 'n2 alarm NOSPACE', 'jobs/'),
+      has(
+        'LEADER',
+        '32,427',
+        'WRITES STOPPED',
+        'compact; defragment all; disarm',
+        'read-only',
+        'n2 alarm NOSPACE',
+        'jobs/',
+      ),
     );
     expectScreen(overview, `databases-${columns}x${rows}`);
     const replication = await bench.type('2', has('REPLICATION from n1', 'IN FLIGHT'));
@@ -39,7 +60,10 @@ describe.each([
 });
 
 it('tells members with long names apart, and records no value that is written', async () => {
-  const text = JSON.stringify(statusOfFullDatabase()).replaceAll(/\bn(\d)\b/g, 'control-plane-frankfurt-$1');
+  const text = JSON.stringify(statusOfFullDatabase()).replaceAll(
+    /\bn(\d)\b/g,
+    'control-plane-frankfurt-$1',
+  );
   const driver = new FakeDriver(JSON.parse(text));
   driver.isOwner = false;
   driver.dialect = { hidesValues: true };

@@ -33,7 +33,9 @@ it.each([
   await cluster.press('m');
   expect(await cluster.pass(2_000)).toContain('╳╳╳');
   await cluster.press('H');
-  expect(await cluster.pass(4_000)).toMatch(/Split the cluster +✓.*3\. Take a lesson +raftkv-tui learn/s);
+  expect(await cluster.pass(4_000)).toMatch(
+    /Split the cluster +✓.*3\. Take a lesson +raftkv-tui learn/s,
+  );
 
   await cluster.type('put x mine');
   expect(await cluster.pass(1_000)).toMatch(/x +mine.*hello +world/s);

@@ -31,7 +31,8 @@ describe('an edit', () => {
       await session.press('e');
       session.store.put({ key: 'setting', value });
       const text = await session.press('X', 'enter');
-      for (const part of ['CONFLICT', 'changed at rev 2', `- ${value}`, '+ originalX']) expect(text).toContain(part);
+      for (const part of ['CONFLICT', 'changed at rev 2', `- ${value}`, '+ originalX'])
+        expect(text).toContain(part);
       expect(stored(session)?.value).toBe(value);
       await session.press('Y', 'enter');
       expect(stored(session)?.value).toBe('originalXY');
@@ -91,7 +92,9 @@ describe('an edit', () => {
     const old = stored(session);
     session.store.put({ key: 'setting', value: 'newer' });
     const versions = [stored(session), old].flatMap((kv) =>
-      kv === undefined ? [] : [{ type: 'put' as const, revision: asRevision(kv.modRevision), kv, origin: null }],
+      kv === undefined
+        ? []
+        : [{ type: 'put' as const, revision: asRevision(kv.modRevision), kv, origin: null }],
     );
     session.store.versions.set('setting', versions);
     expect(await session.press('enter', 'j', 'r')).toContain('+ original');
@@ -109,12 +112,19 @@ it('adds the equivalent command to the shell', async () => {
 });
 
 const paste = (session: ConsoleSession, text: string): Promise<string> =>
-  session.send({ type: 'key', key: { type: 'paste', text }, now: session.state.now, wall: session.state.wall });
+  session.send({
+    type: 'key',
+    key: { type: 'paste', text },
+    now: session.state.now,
+    wall: session.state.wall,
+  });
 
 describe('a value of several lines', () => {
   it('is edited in place, and keeps its line ends', async () => {
     const session = await onKey('名前: a\r\n\tport: 80\r\n');
-    expect(await session.press('e')).toMatch(/1 名前: a(.|\n)*2 \\tport: 80(.|\n)*CRLF(.|\n)*Ctrl-S save/);
+    expect(await session.press('e')).toMatch(
+      /1 名前: a(.|\n)*2 \\tport: 80(.|\n)*CRLF(.|\n)*Ctrl-S save/,
+    );
     await session.press('down', 'end', '80', 'enter', 'tab', 'x', 'ctrl-s');
     expect(stored(session)?.value).toBe('名前: a\r\n\tport: 8080\r\n\tx\r\n');
   });
@@ -136,8 +146,23 @@ describe('a value of several lines', () => {
   });
 
   it('is stored with exactly what was pasted into it', async () => {
-    const pieces = fc.constantFrom('\n', '\r\n', '\r', '\t', '\x1b[2J', '\0', '"', '\\', '漢', '👨‍👩‍👧', 'e\u0301', ' ');
-    const text = fc.string({ unit: fc.oneof(pieces, fc.string({ unit: anyCodePoint, maxLength: 2 })) });
+    const pieces = fc.constantFrom(
+      '\n',
+      '\r\n',
+      '\r',
+      '\t',
+      '\x1b[2J',
+      '\0',
+      '"',
+      '\\',
+      '漢',
+      '👨‍👩‍👧',
+      'e\u0301',
+      ' ',
+    );
+    const text = fc.string({
+      unit: fc.oneof(pieces, fc.string({ unit: anyCodePoint, maxLength: 2 })),
+    });
     await fc.assert(
       fc.asyncProperty(text, text, async (rest, pasted) => {
         const session = await onKey(`first\n${rest}`);
@@ -177,20 +202,27 @@ it('edits compact JSON formatted, and stores it compact', async () => {
   expect(stored(session)?.value).toBe('{"on":true,"id":12345678901234567890,"s":"\\u00e9, x"}');
 });
 
-it.each(['escape', 'ctrl-c'])('keeps a draft at %s, and shows its conflict each time', async (key) => {
-  const session = await onKey();
-  expect(await session.press('e', 'X', key, 'q')).toContain('discards 1 unsaved draft');
-  session.store.put({ key: 'setting', value: 'newer' });
-  expect(await session.press('n', 'e', 'enter')).toContain('CONFLICT');
-  expect(await session.press(key, ':', 'edit setting', 'enter', 'enter')).toMatch(/CONFLICT(.|\n)*\+ originalX/);
-  expect(await session.press('ctrl-x', 'n', 'e')).not.toContain('originalX');
-  expect(stored(session)?.value).toBe('newer');
-});
+it.each(['escape', 'ctrl-c'])(
+  'keeps a draft at %s, and shows its conflict each time',
+  async (key) => {
+    const session = await onKey();
+    expect(await session.press('e', 'X', key, 'q')).toContain('discards 1 unsaved draft');
+    session.store.put({ key: 'setting', value: 'newer' });
+    expect(await session.press('n', 'e', 'enter')).toContain('CONFLICT');
+    expect(await session.press(key, ':', 'edit setting', 'enter', 'enter')).toMatch(
+      /CONFLICT(.|\n)*\+ originalX/,
+    );
+    expect(await session.press('ctrl-x', 'n', 'e')).not.toContain('originalX');
+    expect(stored(session)?.value).toBe('newer');
+  },
+);
 
 it('asks at Ctrl-X as nano does, and saves with y', async () => {
   const session = await onKey();
   expect(await session.press('e', 'ctrl-x')).toContain('The edit was discarded.');
-  expect(await session.press('e', 'X', 'ctrl-x', 'ctrl-x')).toMatch(/originalX.*Save your changes\?/s);
+  expect(await session.press('e', 'X', 'ctrl-x', 'ctrl-x')).toMatch(
+    /originalX.*Save your changes\?/s,
+  );
   await session.press('escape', 'Y', 'ctrl-x', 'y');
   expect(stored(session)?.value).toBe('originalXY');
 });

@@ -16,10 +16,17 @@ import { consoleState, press, screenText, send } from '../../../support/console-
 import { EVERY_CAPABILITY, FakeDriver } from '../../../support/fake-driver.ts';
 import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 
-const configuration = { voters: ['n1', 'n2', 'n4'].map(asNodeId), outgoing: [], learners: [asNodeId('n3')] };
+const configuration = {
+  voters: ['n1', 'n2', 'n4'].map(asNodeId),
+  outgoing: [],
+  learners: [asNodeId('n3')],
+};
 const local = consoleState(undefined, withNode(fakeClusterStatus(4), 'n1', {}, { configuration }));
 
-function menuAfter(keys: readonly string[], others: Iterable<DriverCapability> = local.capabilities) {
+function menuAfter(
+  keys: readonly string[],
+  others: Iterable<DriverCapability> = local.capabilities,
+) {
   const { state } = press({ ...local, capabilities: new Set([...others, 'member-changes']) }, keys);
   return buildFaultMenu(state, selectedNodes(state));
 }
@@ -28,13 +35,27 @@ const memberLines = (menu: ReturnType<typeof menuAfter>) =>
   menu.filter(({ line }) => line.startsWith('member')).map(({ key, line }) => `${key} ${line}`);
 
 it('offers cuts and delays on etcd, but no faults of single messages', () => {
-  const network = menuAfter([], ['link-faults', 'stream-links']).filter(({ group }) => group === 'network');
-  expect(network.map(({ label }) => label)).toEqual(['isolate', 'partition', 'bridge', 'ring', 'cut 1-way', 'latency']);
+  const network = menuAfter([], ['link-faults', 'stream-links']).filter(
+    ({ group }) => group === 'network',
+  );
+  expect(network.map(({ label }) => label)).toEqual([
+    'isolate',
+    'partition',
+    'bridge',
+    'ring',
+    'cut 1-way',
+    'latency',
+  ]);
 });
 
 describe('the keys for members', () => {
   it('list, add, remove and move a voter', () => {
-    expect(memberLines(menuAfter(['j']))).toEqual(['= member ls', '+ member add', '- member remove n2', '> member update n2']);
+    expect(memberLines(menuAfter(['j']))).toEqual([
+      '= member ls',
+      '+ member add',
+      '- member remove n2',
+      '> member update n2',
+    ]);
   });
 
   it('promote a learner, and differ from all other keys of the menu', () => {
@@ -44,7 +65,9 @@ describe('the keys for members', () => {
   });
 
   it('leave the address to be typed for a member behind a proxy', () => {
-    expect(memberLines(menuAfter(['j'], ['process-faults', 'stream-links']))).toContain('> member update n2=');
+    expect(memberLines(menuAfter(['j'], ['process-faults', 'stream-links']))).toContain(
+      '> member update n2=',
+    );
   });
 
   it('leave the address to be typed for a node on another machine', () => {
@@ -53,54 +76,85 @@ describe('the keys for members', () => {
 });
 
 const opened = (status: ClusterStatus, keys: readonly string[] = []) =>
-  press({ ...consoleState(undefined, status), capabilities: EVERY_CAPABILITY }, [...keys, 'f']).state;
+  press({ ...consoleState(undefined, status), capabilities: EVERY_CAPABILITY }, [...keys, 'f'])
+    .state;
 const withStatus = (state: State, status: ClusterStatus) =>
-  send(state, { type: 'data', status, ownsNodes: true, events: [], dropped: 0, now: state.now, wall: state.wall }).state;
+  send(state, {
+    type: 'data',
+    status,
+    ownsNodes: true,
+    events: [],
+    dropped: 0,
+    now: state.now,
+    wall: state.wall,
+  }).state;
 
 describe('the fault menu', () => {
-  it.each(Object.entries(UNUSUAL_CLUSTERS))('offers valid commands for each node of %s', (_, status) => {
-    const driver = new FakeDriver(status);
-    driver.setCapabilities(EVERY_CAPABILITY);
-    const context = { driver, marked: [], cursor: null, signal: new AbortController().signal };
-    for (const { id } of status.nodes) {
-      const items = buildFaultMenu({ status, capabilities: EVERY_CAPABILITY }, [id]);
-      expect(new Set(items.map(({ key }) => key)).size).toBe(items.length);
-      for (const { line, action } of items) {
-        const parsed = parseShellLineToCommand(line, { ...context, surface: 'console' });
-        expect(parsed.ok, line).toBe(true);
-        if (parsed.ok && action !== null) expect(parsed.command.action, line).toEqual(action);
+  it.each(Object.entries(UNUSUAL_CLUSTERS))(
+    'offers valid commands for each node of %s',
+    (_, status) => {
+      const driver = new FakeDriver(status);
+      driver.setCapabilities(EVERY_CAPABILITY);
+      const context = { driver, marked: [], cursor: null, signal: new AbortController().signal };
+      for (const { id } of status.nodes) {
+        const items = buildFaultMenu({ status, capabilities: EVERY_CAPABILITY }, [id]);
+        expect(new Set(items.map(({ key }) => key)).size).toBe(items.length);
+        for (const { line, action } of items) {
+          const parsed = parseShellLineToCommand(line, { ...context, surface: 'console' });
+          expect(parsed.ok, line).toBe(true);
+          if (parsed.ok && action !== null) expect(parsed.command.action, line).toEqual(action);
+        }
       }
-    }
-  });
+    },
+  );
 
   it('has every fault, and every option of disks and clocks, on one screen of 80x24', () => {
     const usual = opened(fakeClusterStatus(5), ['j']);
-    const state = { ...usual, capabilities: new Set<DriverCapability>([...usual.capabilities, 'client-faults']) };
+    const state = {
+      ...usual,
+      capabilities: new Set<DriverCapability>([...usual.capabilities, 'client-faults']),
+    };
     const items = buildFaultMenu(state, selectedNodes(state));
-    const flags = Object.values(NODE_FAULTS).flatMap(({ options }) => Object.values(options).map(({ flag }) => `--${flag}`));
+    const flags = Object.values(NODE_FAULTS).flatMap(({ options }) =>
+      Object.values(options).map(({ flag }) => `--${flag}`),
+    );
     const words = items.flatMap(({ line }) => line.split(' '));
-    const kinds = Object.keys(PROCESS_AND_LINK_FAULTS).map((kind) => (kind === 'client-link' ? 'clients' : kind));
+    const kinds = Object.keys(PROCESS_AND_LINK_FAULTS).map((kind) =>
+      kind === 'client-link' ? 'clients' : kind,
+    );
     expect(words).toEqual(expect.arrayContaining([...kinds, ...flags]));
     const screen = renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
-    for (const { key, label } of items.filter(({ isHidden }) => !isHidden)) expect(screen).toContain(`${key}  ${label}`);
+    for (const { key, label } of items.filter(({ isHidden }) => !isHidden))
+      expect(screen).toContain(`${key}  ${label}`);
     expect(screen).not.toContain('add node');
   });
 
   it('puts the chosen node into the minority', () => {
-    expect(press(opened(fakeClusterStatus(5)), ['m']).effects).toMatchObject([{ line: 'partition n1,n5 / n2,n3,n4' }]);
+    expect(press(opened(fakeClusterStatus(5)), ['m']).effects).toMatchObject([
+      { line: 'partition n1,n5 / n2,n3,n4' },
+    ]);
   });
 
   it('does not turn to another node when its own leaves the cluster or the filter', () => {
     const status = fakeClusterStatus(5);
-    const gone = withStatus(opened(status, ['j']), { ...status, nodes: status.nodes.filter(({ id }) => id !== 'n2') });
+    const gone = withStatus(opened(status, ['j']), {
+      ...status,
+      nodes: status.nodes.filter(({ id }) => id !== 'n2'),
+    });
     expect(press(gone, ['k']).effects).toEqual([]);
-    const hidden = withStatus(opened(status, ['/', 'follower', 'enter']), withNode(status, 'n2', {}, { role: 'candidate' }));
+    const hidden = withStatus(
+      opened(status, ['/', 'follower', 'enter']),
+      withNode(status, 'n2', {}, { role: 'candidate' }),
+    );
     expect(press(hidden, ['k']).effects).toMatchObject([{ line: 'kill n2' }]);
   });
 
   it('does not run the item that takes the place of the selected one', () => {
     const status = fakeClusterStatus(5);
-    expect(press(withStatus(opened(status, ['j']), withNode(status, 'n2', { state: 'down' })), ['enter']).effects).toEqual([]);
+    expect(
+      press(withStatus(opened(status, ['j']), withNode(status, 'n2', { state: 'down' })), ['enter'])
+        .effects,
+    ).toEqual([]);
   });
 });
 describe('moving in the fault menu', () => {
@@ -109,7 +163,21 @@ describe('moving in the fault menu', () => {
 
   it('is offered only on keys that never act', () => {
     expect(screenText(opened(fakeClusterStatus(5)))).not.toMatch(/\bj\W?k\b/);
-    expect(acts(['down', 'down', 'up', 'right', 'left', 'tab', 'shift-tab', 'end', 'home', 'page-down', 'page-up'])).toBe(false);
+    expect(
+      acts([
+        'down',
+        'down',
+        'up',
+        'right',
+        'left',
+        'tab',
+        'shift-tab',
+        'end',
+        'home',
+        'page-down',
+        'page-up',
+      ]),
+    ).toBe(false);
     expect(acts(['k'])).toBe(true);
   });
 
@@ -136,12 +204,15 @@ describe("the user's own keys", () => {
     press({ ...local, keymap: buildKeymap(new Map(Object.entries(choices))).keymap }, ['f']).state;
   const letters = buildFaultMenu(local, selectedNodes(local)).map(({ key }) => key);
 
-  it.each(['up', 'down', 'left', 'right', 'first', 'last', 'page-up', 'page-down'])('for %s never act', (action) => {
-    for (const letter of letters.filter((each) => each !== 'f')) {
-      const { state, effects } = press(opened({ [action]: letter }), [letter]);
-      expect([letter, state.overlay?.type, effects]).toEqual([letter, 'menu', []]);
-    }
-  });
+  it.each(['up', 'down', 'left', 'right', 'first', 'last', 'page-up', 'page-down'])(
+    'for %s never act',
+    (action) => {
+      for (const letter of letters.filter((each) => each !== 'f')) {
+        const { state, effects } = press(opened({ [action]: letter }), [letter]);
+        expect([letter, state.overlay?.type, effects]).toEqual([letter, 'menu', []]);
+      }
+    },
+  );
 
   it('move the cursor to an item that has lost its letter', () => {
     const { state } = press(opened({ down: 'z' }), ['z']);
@@ -187,14 +258,21 @@ it.each([
 });
 
 it('says what each item does, also for one client', () => {
-  const capabilities = new Set<DriverCapability>([...EVERY_CAPABILITY, 'client-faults', 'defragmentation']);
+  const capabilities = new Set<DriverCapability>([
+    ...EVERY_CAPABILITY,
+    'client-faults',
+    'defragmentation',
+  ]);
   const items = [fakeClusterStatus(5), ...Object.values(UNUSUAL_CLUSTERS)].flatMap((status) =>
     status.nodes.flatMap(({ id }) =>
-      [undefined, 'web'].flatMap((client) => buildFaultMenu({ status, capabilities }, [id], client)),
+      [undefined, 'web'].flatMap((client) =>
+        buildFaultMenu({ status, capabilities }, [id], client),
+      ),
     ),
   );
   expect(items.filter(({ isHidden, about, label }) => !isHidden && about === label)).toEqual([]);
-  const aboutOf = (wanted: string): string | undefined => items.find(({ key }) => key === wanted)?.about;
+  const aboutOf = (wanted: string): string | undefined =>
+    items.find(({ key }) => key === wanted)?.about;
   expect(aboutOf('B')).toContain('election');
   for (const key of ['c', 'L']) expect(aboutOf(key)).toContain('your programs only');
 });

@@ -14,19 +14,33 @@ const cellsOf = (state: State): readonly string[] =>
   listHelp(state, '').flatMap(({ short }) => (short ? `${short.keys} ${short.label}` : []));
 
 it('has two or three words for every action', () => {
-  const bindings = [...VIEWS.flatMap(({ keys }) => keys), ...registry.get(consoleState()).globalKeys];
+  const bindings = [
+    ...VIEWS.flatMap(({ keys }) => keys),
+    ...registry.get(consoleState()).globalKeys,
+  ];
   for (const { label } of bindings) expect(label).toMatch(/^\S+(?: \S+){1,2}$/);
 });
 
-it.each(VIEWS.filter(({ onKey }) => onKey === undefined))('has the main keys of $title on its first page at 80x24', ({ id }) => {
-  const state = open({ view: id });
-  const text = wordsOf(state);
-  for (const part of ['f inject a fault', 'u undo', 'H heal all', 'w explain why', ': type a command', 'q quit the', 'PgDn more'])
-    expect(text).toContain(part);
-  if (id !== 'overview') return;
-  expect(text).toContain('l Right next node');
-  expect(cellsOf(state).filter((cell) => text.includes(cell)).length).toBeGreaterThanOrEqual(25);
-});
+it.each(VIEWS.filter(({ onKey }) => onKey === undefined))(
+  'has the main keys of $title on its first page at 80x24',
+  ({ id }) => {
+    const state = open({ view: id });
+    const text = wordsOf(state);
+    for (const part of [
+      'f inject a fault',
+      'u undo',
+      'H heal all',
+      'w explain why',
+      ': type a command',
+      'q quit the',
+      'PgDn more',
+    ])
+      expect(text).toContain(part);
+    if (id !== 'overview') return;
+    expect(text).toContain('l Right next node');
+    expect(cellsOf(state).filter((cell) => text.includes(cell)).length).toBeGreaterThanOrEqual(25);
+  },
+);
 
 it.each([
   [40, 16],
@@ -44,7 +58,9 @@ it.each([
 });
 
 it('skips no key when it turns the pages, and then names the preference for the colon', () => {
-  const pages = [0, 1, 2].map((turns) => wordsOf(open({}, ...Array<string>(turns).fill('page-down'))));
+  const pages = [0, 1, 2].map((turns) =>
+    wordsOf(open({}, ...Array<string>(turns).fill('page-down'))),
+  );
   for (const cell of cellsOf(open())) expect(pages.join()).toContain(cell);
   expect(pages[2]).toContain('raftkv-tui config set colon required');
   expect(wordsOf(open({}, 'page-down', 'page-up'))).toBe(pages[0]);

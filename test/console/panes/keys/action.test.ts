@@ -25,13 +25,16 @@ async function inKeys(
   for (const [key, value] of Object.entries(start)) await kv.put(key, value);
   const session = new ConsoleSession(changes, { ...new FakeDriver(), kv });
   await session.press('4');
-  const stored = async () => Object.fromEntries((await kv.range({})).kvs.map(({ key, value }) => [key, value]));
+  const stored = async () =>
+    Object.fromEntries((await kv.range({})).kvs.map(({ key, value }) => [key, value]));
   return { kv, session, stored };
 }
 
 it('shows a rename of a folder, applies it in one revision, and undoes it', async () => {
   const { kv, session, stored } = await inKeys();
-  expect(await session.press('k', 'R', 'ctrl-u', 'c', 'enter')).toMatch(/RENAME 2 keys(.|\n)*a\/2 . c\/2/);
+  expect(await session.press('k', 'R', 'ctrl-u', 'c', 'enter')).toMatch(
+    /RENAME 2 keys(.|\n)*a\/2 . c\/2/,
+  );
   expect(await stored()).toEqual(START);
   expect(await session.press('enter')).toContain('Renamed 2 keys. U undoes it.');
   expect((await kv.get('c/2')).revision).toBe(4);
@@ -42,7 +45,19 @@ it('shows a rename of a folder, applies it in one revision, and undoes it', asyn
 
 it('undoes a deletion of marked keys, a command and an edit, one after another', async () => {
   const { session, stored } = await inKeys();
-  await session.press('e', '!', 'ctrl-s', ':', 'put a/1 typed', 'enter', 'space', 'j', 'space', 'x', 'enter');
+  await session.press(
+    'e',
+    '!',
+    'ctrl-s',
+    ':',
+    'put a/1 typed',
+    'enter',
+    'space',
+    'j',
+    'space',
+    'x',
+    'enter',
+  );
   expect(await stored()).toEqual({ 'a/2': 'two' });
   for (const value of ['typed', 'one!', 'one']) {
     await session.press('U', 'enter');
@@ -72,7 +87,9 @@ it.each([
   const { kv, session, stored } = await inKeys();
   await session.press(...select);
   await kv.put('a/1', 'theirs');
-  expect(await session.press(...act, 'enter')).toMatch(/1 key changed after(.|\n)*a\/1.* changed at rev 4/);
+  expect(await session.press(...act, 'enter')).toMatch(
+    /1 key changed after(.|\n)*a\/1.* changed at rev 4/,
+  );
   expect(await stored()).toEqual({ ...START, 'a/1': 'theirs' });
   expect(await session.press('O')).toContain('U undoes it');
 });
@@ -81,7 +98,10 @@ it('says that the results of a search are older than the store', async () => {
   const { session } = await inKeys();
   expect(await session.press('/', 'one', 'enter')).not.toContain('as of rev');
   const { status } = session.state;
-  const nodes = status.nodes.map((node) => ({ ...node, status: node.status && { ...node.status, revision: asRevision(4) } }));
+  const nodes = status.nodes.map((node) => ({
+    ...node,
+    status: node.status && { ...node.status, revision: asRevision(4) },
+  }));
   const rows = listRows({ ...session.state, status: { ...status, nodes } }, 80, 10, UTF8_GLYPHS);
   expect(rows.map(plainText).join()).toContain('as of rev 3; the store is newer');
 });
@@ -116,7 +136,9 @@ it.each([
 
 it('overwrites only at its own key', async () => {
   const { session, stored } = await inKeys();
-  expect(await session.press('c', 'ctrl-u', 'b', 'enter', 'enter')).toContain('would overwrite 1 existing key');
+  expect(await session.press('c', 'ctrl-u', 'b', 'enter', 'enter')).toContain(
+    'would overwrite 1 existing key',
+  );
   expect(await stored()).toEqual(START);
   await session.press('O');
   expect(await stored()).toEqual({ ...START, b: 'one' });
@@ -124,7 +146,11 @@ it('overwrites only at its own key', async () => {
 
 it.each([
   ['undoes that part', ['U', 'enter'], MANY],
-  ['finishes it', ['enter', 'O'], Object.fromEntries(Object.keys(MANY).map((key) => [key.replace('/', '/x/'), 'v']))],
+  [
+    'finishes it',
+    ['enter', 'O'],
+    Object.fromEntries(Object.keys(MANY).map((key) => [key.replace('/', '/x/'), 'v'])),
+  ],
 ])('announces several transactions, says how far it got, and %s', async (_, keys, expected) => {
   let interferences = 1;
   const { kv, session, stored } = await inKeys(MANY, {}, async (serve, params) => {
@@ -170,7 +196,9 @@ it('names the lease of a copy, and can leave it out', async () => {
 it('applies the revert that the prompt has shown, and not a newer plan', async () => {
   const { kv, session, stored } = await inKeys();
   await kv.delete('a/1');
-  expect(await session.press(':', 'revert --all --to 3', 'enter')).toMatch(/UNDO back to revision 3(.|\n)*a\/1 {2}comes back/);
+  expect(await session.press(':', 'revert --all --to 3', 'enter')).toMatch(
+    /UNDO back to revision 3(.|\n)*a\/1 {2}comes back/,
+  );
   await kv.put('b', 'theirs');
   await session.press('y');
   expect(await stored()).toEqual({ ...START, b: 'theirs' });
@@ -195,7 +223,9 @@ it('cancels a typed revert with Esc, and undoes one that was applied', async () 
   const { session, stored } = await inKeys();
   await session.press(':', 'revert a/ --prefix --to 1', 'enter', 'escape');
   expect(await stored()).toEqual(START);
-  expect(await session.press(':', 'revert a/ --prefix --to 1', 'enter', 'enter')).toContain('U undoes it');
+  expect(await session.press(':', 'revert a/ --prefix --to 1', 'enter', 'enter')).toContain(
+    'U undoes it',
+  );
   expect(await stored()).toEqual({ 'a/1': 'one', b: 'three' });
   await session.press('U', 'enter');
   expect(await stored()).toEqual(START);
@@ -206,11 +236,16 @@ it('warns of a delete that the history cannot hold, and exports its keys first',
   onTestFinished(() => rmSync(dir, { recursive: true }));
   const { kv, stored } = await inKeys(MANY);
   const session = new ConsoleSession({}, driverWithHistory(kv, 100));
-  expect(await session.press('4', 'x', 'enter')).toContain('cannot be undone: it makes 130 changes');
+  expect(await session.press('4', 'x', 'enter')).toContain(
+    'cannot be undone: it makes 130 changes',
+  );
   await session.press('X', 'ctrl-u', join(dir, 'a.json'), 'enter');
   await expect.poll(() => session.text, { timeout: 20_000 }).toContain('Exported 130 keys');
   expect(await session.press('O')).not.toContain('undoes it');
-  expect([await stored(), JSON.parse(readFileSync(join(dir, 'a.json'), 'utf8'))]).toEqual([{}, MANY]);
+  expect([await stored(), JSON.parse(readFileSync(join(dir, 'a.json'), 'utf8'))]).toEqual([
+    {},
+    MANY,
+  ]);
 });
 
 it('only exports in a read-only console, and replaces no file', async () => {
@@ -218,7 +253,8 @@ it('only exports in a read-only console, and replaces no file', async () => {
   onTestFinished(() => rmSync(dir, { recursive: true }));
   const { session } = await inKeys(START, { writable: false });
   vi.useRealTimers();
-  for (const key of ['x', 'c', 'R', 'U']) expect(await session.press(key, 'escape', key)).toContain('Read-only');
+  for (const key of ['x', 'c', 'R', 'U'])
+    expect(await session.press(key, 'escape', key)).toContain('Read-only');
   await session.press('k');
   vi.stubEnv('HOME', dir);
   onTestFinished(() => void vi.unstubAllEnvs());
@@ -229,20 +265,24 @@ it('only exports in a read-only console, and replaces no file', async () => {
     await session.press('X', 'ctrl-u', '~/a.json', 'enter');
     await expect.poll(() => session.text, { timeout: 20_000 }).toContain(outcome);
   }
-  expect(JSON.parse(readFileSync(join(dir, 'a.json'), 'utf8'))).toEqual({ 'a/1': 'one', 'a/2': 'two' });
+  expect(JSON.parse(readFileSync(join(dir, 'a.json'), 'utf8'))).toEqual({
+    'a/1': 'one',
+    'a/2': 'two',
+  });
 });
 
-it.each(['del --prefix a/', 'del --prefix a/ --in-batches', "txn 'del a/ --prefix' 'put b new' 'put c new' 'del missing'"])(
-  'undoes the command %s',
-  async (line) => {
-    const { session, stored } = await inKeys();
-    await session.press(':', line, 'enter', 'y', 'escape', '4');
-    expect(await stored()).not.toHaveProperty('a/1');
-    await session.press('U', 'enter');
-    expect(await stored()).toEqual(START);
-    expect(await session.press('U')).toContain('no change');
-  },
-);
+it.each([
+  'del --prefix a/',
+  'del --prefix a/ --in-batches',
+  "txn 'del a/ --prefix' 'put b new' 'put c new' 'del missing'",
+])('undoes the command %s', async (line) => {
+  const { session, stored } = await inKeys();
+  await session.press(':', line, 'enter', 'y', 'escape', '4');
+  expect(await stored()).not.toHaveProperty('a/1');
+  await session.press('U', 'enter');
+  expect(await stored()).toEqual(START);
+  expect(await session.press('U')).toContain('no change');
+});
 
 it('goes past a change whose lease has expired', async () => {
   const { kv, session, stored } = await inKeys();
@@ -256,7 +296,11 @@ it('goes past a change whose lease has expired', async () => {
 });
 
 it('keeps the folders inside of a folder that was found by a search', async () => {
-  const { session, stored } = await inKeys({ 'a/x/1': 'wanted', 'a/y/1': 'wanted', 'a/z': 'other' });
+  const { session, stored } = await inKeys({
+    'a/x/1': 'wanted',
+    'a/y/1': 'wanted',
+    'a/z': 'other',
+  });
   await session.press('/', 'wanted', 'enter', 'k', 'k', 'R', 'ctrl-u', 'b', 'enter', 'enter');
   expect(await stored()).toEqual({ 'b/x/1': 'wanted', 'b/y/1': 'wanted', 'a/z': 'other' });
 });
@@ -264,12 +308,30 @@ it('keeps the folders inside of a folder that was found by a search', async () =
 it('lets no key or value control the terminal', async () => {
   const hostile = '\x1b[2J\x9b\u202e\r\x07';
   const { session } = await inKeys({ [`${hostile}/${hostile}found`]: `${hostile}found${hostile}` });
-  for (const key of ['/', 'found', 'enter', 'k', 'space', 'c', 'new', 'enter', 'enter', 'x', 'enter', 'U', 'enter', 'o', 'e'])
+  for (const key of [
+    '/',
+    'found',
+    'enter',
+    'k',
+    'space',
+    'c',
+    'new',
+    'enter',
+    'enter',
+    'x',
+    'enter',
+    'U',
+    'enter',
+    'o',
+    'e',
+  ])
     expect(await session.press(key), key).not.toMatch(/[^\P{Cc}\n]|\u202e/u);
 });
 
 it('shows the difference before it undoes an edit', async () => {
   const { session } = await inKeys({ config: 'host a\nport 1\nuser ann' });
   await session.press('e', 'down', '#', 'ctrl-s');
-  expect(await session.press('U')).toMatch(/after the undo.*\n.* host a .*\n│ - #port 1 .*\n│ \+ port 1 /);
+  expect(await session.press('U')).toMatch(
+    /after the undo.*\n.* host a .*\n│ - #port 1 .*\n│ \+ port 1 /,
+  );
 });

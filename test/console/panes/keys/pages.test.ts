@@ -14,7 +14,9 @@ import { consoleState, keys } from '../../../support/console-state.ts';
 import { FakeDriver } from '../../../support/fake-driver.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 
-/** A reducer with real effects over a fake store; `settle` waits until nothing is asked any more. */
+/**
+ * A reducer with real effects over a fake store; `settle` waits until nothing is asked any more.
+ */
 class Bench {
   readonly driver = new FakeDriver(fakeClusterStatus(3));
   state: State;
@@ -24,7 +26,8 @@ class Bench {
   readonly #effects: EffectRunner;
 
   constructor(count: number) {
-    for (let i = 0; i < count; i += 1) this.driver.kv.set(`key-${String(i).padStart(6, '0')}`, `v${i}`);
+    for (let i = 0; i < count; i += 1)
+      this.driver.kv.set(`key-${String(i).padStart(6, '0')}`, `v${i}`);
     this.state = consoleState({ columns: 80, rows: 24 }, this.driver.status());
     const env = {
       driver: this.driver,
@@ -62,11 +65,14 @@ class Bench {
 
   /** Without waiting for what is asked. */
   pressAtOnce(...names: string[]): void {
-    for (const key of keys(...names)) this.send({ type: 'key', key, now: this.state.now + 300, wall: FAKE_NOW });
+    for (const key of keys(...names))
+      this.send({ type: 'key', key, now: this.state.now + 300, wall: FAKE_NOW });
   }
 
   settle(): Promise<void> {
-    return this.#open === 0 ? Promise.resolve() : new Promise((resolve) => this.#idle.push(resolve));
+    return this.#open === 0
+      ? Promise.resolve()
+      : new Promise((resolve) => this.#idle.push(resolve));
   }
 
   #carryOut(effect: Effect): void {
@@ -85,7 +91,9 @@ class Bench {
   }
 
   get cursorKey(): string | undefined {
-    return keyList.get(this.state).rows[keyList.get(this.state).cursor - keyList.get(this.state).first]?.key;
+    return keyList.get(this.state).rows[
+      keyList.get(this.state).cursor - keyList.get(this.state).first
+    ]?.key;
   }
 }
 
@@ -149,7 +157,9 @@ describe('the list of keys', () => {
     bench.driver.kv.set('a-new-first-key', 'x');
     const status = fakeClusterStatus(3);
     const nodes = status.nodes.map((node) =>
-      node.status === null ? node : { ...node, status: { ...node.status, revision: asRevision(51) } },
+      node.status === null
+        ? node
+        : { ...node, status: { ...node.status, revision: asRevision(51) } },
     );
     const data = {
       type: 'data',
@@ -174,7 +184,15 @@ describe('the list of keys', () => {
     const change = async (write: () => unknown): Promise<string | undefined> => {
       await write();
       const status = withNode(fakeClusterStatus(3), 'n1', {}, { revision: asRevision(1_000) });
-      bench.send({ type: 'data', status, ownsNodes: true, events: [], dropped: 0, wall: FAKE_NOW, now: bench.state.now + 1_500 });
+      bench.send({
+        type: 'data',
+        status,
+        ownsNodes: true,
+        events: [],
+        dropped: 0,
+        wall: FAKE_NOW,
+        now: bench.state.now + 1_500,
+      });
       await bench.settle();
       return bench.cursorKey;
     };
@@ -197,7 +215,15 @@ describe('the list of keys', () => {
     await bench.press('4', 'G');
     await bench.driver.kv.deleteRange(range);
     const status = withNode(fakeClusterStatus(3), 'n1', {}, { revision: asRevision(1_001) });
-    bench.send({ type: 'data', status, ownsNodes: true, events: [], dropped: 0, wall: FAKE_NOW, now: bench.state.now + 1_500 });
+    bench.send({
+      type: 'data',
+      status,
+      ownsNodes: true,
+      events: [],
+      dropped: 0,
+      wall: FAKE_NOW,
+      now: bench.state.now + 1_500,
+    });
     await bench.settle();
     expect(keyList.get(bench.state)).toMatchObject({ total: 300, keyCount: 300, cursor: 299 });
     expect(bench.cursorKey).toBe(last);

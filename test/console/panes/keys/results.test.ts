@@ -4,7 +4,8 @@ import { ConsoleSession } from '../../../support/console-session.ts';
 
 async function inKeys(): Promise<ConsoleSession> {
   const session = new ConsoleSession();
-  for (let i = 0; i < 2_100; i += 1) session.store.put({ key: `user:${1_000 + i}`, value: `value ${i}` });
+  for (let i = 0; i < 2_100; i += 1)
+    session.store.put({ key: `user:${1_000 + i}`, value: `value ${i}` });
   session.store.put({ key: 'zone/Oslo', value: '{"name":"Ann","email":"ann@example.org"}' });
   session.store.put({ key: 'user:1500', value: 'v' });
   await session.press('4');
@@ -13,14 +14,18 @@ async function inKeys(): Promise<ConsoleSession> {
 
 it('finds words in names and values beyond the first page, shows why, and Esc ends the search', async () => {
   const session = await inKeys();
-  expect(await session.press('/', 'ann@', 'enter')).toMatch(/1 match in 2,101 keys(.|\n)*zone\/(.|\n)*Oslo.*…ail":"ann@/);
+  expect(await session.press('/', 'ann@', 'enter')).toMatch(
+    /1 match in 2,101 keys(.|\n)*zone\/(.|\n)*Oslo.*…ail":"ann@/,
+  );
   expect(await session.press('escape', 's', 'oslo', 'enter')).toContain('KEYS 1 of 1');
   expect(await session.press('escape')).toContain('+ user: (2,100)');
 });
 
 it('says when there are more matches than it shows, and lists all keys of a prefix', async () => {
   const session = await inKeys();
-  expect(await session.press('/', 'user:', 'enter')).toContain('2,100 matches in 2,101 keys · 1,000 shown');
+  expect(await session.press('/', 'user:', 'enter')).toContain(
+    '2,100 matches in 2,101 keys · 1,000 shown',
+  );
   expect(await session.press('/', '*', 'enter')).toContain('KEYS 1 of 2,100');
 });
 
@@ -35,7 +40,10 @@ it.each([[['o']], [['/', 'u']]])('stops %j at Esc, and keeps what it has found',
   let reads = 0;
   session.onCall = () => {
     reads += 1;
-    if (reads === 2) queueMicrotask(() => session.take({ type: 'key', key: { type: 'key', name: 'escape' }, now: 0, wall: 0 }));
+    if (reads === 2)
+      queueMicrotask(() =>
+        session.take({ type: 'key', key: { type: 'key', name: 'escape' }, now: 0, wall: 0 }),
+      );
   };
   expect(await session.press(...keys)).toContain('Stopped after 1,000 of 2,101 keys');
   expect(keyList.get(session.state).rows).toHaveLength(1_000);

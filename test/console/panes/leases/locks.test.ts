@@ -6,7 +6,9 @@ import { fakeClusterStatus } from '../../../support/fake-picture.ts';
 
 async function consoleWithLeases() {
   const { kv } = fakeCluster();
-  const driver = Object.assign(new FakeDriver(fakeClusterStatus(3)), { kv: kv as unknown as FakeDriver['kv'] });
+  const driver = Object.assign(new FakeDriver(fakeClusterStatus(3)), {
+    kv: kv as unknown as FakeDriver['kv'],
+  });
   const bench = new ConsoleBench(driver, 100, 30);
   await bench.output.until(has('3/3 up'));
   return { kv, bench };
@@ -29,7 +31,9 @@ describe('leases in the console', () => {
       await kv.put(key, value, { lease: await kv.grantLease(90_000) });
     await bench.type('4', has('1m 29s'));
     const screen = await bench.type('L', has('LOCKS AND ELECTIONS 1'));
-    expect(screen).toMatch(/jobs +host-a +1m 2\ds +1 +1: host-b|jobs +host-a +1 +1m 2\ds +1: host-b/);
+    expect(screen).toMatch(
+      /jobs +host-a +1m 2\ds +1 +1: host-b|jobs +host-a +1 +1m 2\ds +1: host-b/,
+    );
     expect(screen).toMatch(/ 1 +1m 2\ds +90s +1 +jobs\/1/);
     await bench.type('\x1b', has('KEYS 1 of 2'));
     await bench.detach();

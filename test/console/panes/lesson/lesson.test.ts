@@ -1,4 +1,7 @@
-/** A lesson beside the views: its pane at three sizes in both languages, its keys, and what they leave alone. */
+/**
+ * A lesson beside the views: its pane at three sizes in both languages, its keys, and what they
+ * leave alone.
+ */
 
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { wrapMultilingualText } from '../../../../src/base/text/cell-width.ts';
@@ -60,7 +63,8 @@ const page: LessonPage = {
 const shownIn = (state: State, change: Partial<LessonPage> = {}): State =>
   send(state, { type: 'lesson', shown: { ...page, ...change } }).state;
 
-const text = (state: State): string => renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
+const text = (state: State): string =>
+  renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
 
 /** Whole pages of a lesson, with the first answer predicted everywhere. */
 async function pagesOf(name: string, language: LessonLanguage): Promise<readonly LessonPage[]> {
@@ -90,7 +94,10 @@ describe.each(['en', 'zh'] as const)('a lesson in %s', (language) => {
     }
     for (const shown of pages) {
       for (const glyphs of [UTF8_GLYPHS, ASCII_GLYPHS]) {
-        const { rows: drawn } = renderFrame(send(consoleState({ columns, rows }), { type: 'lesson', shown }).state, glyphs);
+        const { rows: drawn } = renderFrame(
+          send(consoleState({ columns, rows }), { type: 'lesson', shown }).state,
+          glyphs,
+        );
         expect(drawn).toHaveLength(rows);
         expect(drawn.filter((row) => rowWidth(row) > columns).map(plainText)).toEqual([]);
       }
@@ -114,14 +121,19 @@ it('draws the skip list in the middle of its search', async () => {
   const middle = frames.find(({ caption }) => caption.startsWith('Comparison 2'));
   if (middle === undefined) throw new Error('the search is not drawn step by step');
   expectScreen(
-    text(send(consoleState(undefined, loadScene('idle').status), { type: 'lesson', shown: middle }).state),
+    text(
+      send(consoleState(undefined, loadScene('idle').status), { type: 'lesson', shown: middle })
+        .state,
+    ),
     'lesson-search-80x24',
   );
 });
 
 describe('the keys of a lesson', () => {
   const inputs = (state: State, ...names: readonly string[]): readonly unknown[] =>
-    press(state, names).effects.flatMap((effect) => (effect.type === 'lesson' ? [effect.input] : []));
+    press(state, names).effects.flatMap((effect) =>
+      effect.type === 'lesson' ? [effect.input] : [],
+    );
 
   it('predict, continue, go back, repeat and leave', () => {
     const state = shownIn(consoleState());
@@ -130,12 +142,16 @@ describe('the keys of a lesson', () => {
     expect(inputs(state, 'backspace')).toEqual([{ type: 'back' }]);
     expect(inputs(state, 'Q')).toEqual([null]);
     expect(inputs(state, 'r')).toEqual([]);
-    expect(inputs(shownIn(state, { kind: 'outcome', repeats: true }), 'r')).toEqual([{ type: 'repeat' }]);
+    expect(inputs(shownIn(state, { kind: 'outcome', repeats: true }), 'r')).toEqual([
+      { type: 'repeat' },
+    ]);
   });
 
   it('enter a number, which Backspace edits before it goes back', () => {
     const state = shownIn(consoleState(), { kind: 'guess', choices: [] });
-    expect(inputs(state, '7', '5', 'backspace', '0', '0', 'enter')).toEqual([{ type: 'guess', value: 700 }]);
+    expect(inputs(state, '7', '5', 'backspace', '0', '0', 'enter')).toEqual([
+      { type: 'guess', value: 700 },
+    ]);
     expect(text(press(state, ['7', '0']).state)).toContain('> 70_');
     expect(inputs(state, '7', 'backspace', 'backspace')).toEqual([{ type: 'back' }]);
   });
@@ -147,7 +163,10 @@ describe('the keys of a lesson', () => {
     expect(log.view).toBe('log');
     expect(shownIn(log, { waiting: 'all agree' }).view).toBe('log');
     expect(shownIn(log, { page: 8, scene: 'overview' }).view).toBe('overview');
-    expect(press(log, [':', 'a', 'b']).state.overlay).toMatchObject({ type: 'command', prompt: { line: { text: 'ab' } } });
+    expect(press(log, [':', 'a', 'b']).state.overlay).toMatchObject({
+      type: 'command',
+      prompt: { line: { text: 'ab' } },
+    });
     expect(inputs(press(asked, ['8']).state, 'a', 'enter')).toEqual([]);
   });
 
@@ -156,18 +175,29 @@ describe('the keys of a lesson', () => {
     const entries = listHelp(state, '');
     const own = entries.filter(({ group }) => group === 'in this lesson');
     expect(entries.slice(0, own.length)).toEqual(own);
-    expect(own.map(({ left }) => left)).toEqual(lessonKeys(state.lesson?.shown.kind ?? 'ask', false).map(({ key }) => key));
+    expect(own.map(({ left }) => left)).toEqual(
+      lessonKeys(state.lesson?.shown.kind ?? 'ask', false).map(({ key }) => key),
+    );
     const at = own.findIndex(({ left }) => left === 'Q');
-    const help = { type: 'help', palette: false, filter: '', filtering: false, cursor: at } as const;
+    const help = {
+      type: 'help',
+      palette: false,
+      filter: '',
+      filtering: false,
+      cursor: at,
+    } as const;
     const { state: closed, effects } = press({ ...state, overlay: help }, ['enter']);
     expect(closed.overlay).toBeNull();
     expect(effects).toEqual([{ type: 'lesson', input: null }]);
-    expect(listHelp(consoleState(), '').some(({ group }) => group === 'in this lesson')).toBe(false);
+    expect(listHelp(consoleState(), '').some(({ group }) => group === 'in this lesson')).toBe(
+      false,
+    );
   });
 
   it('leave room for the logs of all nodes', () => {
     const state = shownIn(consoleState(), { scene: 'log' });
-    for (const node of ['n1', 'n2', 'n3', 'n4', 'n5']) expect(text(state)).toMatch(new RegExp(`^│.${node} `, 'm'));
+    for (const node of ['n1', 'n2', 'n3', 'n4', 'n5'])
+      expect(text(state)).toMatch(new RegExp(`^│.${node} `, 'm'));
   });
 
   it('take a guess at the cursor, and clear it with Ctrl-U', () => {
@@ -181,7 +211,9 @@ describe('the keys of a lesson', () => {
 
   it.each([80, 200])('have only Chinese hints in a Chinese lesson at %i columns', (columns) => {
     const state = shownIn(consoleState({ columns, rows: 24 }), { language: 'zh', kind: 'explain' });
-    expect(text(state).split('\n').at(-1)).toBe(' Enter 继续  Backspace 上一页  z 折叠  Q 退出本课  : 命令  ? 帮助  q 退出程序 ');
+    expect(text(state).split('\n').at(-1)).toBe(
+      ' Enter 继续  Backspace 上一页  z 折叠  Q 退出本课  : 命令  ? 帮助  q 退出程序 ',
+    );
   });
 
   it('open the exercise, and remove the last words of the previous lesson', () => {
@@ -211,9 +243,9 @@ describe('the keys of a lesson', () => {
   });
 
   it('suggest the next step on the last page', () => {
-    expect(text(send(shownIn(consoleState(), { kind: 'end' }), { type: 'lesson', shown: null }).state)).toContain(
-      ':lesson for the list',
-    );
+    expect(
+      text(send(shownIn(consoleState(), { kind: 'end' }), { type: 'lesson', shown: null }).state),
+    ).toContain(':lesson for the list');
   });
 
   it('are removed with the lesson', () => {
@@ -238,21 +270,28 @@ it('breaks Chinese between characters, and never before a closing sign or after 
 
 it.each([
   ['b', { kind: 'ask' }, 'Alt-B  Refuses it'],
-  ['r', { kind: 'trouble', repeats: true, text: 'Press r to repeat this part.' }, 'Press Alt-R to repeat'],
+  [
+    'r',
+    { kind: 'trouble', repeats: true, text: 'Press r to repeat this part.' },
+    'Press Alt-R to repeat',
+  ],
   ['z', { kind: 'explain' }, 'Alt-Z hide'],
   ['Q', { kind: 'explain' }, 'Alt-Q leave'],
-] as const)('leaves %s to the action that the user has bound to it, and takes it with Alt', (letter, change, label) => {
-  const usual = shownIn(consoleState({ columns: 120, rows: 40 }), change);
-  const own = { ...usual, keymap: buildKeymap(new Map([['view-events', letter]])).keymap };
-  const lessonAfter = (state: State, key: string): unknown => {
-    const played = press(state, [key]);
-    return [played.state.lesson, played.effects.filter(({ type }) => type === 'lesson')];
-  };
-  expect(text(own)).toContain(label);
-  expect(press(own, [letter]).state.view).toBe('events');
-  expect(lessonAfter(own, letter)).toEqual([own.lesson, []]);
-  expect(lessonAfter(own, `alt-${letter.toLowerCase()}`)).toEqual(lessonAfter(usual, letter));
-});
+] as const)(
+  'leaves %s to the action that the user has bound to it, and takes it with Alt',
+  (letter, change, label) => {
+    const usual = shownIn(consoleState({ columns: 120, rows: 40 }), change);
+    const own = { ...usual, keymap: buildKeymap(new Map([['view-events', letter]])).keymap };
+    const lessonAfter = (state: State, key: string): unknown => {
+      const played = press(state, [key]);
+      return [played.state.lesson, played.effects.filter(({ type }) => type === 'lesson')];
+    };
+    expect(text(own)).toContain(label);
+    expect(press(own, [letter]).state.view).toBe('events');
+    expect(lessonAfter(own, letter)).toEqual([own.lesson, []]);
+    expect(lessonAfter(own, `alt-${letter.toLowerCase()}`)).toEqual(lessonAfter(usual, letter));
+  },
+);
 
 it('gives no advice against the faults of a lesson', () => {
   const faults = [fakeFault(1, 'isolate n1'), fakeFault(2, 'isolate n2')];
@@ -262,7 +301,8 @@ it('gives no advice against the faults of a lesson', () => {
 });
 
 it('shows the logs on every page of figure 8', () => {
-  const steps = LESSONS.find(({ name }) => name === 'figure-8')?.parts.flatMap((part) => part.steps) ?? [];
+  const steps =
+    LESSONS.find(({ name }) => name === 'figure-8')?.parts.flatMap((part) => part.steps) ?? [];
   expect([...new Set(steps.map(({ scene }) => scene))]).toEqual(['log']);
 });
 

@@ -4,7 +4,14 @@ import { linkCursor } from '../../../../src/console/panes/links/edit.ts';
 import { ownState } from '../../../../src/console/state/pane.ts';
 import type { State } from '../../../../src/console/state/state.ts';
 import type { ActiveFault } from '../../../../src/ops/cluster/driver.ts';
-import { consoleState, finish, lastTask, type Played, press, send } from '../../../support/console-state.ts';
+import {
+  consoleState,
+  finish,
+  lastTask,
+  type Played,
+  press,
+  send,
+} from '../../../support/console-state.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeFault } from '../../../support/fake-picture.ts';
 
 /** The view Links, with the cursor on n1 to n2. */
@@ -19,11 +26,15 @@ function settled({ state, effects }: Played): Played {
   return { state: due.state, effects: [...effects, ...due.effects] };
 }
 
-const sent = ({ effects }: Played): string[] => effects.flatMap((effect) => (effect.type === 'act' ? [effect.line] : []));
+const sent = ({ effects }: Played): string[] =>
+  effects.flatMap((effect) => (effect.type === 'act' ? [effect.line] : []));
 
 describe('the link under the cursor', () => {
   it('cannot lose single messages on etcd', () => {
-    const { state, effects } = press({ ...links(), capabilities: new Set(['link-faults', 'stream-links']) }, ['%']);
+    const { state, effects } = press(
+      { ...links(), capabilities: new Set(['link-faults', 'stream-links']) },
+      ['%'],
+    );
     expect(JSON.stringify(state.flash)).toContain('cannot lose single messages');
     expect(effects).toEqual([]);
   });
@@ -32,7 +43,15 @@ describe('the link under the cursor', () => {
     const played = settled(press(links(), ['+', '+', '+']));
     expect(sent(played)).toEqual(['link n1 n2 --delay 30ms --instead']);
     expect(played.effects.find(({ type }) => type === 'act')).toMatchObject({
-      action: { type: 'link', from: 'n1', to: 'n2', delayMs: [30, 30], drop: 0, instead: true, forMs: null },
+      action: {
+        type: 'link',
+        from: 'n1',
+        to: 'n2',
+        delayMs: [30, 30],
+        drop: 0,
+        instead: true,
+        forMs: null,
+      },
       where: 'key',
     });
   });
@@ -55,7 +74,10 @@ describe('the link under the cursor', () => {
   it('is finished by the next other key, and dropped by Esc and undo', () => {
     const moved = press(links(), ['+', 'l', '+']);
     expect(sent(moved)).toEqual(['link n1 n2 --delay 10ms --instead']);
-    expect(sent(settled(moved))).toEqual(['link n1 n2 --delay 10ms --instead', 'link n1 n3 --delay 10ms --instead']);
+    expect(sent(settled(moved))).toEqual([
+      'link n1 n2 --delay 10ms --instead',
+      'link n1 n3 --delay 10ms --instead',
+    ]);
     for (const key of ['escape', 'u']) {
       const dropped = press(links(), ['+', key]);
       expect(dropped.state.flash?.text).toBe('The link is unchanged.');
@@ -69,8 +91,18 @@ describe('the link under the cursor', () => {
     const again = settled(press(first.state, ['+']));
     expect(sent(again)).toEqual(['link n1 n2 --delay 20ms --instead']);
     const fault = fakeFault(7, 'link n1 n2 --delay 50ms');
-    const data = { type: 'data', ownsNodes: true, events: [], dropped: 0, now: 2_000, wall: FAKE_NOW } as const;
-    const seen = send(first.state, { ...data, status: { ...fakeClusterStatus(5), faults: [fault] } }).state;
+    const data = {
+      type: 'data',
+      ownsNodes: true,
+      events: [],
+      dropped: 0,
+      now: 2_000,
+      wall: FAKE_NOW,
+    } as const;
+    const seen = send(first.state, {
+      ...data,
+      status: { ...fakeClusterStatus(5), faults: [fault] },
+    }).state;
     expect(sent(settled(press(seen, ['+'])))).toEqual(['link n1 n2 --delay 60ms --instead']);
   });
 
@@ -78,7 +110,9 @@ describe('the link under the cursor', () => {
     const start = links('link n1 n2 --delay 10ms');
     const faults = start.status.faults.map((fault) => ({ ...fault, until: start.wall + 12_400 }));
     const timed = { ...start, status: { ...start.status, faults } };
-    expect(sent(settled(press(timed, ['+'])))).toEqual(['link n1 n2 --delay 20ms --instead --for 12s']);
+    expect(sent(settled(press(timed, ['+'])))).toEqual([
+      'link n1 n2 --delay 20ms --instead --for 12s',
+    ]);
   });
 
   it('keeps an open prompt open when the edit is complete', () => {

@@ -13,7 +13,13 @@ import {
   newestVisibleLogIndex,
 } from '../../../../src/ops/explain/log-cells.ts';
 import { consoleState } from '../../../support/console-state.ts';
-import { fakeClusterStatus, fakeLog, fakePeer, fakeRows, withNode } from '../../../support/fake-picture.ts';
+import {
+  fakeClusterStatus,
+  fakeLog,
+  fakePeer,
+  fakeRows,
+  withNode,
+} from '../../../support/fake-picture.ts';
 import { sceneStatus } from '../../../support/fake-scene.ts';
 
 const scene = sceneStatus();
@@ -45,7 +51,11 @@ describe('a cell of the log matrix', () => {
 
   it('names the terms of all that will go, and says on which nodes another entry stands', () => {
     const status = withNode(fakeClusterStatus(3, [1, 2, 2, 4], 4), 'n3', {}, fakeLog([1, 1, 3], 1));
-    expect(findLogDivergence(node('n3', status), status)).toEqual({ from: 2, count: 2, terms: [1, 3] });
+    expect(findLogDivergence(node('n3', status), status)).toEqual({
+      from: 2,
+      count: 2,
+      terms: [1, 3],
+    });
     const log = (columns: number, rows: number): string =>
       renderFrame({ ...consoleState({ columns, rows }, status), view: 'log' }, UTF8_GLYPHS)
         .rows.map(plainText)
@@ -70,7 +80,12 @@ describe('a cell of the log matrix', () => {
 describe('statuses of different moments', () => {
   const long = Array.from({ length: 400 }, () => 2);
   // The follower's status is 200 entries newer than the leader's; another one's is 50 older.
-  let status = withNode(fakeClusterStatus(3, long.slice(0, 200), 190), 'n2', {}, fakeLog(long, 395));
+  let status = withNode(
+    fakeClusterStatus(3, long.slice(0, 200), 190),
+    'n2',
+    {},
+    fakeLog(long, 395),
+  );
   status = withNode(status, 'n3', {}, fakeLog(long.slice(0, 150), 140));
 
   it('reckons with the log of the leader', () => {
@@ -114,7 +129,12 @@ describe('an entry in words', () => {
 
   it('does not wait for a node that has the entry on its disk', () => {
     const peers = ['n2', 'n3', 'n4', 'n5'].map((id) => fakePeer(id, 1));
-    let status = withNode(fakeClusterStatus(5, [1, 1], 1), 'n1', {}, { peers, durableIndex: asLogIndex(1) });
+    let status = withNode(
+      fakeClusterStatus(5, [1, 1], 1),
+      'n1',
+      {},
+      { peers, durableIndex: asLogIndex(1) },
+    );
     for (const id of ['n2', 'n3', 'n5']) status = withNode(status, id, {}, fakeLog([1], 1));
     expect(describeStatus(consoleState(undefined, status), 2)).toEqual([
       'Not committed yet: on n4, 2 short of a majority; n1 is writing it. Waiting for n2, n3 or n5.',
@@ -125,12 +145,15 @@ describe('an entry in words', () => {
     const terms = Array.from({ length: 10 }, () => 1);
     const peers = [fakePeer('n2', 10), fakePeer('n3', 5), fakePeer('n4', 9), fakePeer('n5', 9)];
     let status = withNode(fakeClusterStatus(5, terms, 9), 'n1', {}, { peers });
-    for (const id of ['n3', 'n4', 'n5']) status = withNode(status, id, {}, { durableIndex: asLogIndex(id === 'n3' ? 5 : 9) });
+    for (const id of ['n3', 'n4', 'n5'])
+      status = withNode(status, id, {}, { durableIndex: asLogIndex(id === 'n3' ? 5 : 9) });
     const state = consoleState(undefined, status);
     expect(describeStatus(state, 10)).toEqual([
       'Not committed yet: on n1 and n2, 1 short of a majority; n3, n4 and n5 are writing it. Waiting for n3, n4 or n5.',
     ]);
-    expect(describeStatus(state, 9)).toEqual(['Committed: on n1, n2, n4 and n5; n3 is writing it.']);
+    expect(describeStatus(state, 9)).toEqual([
+      'Committed: on n1, n2, n4 and n5; n3 is writing it.',
+    ]);
     const text = renderFrame(state, UTF8_GLYPHS).rows.map(plainText).join('\n');
     expect(text).toMatch(/n3 .*\[ *T1 *\] 4 behind/);
   });
@@ -146,7 +169,12 @@ describe('an entry in words', () => {
 it('names a node that stopped before it had the entry on its disk', () => {
   const log = fakeLog([1, 1], 1);
   const written = withNode({ ...fakeClusterStatus(3, [1]), leader: null }, 'n2', {}, log);
-  const status = withNode(written, 'n1', { state: 'down' }, { ...log, durableIndex: asLogIndex(1) });
+  const status = withNode(
+    written,
+    'n1',
+    { state: 'down' },
+    { ...log, durableIndex: asLogIndex(1) },
+  );
   expect(describeStatus(consoleState(undefined, status), 2)[0]).toContain(
     'on n2, 1 short of a majority; n1 stopped while writing it.',
   );

@@ -15,12 +15,17 @@ function askWhy(second: Readonly<Record<string, number>>): string {
       message: { kind: 'append-reply', from: asNodeId('n2'), to: asNodeId('n1'), fields },
     });
   }
-  const { state } = send({ ...consoleState(), view: 'messages' }, { type: 'trace', trace: log.trace });
+  const { state } = send(
+    { ...consoleState(), view: 'messages' },
+    { type: 'trace', trace: log.trace },
+  );
   return screenText(press(state, ['up', 'w']).state);
 }
 
 it('explains the answers 13, 12, 13, unless the follower may have lost the entry', () => {
-  expect(askWhy({ matchIndex: 12 })).toContain('n2 has already confirmed 13 and still has it, so this 12 is harmless');
+  expect(askWhy({ matchIndex: 12 })).toContain(
+    'n2 has already confirmed 13 and still has it, so this 12 is harmless',
+  );
   expect(askWhy({ matchIndex: 12, hintIndex: 12 })).not.toContain('harmless');
   expect(askWhy({ matchIndex: 12, term: 2 })).not.toContain('harmless');
 });

@@ -27,7 +27,9 @@ it.each([
 });
 
 it('does not promise messages on a cluster that reports none', () => {
-  const text = screenText(send(press(consoleState(), ['m']).state, { type: 'trace', trace: null }).state);
+  const text = screenText(
+    send(press(consoleState(), ['m']).state, { type: 'trace', trace: null }).state,
+  );
   expect(text).toContain('no message trace');
   expect(text).not.toContain('No messages yet');
 });

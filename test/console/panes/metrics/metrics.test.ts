@@ -2,7 +2,12 @@
 
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { plainText, rowWidth } from '../../../../src/console/drawing/rows.ts';
-import { ASCII_GLYPHS, selectTheme, toAnsi, UTF8_GLYPHS } from '../../../../src/console/drawing/theme.ts';
+import {
+  ASCII_GLYPHS,
+  selectTheme,
+  toAnsi,
+  UTF8_GLYPHS,
+} from '../../../../src/console/drawing/theme.ts';
 import { renderFrame } from '../../../../src/console/frame/frame.ts';
 import { renderMetricsView } from '../../../../src/console/panes/metrics/metrics.ts';
 import { addMetricsSample, NO_METRICS } from '../../../../src/console/state/metrics.ts';
@@ -41,7 +46,9 @@ it.each([
   ] as const) {
     const screen = new FakeOutput(columns, rows);
     await new Promise<void>((done) => {
-      screen.write(drawn.map((row) => toAnsi(row, selectTheme('dark', noColor))).join('\n'), () => done());
+      screen.write(drawn.map((row) => toAnsi(row, selectTheme('dark', noColor))).join('\n'), () =>
+        done(),
+      );
     });
     expectScreen(screen.styled, `${glyphs}/metrics-${columns}x${rows}`);
   }
@@ -57,15 +64,28 @@ it('metrics in ASCII', async () => {
 
 it("plots the calls of etcd's API at all nodes, also over a restart", () => {
   const serving = (status: ClusterStatus, id: string, Put: number): ClusterStatus =>
-    withNode(status, id, {}, { etcdApi: { url: '', connections: 1, watches: 0, calls: { Put, Range: 5 } } });
+    withNode(
+      status,
+      id,
+      {},
+      { etcdApi: { url: '', connections: 1, watches: 0, calls: { Put, Range: 5 } } },
+    );
   let metrics = NO_METRICS;
   for (const [at, [n1 = 0, n2 = 0]] of [
     [100, 500],
     [130, 510],
     [147, 0],
   ].entries())
-    metrics = addMetricsSample(metrics, serving(serving(fakeClusterStatus(3), 'n1', n1), 'n2', n2), FAKE_NOW + (at - 2) * 1_000);
+    metrics = addMetricsSample(
+      metrics,
+      serving(serving(fakeClusterStatus(3), 'n1', n1), 'n2', n2),
+      FAKE_NOW + (at - 2) * 1_000,
+    );
   expect(metrics.samples.map(({ etcdCallsPerSecond }) => etcdCallsPerSecond)).toEqual([40, 17]);
-  const rows = renderMetricsView({ ...consoleState(), metrics }, { width: 80, height: 20 }, UTF8_GLYPHS);
+  const rows = renderMetricsView(
+    { ...consoleState(), metrics },
+    { width: 80, height: 20 },
+    UTF8_GLYPHS,
+  );
   expect(rows.map(plainText).join('')).toContain('ETCD CALLS PER SECOND 17');
 });

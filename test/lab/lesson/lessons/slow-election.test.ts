@@ -11,11 +11,18 @@ it.each([
   const facts = new LessonFacts(fakeClusterStatus, () => 'n2');
   const term = asTerm(2);
   facts.addDone({ statement: 'kill $first', lines: [], from: 0, to: 900 });
-  facts.addEvent(fakeEvent(1, '', { time: 1_000, raft: { type: 'election', term, preVote: true, reason } }));
   facts.addEvent(
-    fakeEvent(2, '', { time: 1_388, raft: { type: 'role', role: 'leader', term, leader: asNodeId('n1'), reason: '' } }),
+    fakeEvent(1, '', { time: 1_000, raft: { type: 'election', term, preVote: true, reason } }),
   );
-  const comparisons = FIRST_ELECTION_LESSON.parts.flatMap(({ steps }) => steps).filter((step) => step.type === 'compare');
+  facts.addEvent(
+    fakeEvent(2, '', {
+      time: 1_388,
+      raft: { type: 'role', role: 'leader', term, leader: asNodeId('n1'), reason: '' },
+    }),
+  );
+  const comparisons = FIRST_ELECTION_LESSON.parts
+    .flatMap(({ steps }) => steps)
+    .filter((step) => step.type === 'compare');
   expect(comparisons.find(({ of }) => of === 'death')?.outcome(facts)).toMatchObject({
     choice,
     text: { en: expect.stringContaining(text) },

@@ -15,11 +15,16 @@ it('nobody had won where a later term was led, though not all refusals were coun
   let seq = 0;
   const tell = (node: string, raft: RaftEvent): void => {
     seq += 1;
-    facts.addEvent(fakeEvent(seq, '', { time: asWallClockTime(10 * seq), node: asNodeId(node), raft }));
+    facts.addEvent(
+      fakeEvent(seq, '', { time: asWallClockTime(10 * seq), node: asNodeId(node), raft }),
+    );
   };
-  const compare = SPLIT_VOTE_LESSON.parts[0]?.steps.find((step) => step.type === 'compare' && step.of === 'who');
+  const compare = SPLIT_VOTE_LESSON.parts[0]?.steps.find(
+    (step) => step.type === 'compare' && step.of === 'who',
+  );
   const outcome = () => (compare?.type === 'compare' ? compare.outcome(facts) : undefined);
-  for (const node of ['n2', 'n3', 'n4']) tell(node, { type: 'election', term: asTerm(2), preVote: false, reason: '' });
+  for (const node of ['n2', 'n3', 'n4'])
+    tell(node, { type: 'election', term: asTerm(2), preVote: false, reason: '' });
   expect(outcome()).toBeNull();
   tell('n4', { type: 'election', term: asTerm(3), preVote: false, reason: '' });
   tell('n4', { type: 'role', role: 'leader', term: asTerm(3), leader: asNodeId('n4'), reason: '' });

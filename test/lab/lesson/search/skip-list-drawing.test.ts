@@ -1,4 +1,7 @@
-/** The search that is drawn is that of the store's skip list; what is counted is what other ways would need. */
+/**
+ * The search that is drawn is that of the store's skip list; what is counted is what other ways
+ * would need.
+ */
 import { expect, it } from 'vitest';
 import { SkipListDrawing } from '../../../../src/lab/lesson/search/skip-list-drawing.ts';
 import { countComparisons } from '../../../../src/lab/lesson/structures/comparisons.ts';
@@ -45,7 +48,10 @@ it('replaces keys that cannot be drawn in a cell', () => {
 
 it('counts few comparisons where the structure is ordered, and half of all in a linked list', () => {
   const { sorted, present } = sampleKeys(4_096);
-  const { skipList, avlTree, binarySearch, linkedList } = countComparisons(sorted, present.slice(0, 400));
+  const { skipList, avlTree, binarySearch, linkedList } = countComparisons(
+    sorted,
+    present.slice(0, 400),
+  );
   expect(binarySearch).toBeCloseTo(12, 0);
   expect(avlTree).toBeLessThanOrEqual(13);
   expect(skipList).toBeGreaterThan(avlTree);

@@ -10,7 +10,14 @@ const COPY: ScheduledSimFault = { kind: 'copy-folder', node, atMs: 1_500 };
 
 /** A quiet cluster, in which only the given faults happen. */
 const OPTIONS: SimOptions = {
-  ...generateSimOptions(1, { nodes: 3, seconds: 6, transactions: false, distant: false, folders: false, hardship: null }),
+  ...generateSimOptions(1, {
+    nodes: 3,
+    seconds: 6,
+    transactions: false,
+    distant: false,
+    folders: false,
+    hardship: null,
+  }),
   clients: 2,
   clientsPerSession: 1,
   thinkMs: [50, 200],
@@ -51,8 +58,16 @@ describe('a simulated cluster keeps its invariants, and notices it', () => {
       [{ kind: 'swap-folders', node, other: asNodeId('n1'), forMs: 500, atMs: 1_500 }],
       'n3 down: does not start: foreign',
     ],
-    ['a folder disappears under its node', [{ kind: 'unmount-in-use', node, atMs: 1_500 }], 'was removed while it ran'],
-    ['a folder comes from a rehearsal', [{ kind: 'rehearsal-folder', node, forMs: 1_500, atMs: 1_500 }], 'holds another history'],
+    [
+      'a folder disappears under its node',
+      [{ kind: 'unmount-in-use', node, atMs: 1_500 }],
+      'was removed while it ran',
+    ],
+    [
+      'a folder comes from a rehearsal',
+      [{ kind: 'rehearsal-folder', node, forMs: 1_500, atMs: 1_500 }],
+      'holds another history',
+    ],
     [
       'all machines boot without their volumes',
       [{ kind: 'unmount-all', elections: 3, gapMs: 500, atMs: 1_500 }],
@@ -71,7 +86,11 @@ describe('a simulated cluster keeps its invariants, and notices it', () => {
 });
 
 it.each([
-  ['is excused if no witness has reached it', 2_990, 'n2 could not know that the folder of n3 is wrong'],
+  [
+    'is excused if no witness has reached it',
+    2_990,
+    'n2 could not know that the folder of n3 is wrong',
+  ],
   ['does not happen if the witness stops after its verdict', 3_400, undefined],
 ])('a loss through an old disk %s', async (_, atMs, excuse) => {
   const schedule: readonly ScheduledSimFault[] = [
@@ -80,6 +99,9 @@ it.each([
     { kind: 'restore-folder', node, age: 0, keepsFlag: false, downMs: 50, atMs: 3_000 },
     { kind: 'crash', node: asNodeId('n1'), downMs: 8_000, atMs },
   ];
-  const { failure, figures } = await simulateCluster({ options: { ...OPTIONS, seconds: 12 }, schedule });
+  const { failure, figures } = await simulateCluster({
+    options: { ...OPTIONS, seconds: 12 },
+    schedule,
+  });
   expect([failure, figures.excuse]).toEqual([null, excuse]);
 });

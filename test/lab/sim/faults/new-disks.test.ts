@@ -11,7 +11,10 @@ it('a simulated cluster that loses most disks at once halts, and what its client
       memberChanges: 0,
       aimsFaults: false,
     };
-    const { failure, figures } = await simulateCluster({ options, onTrace: (line) => notes.push(JSON.stringify(line)) });
+    const { failure, figures } = await simulateCluster({
+      options,
+      onTrace: (line) => notes.push(JSON.stringify(line)),
+    });
     expect(failure, `seed ${seed}`).toBeNull();
     expect(figures.historyChecked).toBe(true);
     expect(notes.some((note) => note.includes('halted: the only copies may be lost'))).toBe(true);

@@ -15,7 +15,9 @@ it('adds short pauses to a schedule, and leaves its other faults as they are', (
   for (let seed = 1; seed <= 20; seed += 1) {
     const faults = scheduleOf(seed, true);
     expect(faults.map(({ kind }) => kind)).toContain('short-pauses');
-    expect(faults.filter(({ kind }) => !(kind in SIM_RECURRING_FAULTS))).toEqual(scheduleOf(seed, false));
+    expect(faults.filter(({ kind }) => !(kind in SIM_RECURRING_FAULTS))).toEqual(
+      scheduleOf(seed, false),
+    );
   }
 });
 

@@ -13,7 +13,13 @@ it('relays a connection that a firewall rejects, and ends it when its second hal
   machine.relayThrough('n1');
   const listeners = { onNotification: () => {}, onClose: () => {} };
   const connection = await settle(
-    machine.dial({ url: 'ws://n2', token: SIM_TOKENS.admin, ca: null, timeoutMs: 500, ...listeners }),
+    machine.dial({
+      url: 'ws://n2',
+      token: SIM_TOKENS.admin,
+      ca: null,
+      timeoutMs: 500,
+      ...listeners,
+    }),
   );
   expect(connection.relayedBy).toBe('n1');
   expect(await settle(connection.request('node.status', {}, 500))).toMatchObject({ id: 'n2' });

@@ -12,12 +12,16 @@ const ack = (revision: number, cluster: string): Ack => ({
 const stored =
   (...revisions: number[]) =>
   async () =>
-    revisions.map(asRevision).map((at) => ({ key: `k${at}`, value: '', createRevision: at, modRevision: at, version: 1 }));
+    revisions
+      .map(asRevision)
+      .map((at) => ({ key: `k${at}`, value: '', createRevision: at, modRevision: at, version: 1 }));
 
 it('reports lost writes, except those whose loss was announced', async () => {
   const ackedWrites = new AckedWrites();
   for (const each of [ack(1, 'old'), ack(2, 'old'), ack(3, 'new')]) ackedWrites.add(null, each);
-  expect(await ackedWrites.check(stored(1, 3))).toEqual(['acknowledged writes are lost: 1, first k2']);
+  expect(await ackedWrites.check(stored(1, 3))).toEqual([
+    'acknowledged writes are lost: 1, first k2',
+  ]);
   ackedWrites.giveUp('old', ({ revision }) => revision <= 1);
   expect(await ackedWrites.check(stored(1, 3))).toEqual([]);
   expect(await ackedWrites.check(stored())).toEqual(['acknowledged writes are lost: 2, first k1']);

@@ -1,7 +1,10 @@
 import { expect, it } from 'vitest';
 import { parseStoredFault } from '../../../../src/ops/cluster/faults/active-fault.ts';
 import { FrameEncoder } from '../../../../src/ops/cluster/recording/frame-encoder.ts';
-import { applyRecordingFrame, parseRecordingFrame } from '../../../../src/ops/cluster/recording/read-frame.ts';
+import {
+  applyRecordingFrame,
+  parseRecordingFrame,
+} from '../../../../src/ops/cluster/recording/read-frame.ts';
 import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { clusterStatusOf, contextOf, fakeCluster } from '../../commands/fake-cluster.ts';
 
@@ -19,7 +22,9 @@ const stored = {
 const status = clusterStatusOf(2, { faults: [parseStoredFault(stored)] });
 
 it('keeps the parsed actions of a fault out of --json', async () => {
-  expect((await runShellLine('faults', contextOf(fakeCluster(status)))).json).toEqual({ faults: [stored] });
+  expect((await runShellLine('faults', contextOf(fakeCluster(status)))).json).toEqual({
+    faults: [stored],
+  });
 });
 
 it('records a fault without its actions, and parses them again on replay', () => {

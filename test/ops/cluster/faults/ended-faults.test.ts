@@ -19,13 +19,18 @@ import { fakeClusterStatus, fakeEvent, fakeFault, fakeIds } from '../../../suppo
 it('keeps the latest ended faults for other processes, and adds nothing to the ledger that older releases read', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'raftkv-ended-'));
   onTestFinished(() => rmSync(dir, { recursive: true }));
-  const ledger = { ...EMPTY_LEDGER, faults: [{ ...toStoredFault(fakeFault(1, 'kill n1,n2')), ...NO_ACTIVE_FAULT_RULES }] };
+  const ledger = {
+    ...EMPTY_LEDGER,
+    faults: [{ ...toStoredFault(fakeFault(1, 'kill n1,n2')), ...NO_ACTIVE_FAULT_RULES }],
+  };
   const left = removeNodesFromLedger(ledger, fakeIds(1), ['kill']);
   writeFileSync(join(dir, 'ended-faults.json'), '{"faults": [', { mode: 0o600 });
   for (const each of [ledger, left]) await writeLedger(dir, each);
   expect(await readEndedFaults(dir)).toMatchObject([{ id: 1, nodes: ['n1'] }]);
   expect(JSON.parse(readFileSync(join(dir, 'faults.json'), 'utf8'))).toEqual(left);
-  const stalls = Array.from({ length: 100 }, (_, since) => createBriefFault('stall', fakeIds(1), since, 2_000));
+  const stalls = Array.from({ length: 100 }, (_, since) =>
+    createBriefFault('stall', fakeIds(1), since, 2_000),
+  );
   await recordEndedFaults(dir, stalls);
   expect(await readEndedFaults(dir)).toEqual(stalls.slice(-64));
   await clearLedger(dir);
@@ -38,7 +43,8 @@ it('finds the ended faults of a recording in its frames, also beyond a key frame
   const status = fakeClusterStatus(3);
   written.append({ ...status, faults: [fakeFault(1, 'pause n2')] }, [], 0, 0);
   written.append(status, [fakeEvent(1, 'stall n1 2000ms', { kind: 'fault', time: 1 })], 1, 1);
-  for (let time = 2; time < 100; time += 1) written.append(status, [fakeEvent(time, 'a note')], time, time);
+  for (let time = 2; time < 100; time += 1)
+    written.append(status, [fakeEvent(time, 'a note')], time, time);
   for (const line of written.lines()) read.read(line);
   expect(read.statusAt(99).endedFaults).toMatchObject([
     { label: 'pause n2', until: 1 },

@@ -17,7 +17,10 @@ import {
   writeLedger,
 } from '../../../../src/ops/cluster/faults/ledger.ts';
 import { clusterFilePaths } from '../../../../src/ops/cluster/files/directory.ts';
-import { readPrivateFile, replacePrivateFile } from '../../../../src/ops/cluster/files/private-files.ts';
+import {
+  readPrivateFile,
+  replacePrivateFile,
+} from '../../../../src/ops/cluster/files/private-files.ts';
 import { buildFaultRules, formatFaultCommand } from '../../../../src/store/fault/cluster-faults.ts';
 import type { LinkFault } from '../../../../src/store/fault/plan.ts';
 import { NO_ACTIVE_FAULT_RULES } from '../../../../src/store/fault/plan.ts';
@@ -33,11 +36,22 @@ beforeEach(async () => {
 afterEach(() => rm(dir, { recursive: true, force: true }));
 
 function fault(kind: LedgerEntry['kind'], nodes: readonly never[]): Omit<LedgerEntry, 'id'> {
-  return { kind, command: `${kind} ${nodes.join(',')}`, nodes, ...NO_ACTIVE_FAULT_RULES, since: 1, until: null, owner: 'cli' };
+  return {
+    kind,
+    command: `${kind} ${nodes.join(',')}`,
+    nodes,
+    ...NO_ACTIVE_FAULT_RULES,
+    since: 1,
+    until: null,
+    owner: 'cli',
+  };
 }
 
 function ledgerOf(...faults: Omit<LedgerEntry, 'id'>[]): FaultLedger {
-  return faults.reduce<FaultLedger>((ledger, each) => addFaultToLedger(ledger, each).ledger, EMPTY_LEDGER);
+  return faults.reduce<FaultLedger>(
+    (ledger, each) => addFaultToLedger(ledger, each).ledger,
+    EMPTY_LEDGER,
+  );
 }
 
 describe('the ledger', () => {
@@ -53,7 +67,11 @@ describe('the ledger', () => {
   });
 
   it('writes the fault plan for starting nodes beside it, in the wire format', async () => {
-    const links = buildFaultRules({ type: 'partition', groups: [[n1], [n2, n3]], forMs: null }, ALL, null).links;
+    const links = buildFaultRules(
+      { type: 'partition', groups: [[n1], [n2, n3]], forMs: null },
+      ALL,
+      null,
+    ).links;
     const ledger = ledgerOf({ ...fault('partition', ALL), links });
     await writeLedger(dir, ledger);
     const plan: unknown = JSON.parse(await readFile(clusterFilePaths.plan(dir), 'utf8'));
@@ -69,7 +87,10 @@ describe('the ledger', () => {
       until,
     });
     let { ledger } = addOrReplaceLinkFault(ledgerOf(on(n2, n1, 5)), on(n1, n2, 10, 99));
-    expect(ledger.faults.map(({ command }) => command)).toEqual(['link n2 n1 --delay 5ms', 'link n1 n2 --delay 10ms']);
+    expect(ledger.faults.map(({ command }) => command)).toEqual([
+      'link n2 n1 --delay 5ms',
+      'link n1 n2 --delay 10ms',
+    ]);
     ({ ledger } = addOrReplaceLinkFault(ledger, on(n1, n2, 20)));
     expect(ledger.faults.map(({ id, command }) => [id, command])).toEqual([
       [1, 'link n2 n1 --delay 5ms'],
@@ -79,9 +100,19 @@ describe('the ledger', () => {
     expect(await readLedger(dir)).toEqual(ledger);
     const [, changed] = ledger.faults;
     const back = restorePreviousLinkFault(ledger, changed as LedgerEntry, 98)?.ledger.faults.at(-1);
-    expect(back).toMatchObject({ id: 4, command: 'link n1 n2 --delay 10ms', until: 99, since: 98, replaced: [] });
-    expect(restorePreviousLinkFault(ledger, changed as LedgerEntry, 99), 'what it was would be over').toBeNull();
-    for (let ms = 30; ms < 1_000; ms += 10) ({ ledger } = addOrReplaceLinkFault(ledger, on(n1, n2, ms)));
+    expect(back).toMatchObject({
+      id: 4,
+      command: 'link n1 n2 --delay 10ms',
+      until: 99,
+      since: 98,
+      replaced: [],
+    });
+    expect(
+      restorePreviousLinkFault(ledger, changed as LedgerEntry, 99),
+      'what it was would be over',
+    ).toBeNull();
+    for (let ms = 30; ms < 1_000; ms += 10)
+      ({ ledger } = addOrReplaceLinkFault(ledger, on(n1, n2, ms)));
     expect(ledger.faults.at(-1)?.replaced).toHaveLength(32);
     await writeLedger(dir, ledger);
     expect(await readLedger(dir)).toEqual(ledger);
@@ -89,7 +120,10 @@ describe('the ledger', () => {
 
   it('never reuses an id', () => {
     const first = addFaultToLedger(EMPTY_LEDGER, fault('kill', [n1]));
-    const second = addFaultToLedger(removeNodesFromLedger(first.ledger, [n1], ['kill']), fault('kill', [n1]));
+    const second = addFaultToLedger(
+      removeNodesFromLedger(first.ledger, [n1], ['kill']),
+      fault('kill', [n1]),
+    );
     expect([first.id, second.id]).toEqual([1, 2]);
   });
 
@@ -107,7 +141,16 @@ describe('the ledger', () => {
       nextId: 1,
       rotten: [],
       faults: [
-        { id: 1, kind: 'kill', command: 'x', nodes: ['../../etc'], ...NO_ACTIVE_FAULT_RULES, since: 0, until: null, owner: 'x' },
+        {
+          id: 1,
+          kind: 'kill',
+          command: 'x',
+          nodes: ['../../etc'],
+          ...NO_ACTIVE_FAULT_RULES,
+          since: 0,
+          until: null,
+          owner: 'x',
+        },
       ],
     };
     for (const text of [JSON.stringify(hostile), '{"nextId":', '']) {
@@ -125,19 +168,21 @@ describe('the ledger', () => {
 });
 
 describe('the rules of a fault', () => {
-  const cutLinks = (rules: readonly LinkFault[]): string[] => rules.map(({ from, to, drop }) => `${from}>${to}:${drop}`).sort();
+  const cutLinks = (rules: readonly LinkFault[]): string[] =>
+    rules.map(({ from, to, drop }) => `${from}>${to}:${drop}`).sort();
 
   it('isolate a node from all others in both directions', () => {
-    expect(cutLinks(buildFaultRules({ type: 'isolate', nodes: [n2], forMs: null }, ALL, null).links)).toEqual([
-      'n1>n2:1',
-      'n2>n1:1',
-      'n2>n3:1',
-      'n3>n2:1',
-    ]);
+    expect(
+      cutLinks(buildFaultRules({ type: 'isolate', nodes: [n2], forMs: null }, ALL, null).links),
+    ).toEqual(['n1>n2:1', 'n2>n1:1', 'n2>n3:1', 'n3>n2:1']);
   });
 
   it('cut between groups and leave each group whole', () => {
-    const rules = buildFaultRules({ type: 'partition', groups: [[n1], [n2, n3]], forMs: null }, ALL, null).links;
+    const rules = buildFaultRules(
+      { type: 'partition', groups: [[n1], [n2, n3]], forMs: null },
+      ALL,
+      null,
+    ).links;
     expect(cutLinks(rules)).toEqual(['n1>n2:1', 'n1>n3:1', 'n2>n1:1', 'n3>n1:1']);
   });
 
@@ -153,10 +198,12 @@ describe('the rules of a fault', () => {
       forMs: null,
     } as const;
     expect(formatFaultCommand(link)).toBe('link n1 n2 --drop 0.2 --delay 80ms..120ms --both');
-    expect(formatFaultCommand({ ...link, bothWays: false, drop: 0, delayMs: [5, 5], duplicate: 1 })).toBe(
-      'link n1 n2 --delay 5ms --duplicate 1',
+    expect(
+      formatFaultCommand({ ...link, bothWays: false, drop: 0, delayMs: [5, 5], duplicate: 1 }),
+    ).toBe('link n1 n2 --delay 5ms --duplicate 1');
+    expect(formatFaultCommand({ type: 'partition', groups: [[n1, n2], [n3]], forMs: null })).toBe(
+      'partition n1,n2 / n3',
     );
-    expect(formatFaultCommand({ type: 'partition', groups: [[n1, n2], [n3]], forMs: null })).toBe('partition n1,n2 / n3');
     expect(buildFaultRules(link, ALL, 9).links).toHaveLength(2);
     expect(buildFaultRules(link, ALL, 9).links.every(({ until }) => until === 9)).toBe(true);
   });

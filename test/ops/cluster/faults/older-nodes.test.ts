@@ -1,25 +1,52 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
-import { FaultController, type FaultHost } from '../../../../src/ops/cluster/faults/fault-controller.ts';
+import {
+  FaultController,
+  type FaultHost,
+} from '../../../../src/ops/cluster/faults/fault-controller.ts';
 import { EMPTY_LEDGER } from '../../../../src/ops/cluster/faults/ledger.ts';
 
 const NODES = ['n1', 'n2', 'n3'].map(asNodeId);
 
 it.each<[string, Partial<FaultHost>]>([
-  ['an older one runs on n3', { clientFaultSupport: async (node) => (node === 'n3' ? 'none' : 'selective') }],
-  ['--seed need this release on every node, and an older one runs on n1', { clientFaultSupport: async () => 'plain' }],
+  [
+    'an older one runs on n3',
+    { clientFaultSupport: async (node) => (node === 'n3' ? 'none' : 'selective') },
+  ],
+  [
+    '--seed need this release on every node, and an older one runs on n1',
+    { clientFaultSupport: async () => 'plain' },
+  ],
   ['neither on etcd', {}],
-])('refuses a fault of clients before it stores or sends anything: %s', async (reason, abilities) => {
-  const unused = () => Promise.reject(new Error('The fault was not refused.'));
-  const host: FaultHost = {
-    lock: (work) => work(),
-    read: async () => EMPTY_LEDGER,
-    now: () => 0,
-    members: async () => NODES,
-    state: async () => 'up',
-    ...{ write: unused, recordEnded: unused, control: unused, losePower: unused, corrupt: unused, push: unused },
-    ...abilities,
-  };
-  const action = { type: 'lose-reply', client: null, nodes: NODES.slice(0, 1), share: 1, count: 1, nth: 2, forMs: null } as const;
-  await expect(new FaultController(host, 'cli').set(action)).rejects.toThrow(reason);
-});
+])(
+  'refuses a fault of clients before it stores or sends anything: %s',
+  async (reason, abilities) => {
+    const unused = () => Promise.reject(new Error('The fault was not refused.'));
+    const host: FaultHost = {
+      lock: (work) => work(),
+      read: async () => EMPTY_LEDGER,
+      now: () => 0,
+      members: async () => NODES,
+      state: async () => 'up',
+      ...{
+        write: unused,
+        recordEnded: unused,
+        control: unused,
+        losePower: unused,
+        corrupt: unused,
+        push: unused,
+      },
+      ...abilities,
+    };
+    const action = {
+      type: 'lose-reply',
+      client: null,
+      nodes: NODES.slice(0, 1),
+      share: 1,
+      count: 1,
+      nth: 2,
+      forMs: null,
+    } as const;
+    await expect(new FaultController(host, 'cli').set(action)).rejects.toThrow(reason);
+  },
+);

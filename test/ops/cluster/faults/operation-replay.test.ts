@@ -8,18 +8,28 @@ import {
   decodeDiskOperations,
   encodeDiskOperation,
 } from '../../../../src/store/node/faults/operation-records.ts';
-import { type DiskOperationSink, RecordedDisk } from '../../../../src/store/node/faults/recorded-disk.ts';
+import {
+  type DiskOperationSink,
+  RecordedDisk,
+} from '../../../../src/store/node/faults/recorded-disk.ts';
 import type { RaftLogStore } from '../../../../src/store/replica/ports.ts';
 import { CrashableMemoryDisk } from '../../../../src/store/storage/memory/memory-disk.ts';
 import { openRaftLogStore } from '../../../../src/store/storage/open-log-store.ts';
 import { CLUSTER, DIR, LogWorld, NODE, openOn, SMALL } from '../../../support/log-world.ts';
 
-const records = (...operations: (DiskOperation | [DiskOperation, string])[]): readonly DiskOperationRecord[] =>
+const records = (
+  ...operations: (DiskOperation | [DiskOperation, string])[]
+): readonly DiskOperationRecord[] =>
   operations.map((each) =>
-    Array.isArray(each) ? { operation: each[0], bytes: Buffer.from(each[1]) } : { operation: each, bytes: Buffer.alloc(0) },
+    Array.isArray(each)
+      ? { operation: each[0], bytes: Buffer.from(each[1]) }
+      : { operation: each, bytes: Buffer.alloc(0) },
   );
 
-const write = (at: number, text: string): [DiskOperation, string] => [{ op: 'write', file: 1, at, size: text.length }, text];
+const write = (at: number, text: string): [DiskOperation, string] => [
+  { op: 'write', file: 1, at, size: text.length },
+  text,
+];
 
 const CREATED = [
   { op: 'start' },
@@ -31,21 +41,37 @@ const CREATED = [
 describe('the replay of a power loss', () => {
   it('keeps synced data, whatever happens to the rest', async () => {
     const disk = await replayDiskOperations(
-      records(...CREATED, write(0, 'kept'), { op: 'sync', file: 1, id: 2 }, { op: 'synced', id: 2 }, write(4, 'lost')),
+      records(
+        ...CREATED,
+        write(0, 'kept'),
+        { op: 'sync', file: 1, id: 2 },
+        { op: 'synced', id: 2 },
+        write(4, 'lost'),
+      ),
     );
-    const kept = (share: number): string => disk.afterPowerLoss(createSeededRandom(1), share).peek('/log').toString().slice(0, 8);
+    const kept = (share: number): string =>
+      disk.afterPowerLoss(createSeededRandom(1), share).peek('/log').toString().slice(0, 8);
     expect(kept(0).slice(0, 4)).toBe('kept');
     expect(kept(0)).not.toContain('lost');
     expect(kept(1)).toBe('keptlost');
   });
 
   it('does not count an unfinished sync, nor writes that came after a sync began', async () => {
-    const begun = await replayDiskOperations(records(...CREATED, write(0, 'lost'), { op: 'sync', file: 1, id: 2 }));
-    expect(begun.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain('lost');
-    const overtaken = await replayDiskOperations(
-      records(...CREATED, { op: 'sync', file: 1, id: 2 }, write(0, 'lost'), { op: 'synced', id: 2 }),
+    const begun = await replayDiskOperations(
+      records(...CREATED, write(0, 'lost'), { op: 'sync', file: 1, id: 2 }),
     );
-    expect(overtaken.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain('lost');
+    expect(begun.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain(
+      'lost',
+    );
+    const overtaken = await replayDiskOperations(
+      records(...CREATED, { op: 'sync', file: 1, id: 2 }, write(0, 'lost'), {
+        op: 'synced',
+        id: 2,
+      }),
+    );
+    expect(
+      overtaken.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString(),
+    ).not.toContain('lost');
   });
 
   it('does not confuse syncs of different processes that have the same id', async () => {
@@ -60,7 +86,9 @@ describe('the replay of a power loss', () => {
         { op: 'synced', id: 2 },
       ),
     );
-    expect(replayed.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain('lost');
+    expect(replayed.afterPowerLoss(createSeededRandom(2), 0).peek('/log').toString()).not.toContain(
+      'lost',
+    );
   });
 
   it('loses a name that was never synced, and keeps the initial files', async () => {
@@ -79,7 +107,9 @@ describe('the replay of a power loss', () => {
   });
 
   it('refuses a log that leaves its directory', async () => {
-    await expect(replayDiskOperations(records({ op: 'makeDir', path: '../..' }))).rejects.toThrow(/stays in its directory/);
+    await expect(replayDiskOperations(records({ op: 'makeDir', path: '../..' }))).rejects.toThrow(
+      /stays in its directory/,
+    );
   });
 });
 
@@ -107,14 +137,22 @@ class MemoryLog implements DiskOperationSink {
 }
 
 /** A process that works until it is killed, after so many steps of its disk. */
-function live(disk: CrashableMemoryDisk, log: MemoryLog, world: LogWorld, random: RandomSource): void {
+function live(
+  disk: CrashableMemoryDisk,
+  log: MemoryLog,
+  world: LogWorld,
+  random: RandomSource,
+): void {
   log.note({ op: 'start' });
   const recorded = new RecordedDisk(disk, log, DIR);
   let store: RaftLogStore | null = null;
-  openRaftLogStore({ disk: recorded, dir: DIR, clusterId: CLUSTER, nodeId: NODE, limits: SMALL }, (error, opened) => {
-    if (error !== null) throw error;
-    store = opened.store;
-  });
+  openRaftLogStore(
+    { disk: recorded, dir: DIR, clusterId: CLUSTER, nodeId: NODE, limits: SMALL },
+    (error, opened) => {
+      if (error !== null) throw error;
+      store = opened.store;
+    },
+  );
   disk.run();
   for (let batch = 0; batch < 16 && store !== null && !disk.crashed; batch += 1) {
     world.append(store, world.randomBatch(random));

@@ -1,7 +1,10 @@
 import { expect, it } from 'vitest';
 import { asNodeId, type NodeId } from '../../../../src/base/brand.ts';
 import type { NodeProcessState } from '../../../../src/ops/cluster/driver.ts';
-import { FaultController, type FaultHost } from '../../../../src/ops/cluster/faults/fault-controller.ts';
+import {
+  FaultController,
+  type FaultHost,
+} from '../../../../src/ops/cluster/faults/fault-controller.ts';
 import { EMPTY_LEDGER } from '../../../../src/ops/cluster/faults/ledger.ts';
 
 const [n1, n2, n3] = ['n1', 'n2', 'n3'].map(asNodeId) as [NodeId, NodeId, NodeId];

@@ -15,9 +15,17 @@ import {
 } from '../../../../src/ops/cluster/files/directory.ts';
 import type { ClusterConfig } from '../../../../src/ops/cluster/files/file-schemas.ts';
 import { findCluster } from '../../../../src/ops/cluster/files/find-cluster.ts';
-import { cliCommandForCluster, clusterDirPath, defaultClustersHome } from '../../../../src/ops/cluster/files/home.ts';
+import {
+  cliCommandForCluster,
+  clusterDirPath,
+  defaultClustersHome,
+} from '../../../../src/ops/cluster/files/home.ts';
 import { findFreePorts, isPortFree } from '../../../../src/ops/cluster/files/ports.ts';
-import { createPrivateFile, readPrivateFile, replacePrivateFile } from '../../../../src/ops/cluster/files/private-files.ts';
+import {
+  createPrivateFile,
+  readPrivateFile,
+  replacePrivateFile,
+} from '../../../../src/ops/cluster/files/private-files.ts';
 import { NodeConfig } from '../../../../src/store/node/config/config.ts';
 
 let home = '';
@@ -58,13 +66,18 @@ describe('the folder of a cluster', () => {
 
   it('has a token of 256 random bits per role', async () => {
     const dir = await createClusterDir(home, FILE);
-    const tokens = await Promise.all((['client', 'admin', 'peer'] as const).map((role) => readAccessToken(dir, role)));
+    const tokens = await Promise.all(
+      (['client', 'admin', 'peer'] as const).map((role) => readAccessToken(dir, role)),
+    );
     for (const token of tokens) expect(token).toMatch(/^[0-9a-f]{64}$/);
     expect(new Set(tokens).size).toBe(3);
   });
 
   it('is made once: of two creators one is told that the name is taken', async () => {
-    const results = await Promise.allSettled([createClusterDir(home, FILE), createClusterDir(home, FILE)]);
+    const results = await Promise.allSettled([
+      createClusterDir(home, FILE),
+      createClusterDir(home, FILE),
+    ]);
     expect(results.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
     expect(await listClusterNames(home)).toEqual(['demo']);
   });
@@ -74,7 +87,9 @@ describe('the folder of a cluster', () => {
     await expect(findCluster({ home, name: 'other' })).rejects.toThrow(
       "no cluster 'other'. Existing clusters: demo (--cluster NAME).",
     );
-    await expect(findCluster({ home, name: 'dmeo' })).rejects.toThrow('Did you mean demo? Or start a new cluster with');
+    await expect(findCluster({ home, name: 'dmeo' })).rejects.toThrow(
+      'Did you mean demo? Or start a new cluster with',
+    );
     await expect(findCluster({ home: join(home, 'none') })).rejects.toThrow(
       `no cluster 'default'. Start one with: raftkv-tui start --home ${join(home, 'none')}`,
     );
@@ -96,8 +111,13 @@ describe('the folder of a cluster', () => {
     await writeNodeConfigs(dir, FILE, ['n2']);
     const text = await readFile(clusterFilePaths.config(dir, 'n2'), 'utf8');
     const config = NodeConfig.parse(JSON.parse(text));
-    expect(config).toMatchObject({ id: 'n2', listen: { host: '127.0.0.1', port: 4002 }, clusterId: FILE.clusterId });
-    for (const role of ['client', 'admin', 'peer'] as const) expect(text).not.toContain(await readAccessToken(dir, role));
+    expect(config).toMatchObject({
+      id: 'n2',
+      listen: { host: '127.0.0.1', port: 4002 },
+      clusterId: FILE.clusterId,
+    });
+    for (const role of ['client', 'admin', 'peer'] as const)
+      expect(text).not.toContain(await readAccessToken(dir, role));
     await expect(stat(clusterFilePaths.config(dir, 'n1'))).rejects.toThrow('ENOENT');
   });
 
@@ -108,7 +128,11 @@ describe('the folder of a cluster', () => {
       JSON.stringify({ ...FILE, nodes: [{ id: 'n1', url: 'ws://h:1', port: 70_000 }] }),
       /nodes\.0\.port/,
     ],
-    ['a path as a node id', JSON.stringify({ ...FILE, nodes: [{ id: '../n1', url: 'ws://h:1', port: 1 }] }), /nodes\.0\.id/],
+    [
+      'a path as a node id',
+      JSON.stringify({ ...FILE, nodes: [{ id: '../n1', url: 'ws://h:1', port: 1 }] }),
+      /nodes\.0\.id/,
+    ],
     ['unknown members', JSON.stringify({ ...FILE, extra: 1 }), /damaged/],
     ['another name', JSON.stringify({ ...FILE, name: 'other' }), /says 'other'/],
   ])('refuses a cluster.json with %s', async (_what, text, message) => {
@@ -146,7 +170,8 @@ describe('the folder of a cluster', () => {
   // The bug: for a token in /etc the error told people to run chmod -R there.
   it('has nothing to do with the folder of a token elsewhere', async () => {
     const token = join(home, "ann's token");
-    for (const path of [token, join(home, 'of-somebody-else')]) await writeFile(path, 'text', { mode: 0o644 });
+    for (const path of [token, join(home, 'of-somebody-else')])
+      await writeFile(path, 'text', { mode: 0o644 });
     await expect(readPrivateFile(token, 100)).rejects.toThrow(
       `${token} is open to other users. Fix it with: chmod 600 '${home}/ann'\\''s token'`,
     );
@@ -177,8 +202,12 @@ describe('names', () => {
   );
 
   it('are told with their home, so that a command that is copied means the same cluster', () => {
-    expect(cliCommandForCluster(join(home, 'demo'), 'stop')).toBe(`raftkv-tui stop --cluster demo --home ${home}`);
-    expect(cliCommandForCluster(join(defaultClustersHome(), 'default'), 'stop')).toBe('raftkv-tui stop --cluster default');
+    expect(cliCommandForCluster(join(home, 'demo'), 'stop')).toBe(
+      `raftkv-tui stop --cluster demo --home ${home}`,
+    );
+    expect(cliCommandForCluster(join(defaultClustersHome(), 'default'), 'stop')).toBe(
+      'raftkv-tui stop --cluster default',
+    );
   });
 
   it('takes the home from the environment first', () => {
@@ -221,11 +250,14 @@ describe('ports', () => {
     expect(await Promise.all(ports.map(isPortFree))).toEqual(ports.map(() => true));
   });
 
-  it.runIf(process.platform === 'linux')('are not given to another caller before their nodes listen', async () => {
-    const found: number[] = [];
-    for (let caller = 0; caller < 60; caller += 1) found.push(...(await findFreePorts(10)));
-    expect(new Set(found).size).toBe(found.length);
-  });
+  it.runIf(process.platform === 'linux')(
+    'are not given to another caller before their nodes listen',
+    async () => {
+      const found: number[] = [];
+      for (let caller = 0; caller < 60; caller += 1) found.push(...(await findFreePorts(10)));
+      expect(new Set(found).size).toBe(found.length);
+    },
+  );
 });
 
 it("keeps the limits that a user has set when it writes a node's configuration again", async () => {
@@ -234,7 +266,10 @@ it("keeps the limits that a user has set when it writes a node's configuration a
   await mkdir(join(home, 'n1'), { mode: 0o700 });
   await writeNodeConfigs(home, FILE, ['n1']);
   const written = await read();
-  await writeFile(path, JSON.stringify({ ...written, maxConnections: 5, maxWatches: 7, electionMs: 999 }));
+  await writeFile(
+    path,
+    JSON.stringify({ ...written, maxConnections: 5, maxWatches: 7, electionMs: 999 }),
+  );
   await writeNodeConfigs(home, FILE, ['n1']);
   expect(await read()).toEqual({ ...written, maxConnections: 5, maxWatches: 7 });
 });

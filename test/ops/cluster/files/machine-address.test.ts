@@ -1,15 +1,26 @@
 import { describe, expect, it } from 'vitest';
-import { formatHostAndPort, parseMachineAddresses } from '../../../../src/ops/cluster/files/machine-address.ts';
+import {
+  formatHostAndPort,
+  parseMachineAddresses,
+} from '../../../../src/ops/cluster/files/machine-address.ts';
 
 describe('parseMachineAddresses', () => {
   it('reads names, addresses and addresses of IPv6', () => {
-    const machines = parseMachineAddresses(['n1=Host1.example:7000', 'db-2=10.0.0.2:1', 'n3=[::1]:65535']);
+    const machines = parseMachineAddresses([
+      'n1=Host1.example:7000',
+      'db-2=10.0.0.2:1',
+      'n3=[::1]:65535',
+    ]);
     expect(machines).toEqual([
       { id: 'n1', host: 'host1.example', port: 7_000 },
       { id: 'db-2', host: '10.0.0.2', port: 1 },
       { id: 'n3', host: '::1', port: 65_535 },
     ]);
-    expect(machines.map(formatHostAndPort)).toEqual(['host1.example:7000', '10.0.0.2:1', '[::1]:65535']);
+    expect(machines.map(formatHostAndPort)).toEqual([
+      'host1.example:7000',
+      '10.0.0.2:1',
+      '[::1]:65535',
+    ]);
   });
 
   it.each([

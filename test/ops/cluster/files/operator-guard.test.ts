@@ -18,20 +18,31 @@ beforeEach(async () => {
 });
 afterEach(() => rmSync(home, { recursive: true }));
 
-it.each(['status', 'stop', 'separate', 'rm', 'start 1 --detach'])("leaves an operator's folder alone in %s", async (line) => {
-  const before = readdirSync(dir, { recursive: true });
-  const { exit, err } = await cli([...line.split(' '), '--home', home, '--cluster', 'prod', '--yes'], {
-    opensRealClusters: true,
-  });
-  expect([exit, err]).toEqual([1, expect.stringContaining(`Write --cluster ${dir} `)]);
-  expect(readdirSync(dir, { recursive: true })).toEqual(before);
-});
+it.each(['status', 'stop', 'separate', 'rm', 'start 1 --detach'])(
+  "leaves an operator's folder alone in %s",
+  async (line) => {
+    const before = readdirSync(dir, { recursive: true });
+    const { exit, err } = await cli(
+      [...line.split(' '), '--home', home, '--cluster', 'prod', '--yes'],
+      {
+        opensRealClusters: true,
+      },
+    );
+    expect([exit, err]).toEqual([1, expect.stringContaining(`Write --cluster ${dir} `)]);
+    expect(readdirSync(dir, { recursive: true })).toEqual(before);
+  },
+);
 
-it.each(['access.json', 'ca.key'])('neither lists the folder nor offers to replace it, even without %s', async (name) => {
-  rmSync(join(dir, name));
-  expect(await listClusters(home)).toEqual([]);
-  await expect(assertClusterNameFree({ home, name: 'prod' })).rejects.toThrow('the folder of a deployment');
-});
+it.each(['access.json', 'ca.key'])(
+  'neither lists the folder nor offers to replace it, even without %s',
+  async (name) => {
+    rmSync(join(dir, name));
+    expect(await listClusters(home)).toEqual([]);
+    await expect(assertClusterNameFree({ home, name: 'prod' })).rejects.toThrow(
+      'the folder of a deployment',
+    );
+  },
+);
 
 it("does not delete a local cluster that was made from an operator's folder", async () => {
   writeFileSync(join(dir, 'cluster.json'), '{}');

@@ -16,7 +16,8 @@ const n1 = asNodeId('n1');
 const n2 = asNodeId('n2');
 const n3 = asNodeId('n3');
 
-// The bug: on a machine without processor time to spare, `start` gave up after 15 s although its nodes made progress.
+// The bug: on a machine without processor time to spare, `start` gave up after 15 s although its
+// nodes made progress.
 describe('a deadline that moves with progress', () => {
   beforeEach(() => void vi.useFakeTimers({ toFake: ['performance'] }));
   afterEach(() => void vi.useRealTimers());
@@ -35,9 +36,16 @@ describe('a deadline that moves with progress', () => {
   });
 });
 
-// The bug: `start` called a cluster ready whose new leader had yet to apply its log and answered nothing.
+// The bug: `start` called a cluster ready whose new leader had yet to apply its log and answered
+// nothing.
 describe('a cluster that serves', () => {
-  const base = { role: 'leader', term: 3, commitIndex: 5, appliedIndex: 5, tail: { first: 4, terms: [2, 3] } };
+  const base = {
+    role: 'leader',
+    term: 3,
+    commitIndex: 5,
+    appliedIndex: 5,
+    tail: { first: 4, terms: [2, 3] },
+  };
   it.each([
     [base, true],
     [{ ...base, commitIndex: 4 }, false],
@@ -45,9 +53,12 @@ describe('a cluster that serves', () => {
     [{ ...base, appliedIndex: 3 }, false],
     [{ ...base, role: 'follower' }, false],
     [{ ...base, commitIndex: 0, tail: { first: 1, terms: [] } }, false],
-  ])('has a leader that has committed and applied an entry of its own term: %j', (given, serves) => {
-    expect(isServingLeader(given as unknown as MemberStatus)).toBe(serves);
-  });
+  ])(
+    'has a leader that has committed and applied an entry of its own term: %j',
+    (given, serves) => {
+      expect(isServingLeader(given as unknown as MemberStatus)).toBe(serves);
+    },
+  );
 });
 
 describe('the progress of a node', () => {
@@ -61,12 +72,14 @@ describe('the progress of a node', () => {
     expect(progressFingerprint({ ...now, ...change })).not.toBe(progressFingerprint(now));
   });
 
-  it.each([{ term: asTerm(2) }, { role: 'pre-candidate' as const }, { uptimeMs: asMillis(9_000) }, { election: null }])(
-    'is not seen by %j',
-    (change) => {
-      expect(progressFingerprint({ ...now, ...change })).toBe(progressFingerprint(now));
-    },
-  );
+  it.each([
+    { term: asTerm(2) },
+    { role: 'pre-candidate' as const },
+    { uptimeMs: asMillis(9_000) },
+    { election: null },
+  ])('is not seen by %j', (change) => {
+    expect(progressFingerprint({ ...now, ...change })).toBe(progressFingerprint(now));
+  });
 });
 
 describe('a node that applies its log', () => {
@@ -74,13 +87,20 @@ describe('a node that applies its log', () => {
     expect(describeApplyBacklog({ commitIndex: 171_000, appliedIndex: 20 } as MemberStatus)).toBe(
       'is applying its log, 180,000 entries left',
     );
-    expect(describeApplyBacklog({ commitIndex: 171_000, appliedIndex: 165_000 } as MemberStatus)).toBeNull();
+    expect(
+      describeApplyBacklog({ commitIndex: 171_000, appliedIndex: 165_000 } as MemberStatus),
+    ).toBeNull();
     expect(describeApplyBacklog({ commitIndex: 3, appliedIndex: 3 } as MemberStatus)).toBeNull();
   });
 });
 
 describe('the first candidate of a fresh start', () => {
-  const follower = (id: string, lastTerm: number, lastIndex: number, linked: number): MemberStatus =>
+  const follower = (
+    id: string,
+    lastTerm: number,
+    lastIndex: number,
+    linked: number,
+  ): MemberStatus =>
     ({
       id,
       role: 'follower',
@@ -98,7 +118,10 @@ describe('the first candidate of a fresh start', () => {
     expect(findBestElectionCandidate([one, { ...other, repairing: true }], 3)).toBe('n1');
     const behind = other;
     const ahead = { ...other, id: n3, appliedIndex: asLogIndex(other.appliedIndex + 1) };
-    expect([findBestElectionCandidate([behind, ahead], 3), findBestElectionCandidate([ahead, behind], 3)]).toEqual(['n3', 'n3']);
+    expect([
+      findBestElectionCandidate([behind, ahead], 3),
+      findBestElectionCandidate([ahead, behind], 3),
+    ]).toEqual(['n3', 'n3']);
     expect(findBestElectionCandidate([one, follower('n2', 2, 9, 0)], 3)).toBe('n1');
     expect(findBestElectionCandidate([one, follower('n2', 3, 4, 0)], 3)).toBeNull();
   });
@@ -108,7 +131,9 @@ describe('the first candidate of a fresh start', () => {
     expect(findBestElectionCandidate([one], 3)).toBeNull();
     expect(findBestElectionCandidate([one, { ...one, id: n2, leader: n3 }], 3)).toBeNull();
     expect(findBestElectionCandidate([one, { ...one, id: n2, role: 'candidate' }], 3)).toBeNull();
-    expect(findBestElectionCandidate([one, { ...one, id: n2, role: 'pre-candidate' }], 3)).toBe('n1');
+    expect(findBestElectionCandidate([one, { ...one, id: n2, role: 'pre-candidate' }], 3)).toBe(
+      'n1',
+    );
     expect(findBestElectionCandidate([follower('n1', 0, 0, 0)], 1)).toBe('n1');
   });
 });
@@ -120,7 +145,9 @@ it('warns of nodes whose open files allow few connections, but not of a limit th
   });
   const fine = [node('n2', 80, 'files'), node('n3', 1, 'setting')];
   expect(warnOfFewFiles(fine)).toBeUndefined();
-  expect(warnOfFewFiles([node('n1', 1, 'files'), ...fine])).toContain('allows only 1 connection on n1. Raise it');
+  expect(warnOfFewFiles([node('n1', 1, 'files'), ...fine])).toContain(
+    'allows only 1 connection on n1. Raise it',
+  );
 });
 
 const compare = (statuses: Parameters<typeof adviseComparison>[2], launched: readonly string[]) =>
@@ -129,12 +156,21 @@ const outdated = { halted: { cause: 'older-disk', detail: '' } } as const;
 
 it('leads to doctor after a start that a minority has failed, and advises restarting only the nodes that the start stops', () => {
   const statuses = [fakeStatus(n1, outdated), fakeStatus(n2)];
-  expect(compare(statuses, ['n2', 'n3'])).toMatch(/fault restart n2,n3 --cluster demo.*doctor --cluster demo/s);
+  expect(compare(statuses, ['n2', 'n3'])).toMatch(
+    /fault restart n2,n3 --cluster demo.*doctor --cluster demo/s,
+  );
   expect(compare(statuses, [])).not.toContain('restart');
   expect(compare([fakeStatus(n2)], ['n2'])).toBe('');
 });
 
 it('offers another choice than recover only if a peer refuses the disks of the majority', () => {
-  expect(compare([fakeStatus(n1, { repairing: true }), fakeStatus(n2, { repairing: true })], ['n1', 'n2'])).toBe('');
-  expect(compare([fakeStatus(n1, outdated), fakeStatus(n2, outdated)], ['n1', 'n2'])).toMatch(/instead.*doctor --cluster demo/s);
+  expect(
+    compare(
+      [fakeStatus(n1, { repairing: true }), fakeStatus(n2, { repairing: true })],
+      ['n1', 'n2'],
+    ),
+  ).toBe('');
+  expect(compare([fakeStatus(n1, outdated), fakeStatus(n2, outdated)], ['n1', 'n2'])).toMatch(
+    /instead.*doctor --cluster demo/s,
+  );
 });

@@ -1,7 +1,10 @@
 import { expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
-import { type ChangeRequestOptions, requestMembershipChange } from '../../../../src/ops/cluster/members/request-change.ts';
+import {
+  type ChangeRequestOptions,
+  requestMembershipChange,
+} from '../../../../src/ops/cluster/members/request-change.ts';
 import { commandResultFromError } from '../../../../src/ops/commands/failure.ts';
 import { fakeClusterStatus } from '../../../support/fake-picture.ts';
 
@@ -25,32 +28,49 @@ function cluster(...answers: (RpcError | null)[]) {
     },
   } as unknown as ChangeRequestOptions['admin'];
   const requester = { admin, nodes: () => nodes.map(({ id }) => id) };
-  const change = (method: Parameters<typeof requestMembershipChange>[1], id: string, timeoutMs = 15_000) =>
-    requestMembershipChange({ ...requester, timeoutMs }, method, { id, force: false });
+  const change = (
+    method: Parameters<typeof requestMembershipChange>[1],
+    id: string,
+    timeoutMs = 15_000,
+  ) => requestMembershipChange({ ...requester, timeoutMs }, method, { id, force: false });
   return { asked, change, requester };
 }
 
 it('takes a refusal for success where the lost answer of an earlier leader explains it', async () => {
-  const { asked, change } = cluster(new RpcError('UNKNOWN_OUTCOME'), refused('change-under-way'), refused('unknown-member'));
+  const { asked, change } = cluster(
+    new RpcError('UNKNOWN_OUTCOME'),
+    refused('change-under-way'),
+    refused('unknown-member'),
+  );
   await change('cluster.removeMember', N3);
   expect(asked).toHaveLength(3);
-  await cluster(new RpcError('NO_QUORUM'), refused('already-member')).change('cluster.addMember', 'n4');
+  await cluster(new RpcError('NO_QUORUM'), refused('already-member')).change(
+    'cluster.addMember',
+    'n4',
+  );
 });
 
-// The bug: a leader that was removed answered as it handed over. It was then stopped, although its successor needed its vote.
+// The bug: a leader that was removed answered as it handed over. It was then stopped, although its
+// successor needed its vote.
 it('reports a removal only when a leader confirms that it is complete', async () => {
   const { asked, change } = cluster(null, refused('change-under-way'), refused('unknown-member'));
   await change('cluster.removeMember', N3);
   expect(asked).toHaveLength(3);
   const unfinished = Array.from({ length: 100 }, () => refused('change-under-way'));
-  await expect(cluster(null, ...unfinished).change('cluster.removeMember', N3, 300)).rejects.toMatchObject({
+  await expect(
+    cluster(null, ...unfinished).change('cluster.removeMember', N3, 300),
+  ).rejects.toMatchObject({
     kind: 'UNKNOWN_OUTCOME',
   });
 });
 
 it('passes on the refusal of a change that was made before', async () => {
-  await expect(cluster(refused('already-member')).change('cluster.addMember', N3)).rejects.toThrow(RpcError);
-  await expect(cluster(refused('unknown-member')).change('cluster.removeMember', 'n9')).rejects.toThrow(RpcError);
+  await expect(cluster(refused('already-member')).change('cluster.addMember', N3)).rejects.toThrow(
+    RpcError,
+  );
+  await expect(
+    cluster(refused('unknown-member')).change('cluster.removeMember', 'n9'),
+  ).rejects.toThrow(RpcError);
 });
 
 it('does not say that nothing was changed when no leader has answered', async () => {
@@ -65,8 +85,18 @@ it('does not say that nothing was changed when no leader has answered', async ()
 });
 
 it.each([
-  ['sends nothing more after a definite failure', new RpcError('NO_QUORUM'), 'nothing was changed', 1],
-  ['reports an attempt without an answer as unknown', new RpcError('UNKNOWN_OUTCOME'), 'may have been made', 1],
+  [
+    'sends nothing more after a definite failure',
+    new RpcError('NO_QUORUM'),
+    'nothing was changed',
+    1,
+  ],
+  [
+    'reports an attempt without an answer as unknown',
+    new RpcError('UNKNOWN_OUTCOME'),
+    'may have been made',
+    1,
+  ],
   ['still confirms a removal that the leader has made', null, 'done', 2],
 ])('after Ctrl-C, it %s', async (_, first, outcome, attempts) => {
   const { asked, requester } = cluster(first, refused('unknown-member'));

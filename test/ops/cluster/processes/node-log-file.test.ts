@@ -10,7 +10,11 @@ const line = (second: number, message: string, level = 'info'): string =>
 
 it.each([
   ['was told to stop', [line(11, 'stopping'), line(12, 'closed')], true],
-  ['was killed after an earlier process had stopped', [line(9, 'stopping'), line(11, 'listening')], false],
+  [
+    'was killed after an earlier process had stopped',
+    [line(9, 'stopping'), line(11, 'listening')],
+    false,
+  ],
   ['failed while it stopped', [line(11, 'stopping'), line(12, 'fatal', 'error')], false],
 ])('tells an orderly stop from the log of a node that %s', async (_, lines, isOrderly) => {
   const dir = await mkdtemp(join(tmpdir(), 'raftkv-log-'));

@@ -1,5 +1,8 @@
 import { expect, it } from 'vitest';
-import { listProcesses, listProcessesWithPs } from '../../../../src/ops/cluster/processes/process-table.ts';
+import {
+  listProcesses,
+  listProcessesWithPs,
+} from '../../../../src/ops/cluster/processes/process-table.ts';
 import { needs } from '../../../support/programs.ts';
 
 it('lists a process with its parent and start, also without /proc', needs('ps'), async () => {

@@ -19,7 +19,13 @@ import {
   isFromThisBoot,
   recordWorkingDirectory,
 } from '../../../../src/ops/cluster/processes/process-table.ts';
-import { findNodeProcess, killNode, pauseNode, resumeNode, stopNode } from '../../../../src/ops/cluster/processes/processes.ts';
+import {
+  findNodeProcess,
+  killNode,
+  pauseNode,
+  resumeNode,
+  stopNode,
+} from '../../../../src/ops/cluster/processes/processes.ts';
 import { acquireDirectoryLock } from '../../../../src/store/storage/lock.ts';
 import { needs } from '../../../support/programs.ts';
 
@@ -34,7 +40,10 @@ afterEach(async () => {
   await rm(dir, { recursive: true, force: true });
 });
 
-/** A process that does what `script` says, in the place of a node; resolves when it has said that it is ready. */
+/**
+ * A process that does what `script` says, in the place of a node; resolves when it has said that it
+ * is ready.
+ */
 async function stand(
   script: string,
   folder = clusterFilePaths.node(dir, 'n1'),
@@ -54,9 +63,17 @@ async function stand(
   return Object.assign(child, { pid });
 }
 
-async function record(pid: number, started?: string, folder = clusterFilePaths.node(dir, 'n1')): Promise<void> {
+async function record(
+  pid: number,
+  started?: string,
+  folder = clusterFilePaths.node(dir, 'n1'),
+): Promise<void> {
   const facts = await inspectOsProcess(pid);
-  const text = JSON.stringify({ pid, started: started ?? facts?.started ?? 'none', ...recordWorkingDirectory(folder) });
+  const text = JSON.stringify({
+    pid,
+    started: started ?? facts?.started ?? 'none',
+    ...recordWorkingDirectory(folder),
+  });
   await writeFile(clusterFilePaths.process(dir, 'n1'), text, { mode: 0o600 });
 }
 
@@ -79,7 +96,8 @@ describe('the process of a node', () => {
     const stranger = await stand('');
     await record(stranger.pid, 'another boot/1');
     expect(await findNodeProcess(dir, 'n1')).toMatchObject({ state: 'down', pid: null });
-    for (const signal of [killNode, pauseNode, resumeNode]) expect(await signal(dir, 'n1')).toBeNull();
+    for (const signal of [killNode, pauseNode, resumeNode])
+      expect(await signal(dir, 'n1')).toBeNull();
     expect(await stopNode(dir, 'n1')).toBe(false);
     expect((await inspectOsProcess(stranger.pid))?.state).toBe('running');
   });
@@ -88,7 +106,10 @@ describe('the process of a node', () => {
   it.runIf(HAS_PROC)('differs from every other process by when it started', async () => {
     const one = await stand('');
     const other = await stand('');
-    const [first, second] = await Promise.all([inspectOsProcess(one.pid), inspectOsProcess(other.pid)]);
+    const [first, second] = await Promise.all([
+      inspectOsProcess(one.pid),
+      inspectOsProcess(other.pid),
+    ]);
     expect(first?.started).not.toBe(second?.started);
     expect((await inspectOsProcess(one.pid))?.started).toBe(first?.started);
   });
@@ -97,11 +118,9 @@ describe('the process of a node', () => {
     vi.stubEnv('TZ', 'XXX-9');
     const before = await inspectOsProcess(process.pid).finally(() => vi.unstubAllEnvs());
     expect((await inspectOsProcess(process.pid))?.started).toBe(before?.started);
-    expect([before?.started ?? '', 'another boot/1', 'Mon Jan 1 00:00:00 2001'].map(isFromThisBoot)).toEqual([
-      true,
-      false,
-      false,
-    ]);
+    expect(
+      [before?.started ?? '', 'another boot/1', 'Mon Jan 1 00:00:00 2001'].map(isFromThisBoot),
+    ).toEqual([true, false, false]);
   });
 
   it('is asked to stop, also while it is paused', async () => {
@@ -126,7 +145,8 @@ describe('the process of a node', () => {
     const { pid } = await stand('', dir);
     await record(pid, undefined, dir);
     expect(await findNodeProcess(dir, 'n1')).toMatchObject({ state: 'down', pid: null });
-    for (const signal of [killNode, pauseNode, resumeNode]) expect(await signal(dir, 'n1')).toBeNull();
+    for (const signal of [killNode, pauseNode, resumeNode])
+      expect(await signal(dir, 'n1')).toBeNull();
     expect(await stopNode(dir, 'n1')).toBe(false);
     expect((await inspectOsProcess(pid))?.state).toBe('running');
   });
@@ -148,7 +168,9 @@ describe('the process of a node', () => {
 });
 
 describe('the process of a node without a record', () => {
-  const LOCK = pathToFileURL(resolve(import.meta.dirname, '../../../../src/store/storage/lock.ts')).href;
+  const LOCK = pathToFileURL(
+    resolve(import.meta.dirname, '../../../../src/store/storage/lock.ts'),
+  ).href;
   const data = () => clusterFilePaths.data(dir, 'n1');
   /** Serves the data, as a node does: holds the lock and has its files open. */
   const serving = () => `
@@ -176,7 +198,8 @@ describe('the process of a node without a record', () => {
     expect(await findNodeProcess(dir, 'n1')).toMatchObject({ state: 'down', pid: null });
   });
 
-  // The bug: the time ran out during a stall of the asking process, which then reported the node as up without another check.
+  // The bug: the time ran out during a stall of the asking process, which then reported the node as
+  // up without another check.
   it('is never another command that asks at the same time, even after a stall', async () => {
     const lock = await acquireDirectoryLock(data(), 'node');
     const asked = findNodeProcess(dir, 'n1');
@@ -189,7 +212,10 @@ describe('the process of a node without a record', () => {
 
   // A file lock names its holder also then.
   it.runIf(HAS_PROC)('cannot be stopped when it cannot be seen', async () => {
-    const { pid } = await stand(`(async () => {${serving()}; process.kill(process.pid, 'SIGSTOP')})()`, tmpdir());
+    const { pid } = await stand(
+      `(async () => {${serving()}; process.kill(process.pid, 'SIGSTOP')})()`,
+      tmpdir(),
+    );
     await expect.poll(async () => (await inspectOsProcess(pid))?.state).toBe('stopped');
     expect(await findNodeProcess(dir, 'n1')).toEqual({ state: 'up', pid: null });
     await expect(stopNode(dir, 'n1')).rejects.toThrow(/cannot be seen from here/);
@@ -210,13 +236,26 @@ describe('the reason why a node ended', () => {
     JSON.stringify({ time: 'T', node: 'n1', level, message, error });
 
   it.each([
-    ['its own error', [line('info', 'serving'), line('error', 'cannot start', 'the port is taken')], 'the port is taken'],
+    [
+      'its own error',
+      [line('info', 'serving'), line('error', 'cannot start', 'the port is taken')],
+      'the port is taken',
+    ],
     [
       'a crash',
-      [line('info', 'serving'), 'TypeError: no such thing', '    at run (/x:3:1)', 'Node.js v24.21.0'],
+      [
+        line('info', 'serving'),
+        'TypeError: no such thing',
+        '    at run (/x:3:1)',
+        'Node.js v24.21.0',
+      ],
       'TypeError: no such thing',
     ],
-    ['nothing', [line('error', 'cannot start', 'long ago'), line('info', 'serving')], /n1\/node\.log does not say why/],
+    [
+      'nothing',
+      [line('error', 'cannot start', 'long ago'), line('info', 'serving')],
+      /n1\/node\.log does not say why/,
+    ],
     ['no log', [], 'its log is empty'],
   ])('is %s', async (_what, lines, reason) => {
     await writeFile(clusterFilePaths.log(dir, 'n1'), lines.map((each) => `${each}\n`).join(''));
@@ -236,18 +275,27 @@ describe('the line that tells why a node ended', () => {
     ];
     expect(findCrashReasonLine(trace)).toBe('TypeError [ERR_X]: no such thing');
     expect(findCrashReasonLine(['started', 'ready'])).toBe('ready');
-    expect(findCrashReasonLine(['started', 'what was thrown', 'Node.js v24.21.0'])).toBe('what was thrown');
+    expect(findCrashReasonLine(['started', 'what was thrown', 'Node.js v24.21.0'])).toBe(
+      'what was thrown',
+    );
     expect(findCrashReasonLine([])).toBeUndefined();
   });
 });
 
-it('finds processes with ps as well, with an argument for each column as the BSDs want it', needs('ps'), async () => {
-  const first = await inspectOsProcessWithPs(process.pid);
-  const second = await inspectOsProcessWithPs(process.pid);
-  expect(first).toMatchObject({ state: 'running', started: expect.stringMatching(/^\w{3} \w{3} +\d+ \d\d:\d\d:\d\d \d{4}$/) });
-  expect(second?.started).toBe(first?.started);
-  expect(await inspectOsProcessWithPs(2 ** 22 + 1)).toBeNull();
-});
+it(
+  'finds processes with ps as well, with an argument for each column as the BSDs want it',
+  needs('ps'),
+  async () => {
+    const first = await inspectOsProcessWithPs(process.pid);
+    const second = await inspectOsProcessWithPs(process.pid);
+    expect(first).toMatchObject({
+      state: 'running',
+      started: expect.stringMatching(/^\w{3} \w{3} +\d+ \d\d:\d\d:\d\d \d{4}$/),
+    });
+    expect(second?.started).toBe(first?.started);
+    expect(await inspectOsProcessWithPs(2 ** 22 + 1)).toBeNull();
+  },
+);
 
 // The bug: `start` gave up after 15 s although a node was still reading a large store.
 describe('the progress of a node that starts', () => {

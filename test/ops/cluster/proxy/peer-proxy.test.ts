@@ -1,4 +1,7 @@
-/** The proxy of n1 in front of a mock member. This process makes the connections, so it stands for the process of n2. */
+/**
+ * The proxy of n1 in front of a mock member. This process makes the connections, so it stands for
+ * the process of n2.
+ */
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -28,7 +31,11 @@ async function startProxy(pidOfN2: number | null = process.pid) {
   }).listen(listenPort, '127.0.0.1');
   await once(member, 'listening');
   const self = { id: N1, peerPort, listenPort, pid: null };
-  const members = [self, { id: N2, peerPort: 2, listenPort: 0, pid: pidOfN2 }, { id: N3, peerPort: 3, listenPort: 0, pid: null }];
+  const members = [
+    self,
+    { id: N2, peerPort: 2, listenPort: 0, pid: pidOfN2 },
+    { id: N3, peerPort: 3, listenPort: 0, pid: null },
+  ];
   const proxy = new PeerProxy(self, { members, links: [] });
   expect(await proxy.listen()).toBe(true);
   onTestFinished(async () => {
@@ -37,7 +44,9 @@ async function startProxy(pidOfN2: number | null = process.pid) {
   });
   const send = (method: string, path: string, headers = {}, body = ''): Promise<IncomingMessage> =>
     new Promise((resolve, reject) => {
-      request({ host: '127.0.0.1', port: peerPort, method, path, headers, agent: false }, resolve).on('error', reject).end(body);
+      request({ host: '127.0.0.1', port: peerPort, method, path, headers, agent: false }, resolve)
+        .on('error', reject)
+        .end(body);
     });
   return {
     received,
@@ -63,28 +72,48 @@ it.each([
     [true, true, true, true],
     ['/raft/stream/message/2', '/raft message', '/raft/snapshot message', '/leases renew'],
   ],
-  ['n2 to n1', [createLinkFault(N2, N1, CUT)], [true, false, false, false], ['/raft/stream/message/2']],
+  [
+    'n2 to n1',
+    [createLinkFault(N2, N1, CUT)],
+    [true, false, false, false],
+    ['/raft/stream/message/2'],
+  ],
   [
     'n1 to n2',
     [createLinkFault(N1, N2, CUT)],
     [false, true, true, false],
     ['/raft message', '/raft/snapshot message', '/leases renew'],
   ],
-  ['both', [createLinkFault(N1, N2, CUT), createLinkFault(N2, N1, CUT)], [false, false, false, false], []],
-])('treats the stream, posts and call of n2 by their directions when %s is cut', async (_, links, outcomes, delivered) => {
-  const { set, stream, post, call, received } = await startProxy();
-  set(...links);
-  expect([await works(stream()), await works(post()), await works(post('/raft/snapshot')), await works(call())]).toEqual(
-    outcomes,
-  );
-  expect(received).toEqual(delivered);
-});
+  [
+    'both',
+    [createLinkFault(N1, N2, CUT), createLinkFault(N2, N1, CUT)],
+    [false, false, false, false],
+    [],
+  ],
+])(
+  'treats the stream, posts and call of n2 by their directions when %s is cut',
+  async (_, links, outcomes, delivered) => {
+    const { set, stream, post, call, received } = await startProxy();
+    set(...links);
+    expect([
+      await works(stream()),
+      await works(post()),
+      await works(post('/raft/snapshot')),
+      await works(call()),
+    ]).toEqual(outcomes);
+    expect(received).toEqual(delivered);
+  },
+);
 
 it('finds the sender of a call by its process, and assumes the worst if it finds none', async () => {
   const known = await startProxy();
   const unknown = await startProxy(null);
   for (const { set } of [known, unknown]) set(createLinkFault(N3, N1, CUT));
-  expect([await works(known.call()), await works(unknown.call()), await works(unknown.post())]).toEqual([true, false, true]);
+  expect([
+    await works(known.call()),
+    await works(unknown.call()),
+    await works(unknown.post()),
+  ]).toEqual([true, false, true]);
 });
 
 it('closes an open stream when its direction is cut, and keeps it when the other one is', async () => {
@@ -96,7 +125,9 @@ it('closes an open stream when its direction is cut, and keeps it when the other
   set(createLinkFault(N1, N2, CUT));
   streams[0]?.write('after');
   const chunks: string[] = [];
-  await expect(reply.forEach((chunk) => void chunks.push(String(chunk)))).rejects.toThrow('aborted');
+  await expect(reply.forEach((chunk) => void chunks.push(String(chunk)))).rejects.toThrow(
+    'aborted',
+  );
   expect(chunks).toEqual([]);
 });
 

@@ -1,12 +1,20 @@
 import { expect, it } from 'vitest';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { FrameEncoder } from '../../../../src/ops/cluster/recording/frame-encoder.ts';
-import { applyRecordingFrame, parseRecordingFrame } from '../../../../src/ops/cluster/recording/read-frame.ts';
+import {
+  applyRecordingFrame,
+  parseRecordingFrame,
+} from '../../../../src/ops/cluster/recording/read-frame.ts';
 import { FAKE_NOW, fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 
 it('records when a problem begins, ends and comes back', () => {
   const healthy = fakeClusterStatus(1);
-  const ill = withNode(healthy, 'n1', { unknown: 'it does not answer', exitReason: 'EIO' }, { fullDisk: { dir: '/data' } });
+  const ill = withNode(
+    healthy,
+    'n1',
+    { unknown: 'it does not answer', exitReason: 'EIO' },
+    { fullDisk: { dir: '/data' } },
+  );
   const encoder = new FrameEncoder();
   let read: ClusterStatus | null = null;
   for (const status of [ill, healthy, ill]) {

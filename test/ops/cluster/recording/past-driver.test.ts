@@ -7,7 +7,10 @@ import { contextOf } from '../../commands/fake-cluster.ts';
 
 /** No time passes in the past. */
 async function openRecording(): Promise<DriverUnderTest> {
-  const driver = recordedDriver(fakeClusterStatus(3), [fakeEvent(1, 'n1 leads'), fakeEvent(2, 'n2 follows')]);
+  const driver = recordedDriver(fakeClusterStatus(3), [
+    fakeEvent(1, 'n1 leads'),
+    fakeEvent(2, 'n2 follows'),
+  ]);
   return { driver, run: (work) => work, until: (isSo) => isSo(), close: () => driver.close() };
 }
 
@@ -18,7 +21,10 @@ describe('the driver of a recording', () => {
     ['lease ls', 'leases and locks are not recorded'],
     ['member', 'member needs the live cluster. Read-only.'],
   ])('explains why it cannot answer %s', async (line, reason) => {
-    const context = contextOf(recordedDriver(fakeClusterStatus(3), []), { wall: 0, readOnlyReason: 'Read-only.' });
+    const context = contextOf(recordedDriver(fakeClusterStatus(3), []), {
+      wall: 0,
+      readOnlyReason: 'Read-only.',
+    });
     expect((await runShellLine(line, context)).lines.join(' ')).toContain(reason);
   });
 });

@@ -38,7 +38,9 @@ describe('keys of the past', () => {
     const { calls, reads } = asked();
     await reads.get('a', { revision: 12 });
     expect(calls).toEqual([expect.objectContaining({ revision: 12 })]);
-    await expect(reads.get('a', { revision: 41 })).rejects.toThrow('revision 41 did not exist at that time; the newest was 40');
+    await expect(reads.get('a', { revision: 41 })).rejects.toThrow(
+      'revision 41 did not exist at that time; the newest was 40',
+    );
     expect(calls).toHaveLength(1);
   });
 
@@ -61,7 +63,9 @@ describe('keys of the past', () => {
 
   it('are asked of one node alone when that is named', async () => {
     const { calls, reads } = asked(1);
-    await expect(reads.get('a', { node: asNodeId('n2'), consistency: 'stale' })).rejects.toThrow('nobody answers');
+    await expect(reads.get('a', { node: asNodeId('n2'), consistency: 'stale' })).rejects.toThrow(
+      'nobody answers',
+    );
     expect(calls).toEqual([{ key: 'a', revision: 40, node: 'n2', consistency: 'stale' }]);
   });
 

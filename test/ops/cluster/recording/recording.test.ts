@@ -4,7 +4,11 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { asLogIndex, asNodeId, asWallClockTime } from '../../../../src/base/brand.ts';
-import type { ClusterEvent, ClusterStatus, SafetyChecks } from '../../../../src/ops/cluster/driver.ts';
+import type {
+  ClusterEvent,
+  ClusterStatus,
+  SafetyChecks,
+} from '../../../../src/ops/cluster/driver.ts';
 import { ClusterRecording } from '../../../../src/ops/cluster/recording/recording.ts';
 import {
   InvalidRecordingError,
@@ -13,18 +17,30 @@ import {
   saveClusterRecording,
 } from '../../../../src/ops/cluster/recording/recording-file.ts';
 import { fakeChecks } from '../../../support/fake-checks.ts';
-import { FAKE_NOW, fakeClusterStatus, fakeEvent, fakeFault, fakeLog, withNode } from '../../../support/fake-picture.ts';
+import {
+  FAKE_NOW,
+  fakeClusterStatus,
+  fakeEvent,
+  fakeFault,
+  fakeLog,
+  withNode,
+} from '../../../support/fake-picture.ts';
 import { sceneStatus } from '../../../support/fake-scene.ts';
 
 /** The monotonic clock of these tests runs 1,000,000 ms behind the wall. */
 const OFFSET = FAKE_NOW - 1_000_000;
 const wallOf = (status: ClusterStatus): ClusterStatus => ({
   ...status,
-  nodes: status.nodes.map((node) => ({ ...node, seenAt: node.seenAt === null ? null : node.seenAt + OFFSET })),
+  nodes: status.nodes.map((node) => ({
+    ...node,
+    seenAt: node.seenAt === null ? null : node.seenAt + OFFSET,
+  })),
 });
 
 /** `count` pictures of a growing log, each with one event. */
-function story(count: number): readonly { readonly status: ClusterStatus; readonly event: ClusterEvent }[] {
+function story(
+  count: number,
+): readonly { readonly status: ClusterStatus; readonly event: ClusterEvent }[] {
   let status = sceneStatus();
   return Array.from({ length: count }, (_, i) => {
     status = withNode(
@@ -36,8 +52,15 @@ function story(count: number): readonly { readonly status: ClusterStatus; readon
         i,
       ),
     );
-    if (i % 7 === 0) status = { ...status, faults: [...status.faults, fakeFault(100 + i, `kill n${(i % 5) + 1}`)] };
-    return { status, event: fakeEvent(i + 1, `event ${i + 1}`, { time: asWallClockTime(FAKE_NOW + i * 100) }) };
+    if (i % 7 === 0)
+      status = {
+        ...status,
+        faults: [...status.faults, fakeFault(100 + i, `kill n${(i % 5) + 1}`)],
+      };
+    return {
+      status,
+      event: fakeEvent(i + 1, `event ${i + 1}`, { time: asWallClockTime(FAKE_NOW + i * 100) }),
+    };
   });
 }
 
@@ -59,7 +82,9 @@ describe('a recording', () => {
       expect(recording.statusAt(frame)).toEqual(wallOf(told[frame]?.status ?? fakeClusterStatus()));
     for (let frame = 0; frame < 150; frame += 1) check(frame);
     fc.assert(
-      fc.property(fc.array(fc.integer({ min: 0, max: 149 }), { maxLength: 12 }), (frames) => frames.forEach(check)),
+      fc.property(fc.array(fc.integer({ min: 0, max: 149 }), { maxLength: 12 }), (frames) =>
+        frames.forEach(check),
+      ),
       {
         numRuns: 30,
       },
@@ -79,7 +104,8 @@ describe('a recording', () => {
     ];
     const recording = new ClusterRecording();
     for (const [i, status] of statuses.entries()) recording.append(status, [], i, OFFSET + i);
-    for (const [i, status] of statuses.entries()) expect(recording.statusAt(i)).toEqual(wallOf(status));
+    for (const [i, status] of statuses.entries())
+      expect(recording.statusAt(i)).toEqual(wallOf(status));
   });
 
   it('writes only what changed', () => {
@@ -128,28 +154,42 @@ describe('a recording', () => {
     append(1_300, more(4), false);
     expect(recording.lines()).toHaveLength(4);
     append(1_400, fakeChecks({ 'one-vote': 'twice' }), false);
-    expect([0, 1, 2, 3, 4].map((frame) => recording.checksAt(frame)?.coverage.to ?? null)).toEqual([null, 1, 1, 3, 1_284]);
+    expect([0, 1, 2, 3, 4].map((frame) => recording.checksAt(frame)?.coverage.to ?? null)).toEqual([
+      null,
+      1,
+      1,
+      3,
+      1_284,
+    ]);
     expect(recording.checksAt(4)?.promises.find(({ id }) => id === 'one-vote')).toMatchObject({
       state: 'broken',
       detail: 'twice',
       promise: expect.stringContaining('votes for one'),
     });
     for (let ms = 2_000; ms < 12_000; ms += 100) append(ms, more(ms));
-    const again = parseClusterRecording(['{"raftkvRecording":1,"cluster":"x","saved":0}', ...recording.lines(), ''].join('\n'));
-    for (const frame of [0, 3, 4, 5, 63, 64, 65, 103]) expect(again.checksAt(frame)).toEqual(recording.checksAt(frame));
+    const again = parseClusterRecording(
+      ['{"raftkvRecording":1,"cluster":"x","saved":0}', ...recording.lines(), ''].join('\n'),
+    );
+    for (const frame of [0, 3, 4, 5, 63, 64, 65, 103])
+      expect(again.checksAt(frame)).toEqual(recording.checksAt(frame));
     expect(again.checksAt(103)?.coverage.to).toBe(10_900);
   });
 
   it('keeps the drawn timeline of a violation', () => {
     const recording = new ClusterRecording();
-    const traffic = { verdict: 'not-linearizable', detail: 'no order', drawn: ['c1 |--|'] } as const;
+    const traffic = {
+      verdict: 'not-linearizable',
+      detail: 'no order',
+      drawn: ['c1 |--|'],
+    } as const;
     recording.append(sceneStatus(), [], 0, FAKE_NOW, fakeChecks({}, traffic));
     expect(recording.checksAt(0)?.traffic).toMatchObject({ ...traffic, culprit: null });
   });
 
   it('sorts events by time across frames', () => {
     const recording = new ClusterRecording();
-    const at = (seq: number, ms: number): ClusterEvent => fakeEvent(seq, '', { time: asWallClockTime(FAKE_NOW + ms) });
+    const at = (seq: number, ms: number): ClusterEvent =>
+      fakeEvent(seq, '', { time: asWallClockTime(FAKE_NOW + ms) });
     recording.append(fakeClusterStatus(3), [at(1, 50), at(2, 10)], 0, FAKE_NOW + 100);
     recording.append(fakeClusterStatus(3), [at(3, 30)], 0, FAKE_NOW + 200);
     expect(recording.events().map(({ event }) => event.seq)).toEqual([2, 3, 1]);
@@ -167,7 +207,16 @@ describe('a recording in a file', () => {
     const { recording } = recorded(150);
     recording.append(
       withNode(sceneStatus(), 'n2', { state: 'paused' }, null),
-      [fakeEvent(900, 'x', { raft: { type: 'truncated', from: asLogIndex(1), to: asLogIndex(2), leader: asNodeId('n1') } })],
+      [
+        fakeEvent(900, 'x', {
+          raft: {
+            type: 'truncated',
+            from: asLogIndex(1),
+            to: asLogIndex(2),
+            leader: asNodeId('n1'),
+          },
+        }),
+      ],
       0,
       FAKE_NOW + 20_000,
     );
@@ -208,9 +257,17 @@ describe('a recording in a file', () => {
   it.each([
     ['nothing', '', 'line 1 is not the header'],
     ['another file', '{"a":1}\n', 'line 1 is not the header'],
-    ['a later format', '{"raftkvRecording":2,"cluster":"demo","saved":1}\n', 'line 1 is not the header'],
+    [
+      'a later format',
+      '{"raftkvRecording":2,"cluster":"demo","saved":1}\n',
+      'line 1 is not the header',
+    ],
     ['no frame', head, 'holds no frame'],
-    ['no key frame first', `${head}{"time":1}\n`, 'line 2 is not a frame: a recording begins with a key frame'],
+    [
+      'no key frame first',
+      `${head}{"time":1}\n`,
+      'line 2 is not a frame: a recording begins with a key frame',
+    ],
     ['no JSON', `${head}{"time":\n`, 'line 2 is not a frame'],
     ['a wrong event', key({ events: [{ seq: 'x' }] }), 'line 2 is not a frame: events.0.seq'],
     [
@@ -218,8 +275,16 @@ describe('a recording in a file', () => {
       key({ nodes: [{ id: 'n1', url: '', pid: 1, state: 'up', seen: 1, status: { term: 1 } }] }),
       'line 2 is not a frame',
     ],
-    ['a node with a name that is none', key({ nodes: [{ id: '\u001b[31m' }] }), 'line 2 is not a frame: nodes.0.id'],
-    ['a prototype', key({ nodes: [{ id: 'n1', status: { ['__proto__']: { term: 1 } } }] }), 'line 2 is not a frame'],
+    [
+      'a node with a name that is none',
+      key({ nodes: [{ id: '\u001b[31m' }] }),
+      'line 2 is not a frame: nodes.0.id',
+    ],
+    [
+      'a prototype',
+      key({ nodes: [{ id: 'n1', status: { ['__proto__']: { term: 1 } } }] }),
+      'line 2 is not a frame',
+    ],
   ])('is refused when it holds %s', (_, text, message) => {
     expect(() => parseClusterRecording(text)).toThrow(InvalidRecordingError);
     expect(() => parseClusterRecording(text)).toThrow(message);
@@ -229,13 +294,18 @@ describe('a recording in a file', () => {
     const { recording } = recorded(3);
     const good = `${head}${recording.lines().join('\n')}\n`;
     fc.assert(
-      fc.property(fc.nat(good.length - 1), fc.string({ maxLength: 8 }), fc.nat(40), (at, put, gone) => {
-        try {
-          parseClusterRecording(good.slice(0, at) + put + good.slice(at + gone));
-        } catch (error) {
-          expect(error).toBeInstanceOf(InvalidRecordingError);
-        }
-      }),
+      fc.property(
+        fc.nat(good.length - 1),
+        fc.string({ maxLength: 8 }),
+        fc.nat(40),
+        (at, put, gone) => {
+          try {
+            parseClusterRecording(good.slice(0, at) + put + good.slice(at + gone));
+          } catch (error) {
+            expect(error).toBeInstanceOf(InvalidRecordingError);
+          }
+        },
+      ),
       { numRuns: 200 },
     );
   });

@@ -1,4 +1,6 @@
-/** The same folders are judged while their nodes are stopped, and from the answers of those nodes. */
+/**
+ * The same folders are judged while their nodes are stopped, and from the answers of those nodes.
+ */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -12,7 +14,14 @@ import { DISK_FILE, encodeChecked } from '../../../../src/store/node/data/disk-f
 import { DIVERGENCE_FILE } from '../../../../src/store/node/data/divergence-file.ts';
 import { parseRpcResult } from '../../../../src/store/wire/check.ts';
 import type { RecoveryState } from '../../../../src/store/wire/recovery-methods.ts';
-import { call, configure, root, setUpRealNodes, start, stop } from '../../../store/node/real-nodes.ts';
+import {
+  call,
+  configure,
+  root,
+  setUpRealNodes,
+  start,
+  stop,
+} from '../../../store/node/real-nodes.ts';
 import { searchSize } from '../../../support/search-size.ts';
 import { CLUSTER_ID, writeNode } from './written-node.ts';
 
@@ -20,14 +29,19 @@ setUpRealNodes();
 
 const MEMBERS = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const HISTORY = [1, 1, 2, 2, 2, 4, 4];
-const REFUSAL = /\w+ and \w+ have committed different entries|different stores \(.*?\)|a majority is intact/;
+const REFUSAL =
+  /\w+ and \w+ have committed different entries|different stores \(.*?\)|a majority is intact/;
 const data = (id: string): string => join(root, id, 'data');
 
-/** A part of one history, perhaps with entries of a deposed leader at its end, or with a record that the disk is wrong. */
+/**
+ * A part of one history, perhaps with entries of a deposed leader at its end, or with a record that
+ * the disk is wrong.
+ */
 async function writeDisk(id: string, random: RandomSource): Promise<void> {
   const chance = (probability: number): boolean => random.next() < probability;
   const terms = HISTORY.slice(0, random.integer(1, HISTORY.length + 1));
-  const deposed = chance(0.3) && terms.length <= 5 ? Array.from({ length: random.integer(1, 7) }, () => 3) : [];
+  const deposed =
+    chance(0.3) && terms.length <= 5 ? Array.from({ length: random.integer(1, 7) }, () => 3) : [];
   await writeNode(data(id), id, [...terms, ...deposed]);
   if (chance(0.3)) writeFileSync(join(data(id), DIVERGENCE_FILE), '{"index":1,"from":[]}');
   const own = {
@@ -48,7 +62,9 @@ async function askNode(id: string): Promise<RecoveryState> {
   return state;
 }
 
-async function outcomeOf(judge: () => RecoveryPlan | Promise<RecoveryPlan>): Promise<readonly string[]> {
+async function outcomeOf(
+  judge: () => RecoveryPlan | Promise<RecoveryPlan>,
+): Promise<readonly string[]> {
   try {
     const plan = await judge();
     return hasIntactQuorum(plan) ? ['a majority is intact'] : describeChoice(plan);
@@ -64,7 +80,9 @@ it.each([...SEEDS])('both forms choose alike with seed %i', async (seed) => {
   const random = createSeededRandom(seed);
   const survivors = MEMBERS.slice(0, random.integer(1, 5));
   for (const id of survivors) await writeDisk(id, random);
-  const stopped = await outcomeOf(() => planFromFolders(new Map(MEMBERS.map((id) => [id, data(id)])), MEMBERS));
+  const stopped = await outcomeOf(() =>
+    planFromFolders(new Map(MEMBERS.map((id) => [id, data(id)])), MEMBERS),
+  );
   const states: RecoveryState[] = [];
   for (const id of survivors) states.push(await askNode(id));
   expect(stopped).not.toEqual([]);

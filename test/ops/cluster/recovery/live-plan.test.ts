@@ -27,7 +27,10 @@ const WHOLE = {
   members: [],
 };
 
-/** Each letter is a member. `members` has the voters, the outgoing voters and the learners, separated by slashes. */
+/**
+ * Each letter is a member. `members` has the voters, the outgoing voters and the learners,
+ * separated by slashes.
+ */
 function planOf(members: string, answers: Readonly<Record<string, object>>): LivePlan {
   const [voters, outgoing = [], learners = []] = members.split('/').map((letters) => [...letters]);
   const configuration = { voters, outgoing, learners, joining: [], removed: [] };
@@ -63,9 +66,9 @@ it('prefers a life with keys to a longer log without any, and does not choose be
 });
 
 it('does not take a log that waits for a leader for an empty store', () => {
-  expect(() => assertEmpty(planOf('ab', { a: EMPTY, b: { hasUnappliedWrites: true } }).members, '')).toThrow(
-    'b has writes in its log',
-  );
+  expect(() =>
+    assertEmpty(planOf('ab', { a: EMPTY, b: { hasUnappliedWrites: true } }).members, ''),
+  ).toThrow('b has writes in its log');
 });
 
 it.each([
@@ -74,6 +77,8 @@ it.each([
   ['and has halted', { lineage: [[1, 1, 5, 8]], disk: 'damaged', halt: 'log-conflict' }],
 ])('chooses no log if one member has committed other entries %s', (_, a) => {
   const b = { lineage: [[1, 1, 4, 7]], keys: 3 };
-  expect(() => planOf('abc', { a, b, c: EMPTY })).toThrow('a and b have committed different entries');
+  expect(() => planOf('abc', { a, b, c: EMPTY })).toThrow(
+    'a and b have committed different entries',
+  );
   expect(planOf('abc', { a: EMPTY, b, c: { lineage: [[1, 1, 2, 7]] } }).best?.id).toBe('b');
 });

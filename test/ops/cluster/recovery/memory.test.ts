@@ -8,9 +8,17 @@ import { encodeMachine } from '../../../../src/ops/backup/data-folder.ts';
 import { describeChoice } from '../../../../src/ops/backup/wording.ts';
 import type { ClusterConfig } from '../../../../src/ops/cluster/files/file-schemas.ts';
 import { fileStamp } from '../../../../src/ops/cluster/files/private-files.ts';
-import { buildState, hasIntactMajority, planFromFolders } from '../../../../src/ops/cluster/recovery/survivors.ts';
+import {
+  buildState,
+  hasIntactMajority,
+  planFromFolders,
+} from '../../../../src/ops/cluster/recovery/survivors.ts';
 import { listKeptPaths, listSavedFiles } from '../../../../src/ops/cluster/saving/saved-files.ts';
-import { readSavedMemory, type SavedMemory, writeSavedMemory } from '../../../../src/ops/cluster/saving/saved-memory.ts';
+import {
+  readSavedMemory,
+  type SavedMemory,
+  writeSavedMemory,
+} from '../../../../src/ops/cluster/saving/saved-memory.ts';
 import { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { DISK_FILE, encodeChecked } from '../../../../src/store/node/data/disk-files.ts';
 import { CLUSTER_ID, entriesOf, writeNode } from './written-node.ts';
@@ -37,15 +45,29 @@ function save(node: string, terms: readonly number[], savedAt = 60_000): SavedMe
 
   const applied = { index: asLogIndex(terms.length), term: asTerm(terms.at(-1) ?? 0) };
   const { revision, size: keys } = machine;
-  return { node: asNodeId(node), file, keys, revision, savedAt, life: LIFE, applied, durableIndex: applied.index };
+  return {
+    node: asNodeId(node),
+    file,
+    keys,
+    revision,
+    savedAt,
+    life: LIFE,
+    applied,
+    durableIndex: applied.index,
+  };
 }
 
 function noteStart(id: string, run: string, life = LIFE) {
-  const history = { disk: '0'.repeat(16), beganEmpty: true, runs: [{ number: 1, id: run.repeat(16), term: 0, index: 0 }] };
+  const history = {
+    disk: '0'.repeat(16),
+    beganEmpty: true,
+    runs: [{ number: 1, id: run.repeat(16), term: 0, index: 0 }],
+  };
   writeFileSync(join(data(id), DISK_FILE), encodeChecked({ clusterId: CLUSTER_ID, history, life }));
 }
 
-const plan = (...memory: readonly SavedMemory[]) => planFromFolders(dirs(), IDS, { clusterFlags: {}, savedFiles: [], memory });
+const plan = (...memory: readonly SavedMemory[]) =>
+  planFromFolders(dirs(), IDS, { clusterFlags: {}, savedFiles: [], memory });
 
 /** The source, the number of keys, and the reasons for which copies are not used. */
 async function recover(...memory: readonly SavedMemory[]) {
@@ -59,7 +81,9 @@ describe('saved memory', () => {
     await writeNode(data('n1'), 'n1', [1, 1]);
     const memory = [save('n2', [1, 1, 1]), save('n3', [1, 1, 1, 1])];
     expect(await recover(...memory)).toEqual(['memory of n3', 4]);
-    expect(describeChoice(await plan(...memory)).join('\n')).toMatch(/1970-01-01T00:01:00.000Z in \S+n3\.backup.*etcd's API/s);
+    expect(describeChoice(await plan(...memory)).join('\n')).toMatch(
+      /1970-01-01T00:01:00.000Z in \S+n3\.backup.*etcd's API/s,
+    );
   });
 
   it.each([
@@ -78,7 +102,10 @@ describe('saved memory', () => {
   it('shows that folders which look intact are older copies', async () => {
     for (const id of IDS) await writeNode(data(id), id, [1, 1]);
     const memory = [save('n1', [1, 1, 1]), save('n2', [1, 1, 1])];
-    expect([await hasIntactMajority(dirs(), memory.slice(1)), await hasIntactMajority(dirs(), memory)]).toEqual([true, false]);
+    expect([
+      await hasIntactMajority(dirs(), memory.slice(1)),
+      await hasIntactMajority(dirs(), memory),
+    ]).toEqual([true, false]);
     expect(await recover(...memory)).toEqual(['memory of n1', 3]);
   });
 
@@ -89,10 +116,17 @@ describe('saved memory', () => {
     const whole = save('n3', [1, 1]);
     writeFileSync(cut.file, readFileSync(cut.file).subarray(0, -1));
     save('n2', [1, 1, 1], 70_000);
-    expect(await recover(cut, replaced, whole)).toEqual(['memory of n3', 2, 'damaged-memory', 'damaged-memory']);
+    expect(await recover(cut, replaced, whole)).toEqual([
+      'memory of n3',
+      2,
+      'damaged-memory',
+      'damaged-memory',
+    ]);
     expect(await recover(cut)).toEqual(['disk of n1', 1, 'damaged-memory']);
     rmSync(data('n1'), { recursive: true });
-    await expect(plan(cut)).rejects.toThrow(/Restore a backup.*n1\.backup has writes that the disks lack/s);
+    await expect(plan(cut)).rejects.toThrow(
+      /Restore a backup.*n1\.backup has writes that the disks lack/s,
+    );
   });
 
   it('is not used beside the disk of another life', async () => {
@@ -108,7 +142,10 @@ describe('saved memory', () => {
 });
 
 describe('the list of saved memory', () => {
-  const config = { clusterId: CLUSTER_ID, nodes: IDS.map((id) => ({ id })) } as unknown as ClusterConfig;
+  const config = {
+    clusterId: CLUSTER_ID,
+    nodes: IDS.map((id) => ({ id })),
+  } as unknown as ClusterConfig;
 
   it('outlasts the loss of a disk, but not a start by any means, or a new cluster id', async () => {
     for (const [run, id] of IDS.entries()) {
@@ -129,8 +166,12 @@ describe('the list of saved memory', () => {
 describe('the folder .saved', () => {
   it('gives a cluster only the backups from its own time, but rm names all that have its name', () => {
     const saved = join(dir, '.saved');
-    const [earlier, own] = [1_000, 3_000].map((time) => join(saved, `demo-n1-${fileStamp(time)}.backup`));
-    const [replaced, other] = ['demo', 'demo-2'].map((name) => join(saved, `${name}-${fileStamp(2_000)}`));
+    const [earlier, own] = [1_000, 3_000].map((time) =>
+      join(saved, `demo-n1-${fileStamp(time)}.backup`),
+    );
+    const [replaced, other] = ['demo', 'demo-2'].map((name) =>
+      join(saved, `${name}-${fileStamp(2_000)}`),
+    );
     for (const path of [earlier, own, replaced, other]) mkdirSync(path ?? '', { recursive: true });
 
     expect(listSavedFiles(join(dir, 'demo'), 2_000)).toEqual([own]);

@@ -4,7 +4,10 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { parseMachineAddresses } from '../../../../src/ops/cluster/files/machine-address.ts';
 import { createMachineFolders } from '../../../../src/ops/cluster/files/machine-folders.ts';
-import { readNodeConfigFromFolder, recoverNode } from '../../../../src/ops/cluster/recovery/recover-cluster.ts';
+import {
+  readNodeConfigFromFolder,
+  recoverNode,
+} from '../../../../src/ops/cluster/recovery/recover-cluster.ts';
 import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stopped-node.ts';
 import { loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
 import { openNodeStorage } from '../../../../src/store/node/data/open-disk.ts';
@@ -14,7 +17,8 @@ import { writeNode } from './written-node.ts';
 
 let root = '';
 const at = (name = ''): string => join(root, 'prod/n1', name);
-const recover = async (confirm = async () => true) => recoverNode(await readNodeConfigFromFolder(at()), confirm);
+const recover = async (confirm = async () => true) =>
+  recoverNode(await readNodeConfigFromFolder(at()), confirm);
 
 beforeEach(async () => {
   root = fs.mkdtempSync(join(tmpdir(), 'raftkv-recover-'));
@@ -32,7 +36,10 @@ it('keeps links, and the data folder itself, which may be a mount point', async 
   fs.mkdirSync(at('data/lost+found'));
   const { ino } = fs.statSync(at('data'));
   const result = await recover();
-  expect(['data', 'node.json'].map((name) => fs.lstatSync(at(name)).isSymbolicLink())).toEqual([true, true]);
+  expect(['data', 'node.json'].map((name) => fs.lstatSync(at(name)).isSymbolicLink())).toEqual([
+    true,
+    true,
+  ]);
   expect([fs.statSync(at('data')).ino, fs.existsSync(at('data/lost+found'))]).toEqual([ino, true]);
   expect((await readStoppedNodeData(at())).owner.clusterId).toBe(result?.clusterId);
   expect((await readStoppedNodeData(result?.kept[0] ?? '')).last).toEqual({ index: 3, term: 2 });
@@ -52,11 +59,18 @@ it('keeps the node from starting after a failure halfway, and continues when rep
   };
   await expect(recover(hideConfig)).rejects.toThrow('ENOENT');
   fs.renameSync(at('hidden'), at('node.json'));
-  await expect(openNodeStorage(createRealHost(), await loadNodeConfig(at('node.json')), false, () => {})).rejects.toThrow(
-    'has not finished',
-  );
+  await expect(
+    openNodeStorage(createRealHost(), await loadNodeConfig(at('node.json')), false, () => {}),
+  ).rejects.toThrow('has not finished');
   const result = await recover();
-  expect(result).toMatchObject({ keys: 3, lastIndex: 3, clusterId: (await readStoppedNodeData(at())).owner.clusterId });
-  expect((await loadNodeConfig(at('node.json'))).config).toMatchObject({ clusterId: result?.clusterId, members: [{ id: 'n1' }] });
+  expect(result).toMatchObject({
+    keys: 3,
+    lastIndex: 3,
+    clusterId: (await readStoppedNodeData(at())).owner.clusterId,
+  });
+  expect((await loadNodeConfig(at('node.json'))).config).toMatchObject({
+    clusterId: result?.clusterId,
+    members: [{ id: 'n1' }],
+  });
   expect(fs.readdirSync(at('data')).filter((name) => name.startsWith('.recover'))).toEqual([]);
 });

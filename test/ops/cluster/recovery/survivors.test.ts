@@ -5,12 +5,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { asWallClockTime } from '../../../../src/base/brand.ts';
-import { describeChoice, describeDisk, warnOfUnreadable } from '../../../../src/ops/backup/wording.ts';
+import {
+  describeChoice,
+  describeDisk,
+  warnOfUnreadable,
+} from '../../../../src/ops/backup/wording.ts';
 import { replayLog } from '../../../../src/ops/cluster/recovery/folder-facts.ts';
 import { losesNothing } from '../../../../src/ops/cluster/recovery/plan.ts';
 import { readStoppedNodeData } from '../../../../src/ops/cluster/recovery/stopped-node.ts';
 import { planFromFolders } from '../../../../src/ops/cluster/recovery/survivors.ts';
-import { DISK_FILE, encodeChecked, PEER_DISKS_FILE } from '../../../../src/store/node/data/disk-files.ts';
+import {
+  DISK_FILE,
+  encodeChecked,
+  PEER_DISKS_FILE,
+} from '../../../../src/store/node/data/disk-files.ts';
 import { DIVERGENCE_FILE } from '../../../../src/store/node/data/divergence-file.ts';
 import { acquireDirectoryLock } from '../../../../src/store/storage/lock.ts';
 import { CLUSTER_ID, entriesOf, startAndStopNode, writeNode } from './written-node.ts';
@@ -41,20 +49,27 @@ describe('the plan of a recovery', () => {
     const planned = await plan(5, { n2: [1, 1, 1, 1], n4: [1, 1, 3] });
     const { best, nodes, source } = planned;
     expect(best.id).toBe('n4');
-    expect([best.last, best.lastTime, losesNothing(planned)]).toEqual([{ index: 3, term: 3 }, 3_000, false]);
+    expect([best.last, best.lastTime, losesNothing(planned)]).toEqual([
+      { index: 3, term: 3 },
+      3_000,
+      false,
+    ]);
     expect(nodes.map(({ state }) => state)).toEqual(['lost', 'whole', 'lost', 'whole', 'lost']);
     const state = replayLog(source);
     expect([state.size, state.revision, state.get('k3')?.value]).toEqual([3, 3, 'of term 3']);
   });
 
   it('never gives up an entry that a disk knows to be committed for a newer term', async () => {
-    // Entry 2 of term 2 was committed together with one of term 4, which no disk here has (Raft, figure 8).
+    // Entry 2 of term 2 was committed together with one of term 4, which no disk here has (Raft,
+    // figure 8).
     const { best } = await plan(5, { n4: [1, 2, 2, 2], n5: [1, 3] });
     expect(best.id).toBe('n4');
   });
 
   it('chooses no log if two disks have committed entries of different terms', async () => {
-    await expect(plan(3, { n1: [1, 2, 2, 2], n2: [1, 3, 3, 3] })).rejects.toThrow('n1 and n2 have committed different entries');
+    await expect(plan(3, { n1: [1, 2, 2, 2], n2: [1, 3, 3, 3] })).rejects.toThrow(
+      'n1 and n2 have committed different entries',
+    );
   });
 
   it('chooses no log if two disks have committed different entries in the same term', async () => {
@@ -71,9 +86,13 @@ describe('the plan of a recovery', () => {
     'compares the entries themselves on disks without a lineage (%o)',
     async (change) => {
       const terms = [1, 1, 1, 1, 1, 1];
-      const forked = entriesOf(terms).map((entry) => (entry.index > 1 ? { ...entry, ...change } : entry));
+      const forked = entriesOf(terms).map((entry) =>
+        entry.index > 1 ? { ...entry, ...change } : entry,
+      );
       await writeNode(join(home, 'n2'), 'n2', terms, forked);
-      await expect(plan(5, { n1: [1, 1, 1, 1] })).rejects.toThrow('n1 and n2 have committed different entries');
+      await expect(plan(5, { n1: [1, 1, 1, 1] })).rejects.toThrow(
+        'n1 and n2 have committed different entries',
+      );
     },
   );
 
@@ -96,10 +115,14 @@ describe('the plan of a recovery', () => {
     await expect(plan(3, { n1: [1], n2: [1] })).rejects.toThrow(/a majority is intact \(n1, n2\)/);
     rmSync(join(home, 'n2'), { recursive: true });
     const lock = await acquireDirectoryLock(join(home, 'n1'), 'node');
-    await expect(planFromFolders(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/A node is running on .*n1 \(process \d+\)/);
+    await expect(planFromFolders(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(
+      /A node is running on .*n1 \(process \d+\)/,
+    );
     await lock.release();
     rmSync(join(home, 'n1'), { recursive: true });
-    await expect(planFromFolders(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(/Restore a backup/);
+    await expect(planFromFolders(dirsOf(3), ['n1', 'n2', 'n3'])).rejects.toThrow(
+      /Restore a backup/,
+    );
   });
 
   it('counts a node with a damaged log as damaged, and uses what is before the damage', async () => {
@@ -109,7 +132,11 @@ describe('the plan of a recovery', () => {
     const whole = readFileSync(file);
     damage(file, whole.indexOf('k3'));
     const planned = await planFromFolders(dirsOf(3), ['n1', 'n2', 'n3']);
-    expect([planned.nodes[0]?.state, planned.best.last.index, losesNothing(planned)]).toEqual(['damaged', 2, false]);
+    expect([planned.nodes[0]?.state, planned.best.last.index, losesNothing(planned)]).toEqual([
+      'damaged',
+      2,
+      false,
+    ]);
   });
 
   it('still counts a node as damaged after a start has cut off the damage', async () => {
@@ -119,7 +146,10 @@ describe('the plan of a recovery', () => {
     damage(file, readFileSync(file).indexOf('k3'));
     await startAndStopNode(join(home, 'n1'), 'n1');
     const planned = await plan(3, {});
-    expect([planned.nodes.map(({ state }) => state), losesNothing(planned)]).toEqual([['damaged', 'whole', 'lost'], false]);
+    expect([planned.nodes.map(({ state }) => state), losesNothing(planned)]).toEqual([
+      ['damaged', 'whole', 'lost'],
+      false,
+    ]);
   });
 
   it.each([
@@ -127,11 +157,31 @@ describe('the plan of a recovery', () => {
     ['they refuse each other', ['n1', 'n2'], 'damaged'],
   ])('judges two disks of five if %s as out of date', async (_, refusers, state) => {
     await plan(5, { n1: [1, 1, 1], n2: [1, 1] });
-    const history = { disk: '0'.repeat(16), beganEmpty: true, runs: [{ number: 1, id: '1'.repeat(16), term: 0, index: 0 }] };
-    const otherRun = { disk: history.disk, run: { number: 1, id: '2'.repeat(16) }, term: 1, index: 1 };
-    const known = { ...otherRun, url: 'ws://127.0.0.1:1', ip: '127.0.0.1', formerDisks: [], formerUrl: null };
-    for (const id of ['n1', 'n2']) writeFileSync(join(home, id, DISK_FILE), encodeChecked({ history }));
-    for (const id of refusers) writeFileSync(join(home, id, PEER_DISKS_FILE), encodeChecked({ peers: { n1: known, n2: known } }));
+    const history = {
+      disk: '0'.repeat(16),
+      beganEmpty: true,
+      runs: [{ number: 1, id: '1'.repeat(16), term: 0, index: 0 }],
+    };
+    const otherRun = {
+      disk: history.disk,
+      run: { number: 1, id: '2'.repeat(16) },
+      term: 1,
+      index: 1,
+    };
+    const known = {
+      ...otherRun,
+      url: 'ws://127.0.0.1:1',
+      ip: '127.0.0.1',
+      formerDisks: [],
+      formerUrl: null,
+    };
+    for (const id of ['n1', 'n2'])
+      writeFileSync(join(home, id, DISK_FILE), encodeChecked({ history }));
+    for (const id of refusers)
+      writeFileSync(
+        join(home, id, PEER_DISKS_FILE),
+        encodeChecked({ peers: { n1: known, n2: known } }),
+      );
 
     const { nodes } = await plan(5, {});
     expect(nodes.slice(0, 2).map((node) => node.state)).toEqual([state, state]);
@@ -139,7 +189,11 @@ describe('the plan of a recovery', () => {
 
   it('advises a local cluster without any data to restore a backup with as many nodes, or to begin again', async () => {
     await expect(
-      planFromFolders(dirsOf(3), ['n1', 'n2', 'n3'], { clusterFlags: { cluster: 'demo' }, savedFiles: [], memory: [] }),
+      planFromFolders(dirsOf(3), ['n1', 'n2', 'n3'], {
+        clusterFlags: { cluster: 'demo' },
+        savedFiles: [],
+        memory: [],
+      }),
     ).rejects.toThrow(/restore FILE 3 --cluster demo --replace\n.*rm --cluster demo\n.*quarantine/);
   });
 });
@@ -166,9 +220,16 @@ describe('the data of a stopped node', () => {
     expect(everything()).toEqual(before);
     damage(join(dir, 'meta-b'), 30);
     const oneCopy = await readStoppedNodeData(dir);
-    expect([oneCopy.isWhole, oneCopy.damage.map(({ file }) => file)]).toEqual([true, [join(dir, 'meta-b')]]);
+    expect([oneCopy.isWhole, oneCopy.damage.map(({ file }) => file)]).toEqual([
+      true,
+      [join(dir, 'meta-b')],
+    ]);
     damage(join(dir, 'meta-a'), 30);
-    expect(await readStoppedNodeData(dir)).toMatchObject({ isWhole: false, hardState: null, last: { index: 4 } });
+    expect(await readStoppedNodeData(dir)).toMatchObject({
+      isWhole: false,
+      hardState: null,
+      last: { index: 4 },
+    });
   });
 });
 
@@ -194,6 +255,8 @@ describe('a folder that cannot be read', () => {
     const planned = await recoverWithout({ n2: [1, 1] });
     expect(planned.best.id).toBe('n2');
     expect(planned.nodes.map(describeDisk)[0]).toMatch(/^n1 {2}unreadable: /);
-    expect(warnOfUnreadable(planned)).toEqual([expect.stringContaining('the data of n1 cannot be read')]);
+    expect(warnOfUnreadable(planned)).toEqual([
+      expect.stringContaining('the data of n1 cannot be read'),
+    ]);
   });
 });

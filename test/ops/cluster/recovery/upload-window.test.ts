@@ -8,7 +8,11 @@ const PART = Buffer.alloc(256 * 1_024);
 const ROUND_TRIP_MS = 80;
 
 /** Uploads in virtual time. The node refuses the part `failsAt` and all later ones. */
-async function upload(parts: number, mbits: number, failsAt = parts): Promise<Record<'ms' | 'stored' | 'mostInFlight', number>> {
+async function upload(
+  parts: number,
+  mbits: number,
+  failsAt = parts,
+): Promise<Record<'ms' | 'stored' | 'mostInFlight', number>> {
   const cluster = simCluster({ nodes: 1 });
   const { clock } = clientMachine(cluster).runtime;
   const figures = { ms: 0, stored: 0, mostInFlight: 0 };
@@ -34,7 +38,9 @@ it('sends over six parts in each round trip of a wide link, and no more than a n
   const { mostInFlight, ms, stored } = await upload(200, 10_000);
   expect(stored).toBe(200);
   expect(ms).toBeLessThan((200 * ROUND_TRIP_MS) / 6);
-  expect(mostInFlight * PART.toString('base64').length).toBeLessThan(LIMITS.inflightPerConnectionBytes);
+  expect(mostInFlight * PART.toString('base64').length).toBeLessThan(
+    LIMITS.inflightPerConnectionBytes,
+  );
 });
 
 it('sends one part at a time at 1 Mbit/s', async () => {

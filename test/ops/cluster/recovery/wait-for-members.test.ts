@@ -28,27 +28,44 @@ async function wait(shareAt: (elapsedMs: number) => number): Promise<readonly st
       disk: 'whole',
       revision: 5,
       last: { index: Date.now() - startedAt },
-      configuration: { voters: ['n1'], outgoing: [], learners: ['n2'], joining: share() < 1 ? ['n2'] : [] },
+      configuration: {
+        voters: ['n1'],
+        outgoing: [],
+        learners: ['n2'],
+        joining: share() < 1 ? ['n2'] : [],
+      },
     }) as unknown as RecoveryState;
   const peersOf = async () => [
-    { ...fakePeer('n2', 0), snapshot: { receivedBytes: share() * TOTAL_BYTES, totalBytes: TOTAL_BYTES } },
+    {
+      ...fakePeer('n2', 0),
+      snapshot: { receivedBytes: share() * TOTAL_BYTES, totalBytes: TOTAL_BYTES },
+    },
   ];
   const shown: string[] = [];
   const onProgress = (text: string): void => void shown.push(text);
   const clusterFlags = { cluster: './prod' };
-  const waiting = waitForMembers({ calls: { stateOf, peersOf }, clock: realClock, clusterFlags, onProgress }, 'new', ADDRESSES);
+  const waiting = waitForMembers(
+    { calls: { stateOf, peersOf }, clock: realClock, clusterFlags, onProgress },
+    'new',
+    ADDRESSES,
+  );
   await Promise.all([waiting, vi.advanceTimersByTimeAsync(2 * TRANSFER_MS)]);
   return shown;
 }
 
 it('waits for as long as bytes arrive, and shows them in steps', async () => {
   const shown = await wait((elapsedMs) => elapsedMs / TRANSFER_MS);
-  expect([shown.length, shown.at(-1)]).toEqual([10, 'waiting for n2 to join the new cluster (90 % of the data sent)']);
+  expect([shown.length, shown.at(-1)]).toEqual([
+    10,
+    'waiting for n2 to join the new cluster (90 % of the data sent)',
+  ]);
 });
 
 it.each([
   ['has stalled', () => 0.5],
   ['keeps starting again', (elapsedMs: number) => (elapsedMs % 5_000) / TRANSFER_MS],
 ])('gives up on a transfer that %s', async (_, shareAt) => {
-  await expect(wait(shareAt)).rejects.toThrow(/^Stopped waiting for n2.* raftkv-tui doctor --cluster \.\/prod$/);
+  await expect(wait(shareAt)).rejects.toThrow(
+    /^Stopped waiting for n2.* raftkv-tui doctor --cluster \.\/prod$/,
+  );
 });

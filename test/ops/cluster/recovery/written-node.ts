@@ -4,7 +4,10 @@ import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/b
 import { encodeKvCommand } from '../../../../src/store/kv/command-text.ts';
 import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 import { nodeFsDisk } from '../../../../src/store/storage/node-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../../../src/store/storage/open-log-store.ts';
+import {
+  type OpenedRaftLogStore,
+  openRaftLogStore,
+} from '../../../../src/store/storage/open-log-store.ts';
 
 export const CLUSTER_ID = '0123456789abcdef'.repeat(2);
 
@@ -15,13 +18,19 @@ export const entriesOf = (terms: readonly number[]): readonly LogEntry[] =>
     term: asTerm(term),
     time: asWallClockTime(1_000 * (i + 1)),
     kind: 'command',
-    data: encodeKvCommand({ type: 'put', key: `k${i + 1}`, value: `of term ${term}`, request: null }),
+    data: encodeKvCommand({
+      type: 'put',
+      key: `k${i + 1}`,
+      value: `of term ${term}`,
+      request: null,
+    }),
   }));
 
 const openNode = (dir: string, id: string): Promise<OpenedRaftLogStore> =>
   new Promise((resolve, reject) => {
-    openRaftLogStore({ disk: nodeFsDisk, dir, clusterId: CLUSTER_ID, nodeId: asNodeId(id), alone: false }, (error, opened) =>
-      error === null ? resolve(opened) : reject(error),
+    openRaftLogStore(
+      { disk: nodeFsDisk, dir, clusterId: CLUSTER_ID, nodeId: asNodeId(id), alone: false },
+      (error, opened) => (error === null ? resolve(opened) : reject(error)),
     );
   });
 
@@ -32,15 +41,21 @@ export async function startAndStopNode(dir: string, id: string): Promise<void> {
 }
 
 /** A log whose entries have these terms; the first half is known to be committed. */
-export async function writeNode(dir: string, id: string, terms: readonly number[], entries = entriesOf(terms)): Promise<void> {
+export async function writeNode(
+  dir: string,
+  id: string,
+  terms: readonly number[],
+  entries = entriesOf(terms),
+): Promise<void> {
   mkdirSync(dir, { recursive: true, mode: 0o700 });
   const { store } = await openNode(dir, id);
   const hardState = { term: asTerm(terms.at(-1) ?? 0), votedFor: null, repairFrom: null };
   for (const entry of entries) {
     const commit = asLogIndex(Math.min(entry.index - 1, Math.floor(terms.length / 2)));
     await new Promise<void>((resolve, reject) => {
-      store.append({ hardState: entry.index === 1 ? hardState : null, entries: [entry], commit }, (error) =>
-        error === null ? resolve() : reject(error),
+      store.append(
+        { hardState: entry.index === 1 ? hardState : null, entries: [entry], commit },
+        (error) => (error === null ? resolve() : reject(error)),
       );
     });
   }

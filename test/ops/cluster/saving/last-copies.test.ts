@@ -1,4 +1,7 @@
-/** Saving nodes that run in this process. test/process/last-copies.test.ts has the commands that stop real ones. */
+/**
+ * Saving nodes that run in this process. test/process/last-copies.test.ts has the commands that
+ * stop real ones.
+ */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -24,11 +27,14 @@ it('holds the writes of programs and of commands until it is released, and keeps
   await cluster.run('fault lose-reply client:deaf --share 1');
   const program = await cluster.client();
   const deaf = await cluster.client({ clientName: 'deaf' });
-  const isAcknowledged = (client: typeof operator) => client.put('key', 'v', { deadlineMs: 200 }).then(Boolean, () => false);
+  const isAcknowledged = (client: typeof operator) =>
+    client.put('key', 'v', { deadlineMs: 200 }).then(Boolean, () => false);
 
   const hold = new WriteHold(operator, cluster.dir);
   const id = asNodeId('n1');
-  expect(await hold.begin([{ id, pid: process.pid, status: null, isPaused: false, lacksLog: false }])).toEqual([]);
+  expect(
+    await hold.begin([{ id, pid: process.pid, status: null, isPaused: false, lacksLog: false }]),
+  ).toEqual([]);
   expect(await Promise.all([program, operator].map(isAcknowledged))).toEqual([false, false]);
 
   await hold.release();
@@ -39,13 +45,25 @@ it('holds the writes of programs and of commands until it is released, and keeps
 it('saves nothing once it is interrupted', async () => {
   const { cluster } = await openSingleNode();
   rmSync(join(clusterFilePaths.data(cluster.dir, 'n1'), 'wal', '00000001.log'));
-  const { finish, ...copies } = await saveLastCopies(cluster.dir, { nodes: null, signal: AbortSignal.abort() });
+  const { finish, ...copies } = await saveLastCopies(cluster.dir, {
+    nodes: null,
+    signal: AbortSignal.abort(),
+  });
   expect([copies, await finish()]).toEqual([{ saved: [], notes: [], failures: [] }, []]);
 });
 
 it('names the newest backup while a node runs, and only for a second cluster', async () => {
   const { cluster, file } = await openSingleNode();
-  const saved = [5, 9, 7].map((revision) => ({ node: asNodeId('n1'), file: `at-${revision}.backup`, keys: 1, revision }));
-  const [, restore] = await prepareNextSteps(cluster.dir, file, { saved, memory: [], warnings: [] });
+  const saved = [5, 9, 7].map((revision) => ({
+    node: asNodeId('n1'),
+    file: `at-${revision}.backup`,
+    keys: 1,
+    revision,
+  }));
+  const [, restore] = await prepareNextSteps(cluster.dir, file, {
+    saved,
+    memory: [],
+    warnings: [],
+  });
   expect(restore).toMatch(/restore at-9\.backup 1 --cluster default-2(?!.*--replace)/);
 });

@@ -2,7 +2,11 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import { ClusterRecording } from '../../../../src/ops/cluster/recording/recording.ts';
 import { parseClusterRecording } from '../../../../src/ops/cluster/recording/recording-file.ts';
-import { MessageLog, rowsAt, type TraceRow } from '../../../../src/ops/cluster/trace/message-log.ts';
+import {
+  MessageLog,
+  rowsAt,
+  type TraceRow,
+} from '../../../../src/ops/cluster/trace/message-log.ts';
 import { explainOutcome, outcomeOf } from '../../../../src/ops/explain/why-message.ts';
 import type { TracedMessage, TraceRecord } from '../../../../src/store/replica/trace.ts';
 import { fakeClusterStatus } from '../../../support/fake-picture.ts';
@@ -21,8 +25,15 @@ const receiver = {
   lastTerm: asTerm(0),
   commitIndex: asLogIndex(0),
 };
-const stamp = (time: number, traced: TracedMessage) => ({ time, message: traced, isElection: traced.kind.includes('vote') });
-const sent = (time: number, traced: TracedMessage): TraceRecord => ({ type: 'sent', ...stamp(time, traced) });
+const stamp = (time: number, traced: TracedMessage) => ({
+  time,
+  message: traced,
+  isElection: traced.kind.includes('vote'),
+});
+const sent = (time: number, traced: TracedMessage): TraceRecord => ({
+  type: 'sent',
+  ...stamp(time, traced),
+});
 const received = (time: number, traced: TracedMessage, verdict = 'granted'): TraceRecord => ({
   type: 'received',
   ...stamp(time, traced),
@@ -30,7 +41,11 @@ const received = (time: number, traced: TracedMessage, verdict = 'granted'): Tra
   receiver,
 });
 const told = (rows: readonly TraceRow[]): readonly string[] =>
-  rows.map((row) => (row.type !== 'message' ? row.type : `${row.message.kind} ${row.sent?.time} ${outcomeOf(row).word}`));
+  rows.map((row) =>
+    row.type !== 'message'
+      ? row.type
+      : `${row.message.kind} ${row.sent?.time} ${outcomeOf(row).word}`,
+  );
 
 function logOf(...records: readonly TraceRecord[]): MessageLog {
   const log = new MessageLog();
@@ -56,7 +71,8 @@ describe('the message log', () => {
   it('is bounded, and neither load nor pre-votes evict an election', () => {
     const log = logOf(sent(0, message('pre-vote')), sent(0, vote));
     for (let i = 1; i <= 6_000; i += 1)
-      for (const kind of ['append', 'heartbeat', 'pre-vote']) log.add(sent(i, message(kind, { prevLogIndex: i })));
+      for (const kind of ['append', 'heartbeat', 'pre-vote'])
+        log.add(sent(i, message(kind, { prevLogIndex: i })));
     expect(log.trace.rows.length).toBeLessThan(5_600);
     expect(told(log.trace.rows.slice(0, 2))).toEqual(['pre-vote 0 sent', 'vote 0 sent']);
   });
@@ -69,16 +85,27 @@ describe('the message log', () => {
 
   it('shows a message as in flight at a moment before its end', () => {
     const { rows } = logOf(sent(10, vote), received(20, vote)).trace;
-    expect([5, 15, 25].map((time) => told(rowsAt(rows, time)))).toEqual([[], ['vote 10 sent'], ['vote 10 granted']]);
+    expect([5, 15, 25].map((time) => told(rowsAt(rows, time)))).toEqual([
+      [],
+      ['vote 10 sent'],
+      ['vote 10 granted'],
+    ]);
   });
 
   it('is part of a recording', () => {
-    const log = logOf(...Array.from({ length: 400 }, (_, i) => [sent(2 * i, vote), received(2 * i + 1, vote)]).flat());
+    const log = logOf(
+      ...Array.from({ length: 400 }, (_, i) => [
+        sent(2 * i, vote),
+        received(2 * i + 1, vote),
+      ]).flat(),
+    );
     log.omit(7);
     const recording = new ClusterRecording();
     recording.append(fakeClusterStatus(), [], 0, 1_000);
     recording.messages = log.trace;
-    const text = ['{"raftkvRecording":1,"cluster":"c","saved":0}', ...recording.lines(), ''].join('\n');
+    const text = ['{"raftkvRecording":1,"cluster":"c","saved":0}', ...recording.lines(), ''].join(
+      '\n',
+    );
     expect(parseClusterRecording(text).messages).toEqual(log.trace);
   });
 

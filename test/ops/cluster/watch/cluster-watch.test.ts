@@ -27,7 +27,14 @@ function watchTwo(foreign = new Set<string>(), dir: string | null = null) {
   const statuses = new ClusterStatusStore({ name: 'demo', dir: null, nodes });
   const checks = { observe: () => {}, event: () => {}, lost: () => {} };
   const members = { poll: async () => false, onStatus: async () => false };
-  const watch = new ClusterWatch({ client: client as ClusterClient, statuses, members, dir, onPoll: () => {}, checks });
+  const watch = new ClusterWatch({
+    client: client as ClusterClient,
+    statuses,
+    members,
+    dir,
+    onPoll: () => {},
+    checks,
+  });
   watch.start();
   const election = (node: typeof n1, time: number, seq: number): void =>
     speak.get(node)?.({
@@ -38,7 +45,12 @@ function watchTwo(foreign = new Set<string>(), dir: string | null = null) {
       event: { type: 'election', term: asTerm(2), preVote: true, reason: 'silence' },
     });
   const status = (node: typeof n1, changes: Partial<MemberStatus>): void =>
-    speak.get(node)?.({ topic: 'status', node, time: asWallClockTime(1), status: fakeStatus(node, changes) });
+    speak.get(node)?.({
+      topic: 'status',
+      node,
+      time: asWallClockTime(1),
+      status: fakeStatus(node, changes),
+    });
   const losesVote = (node: typeof n1): void =>
     speak.get(node)?.({
       topic: 'raft',
@@ -73,7 +85,11 @@ describe('watching a cluster', () => {
     for (const changes of [{}, { divergence }, { divergence }, {}, {}]) status(n2, changes);
     const heard: ClusterEvent[] = [];
     watch.onEvent((event) => heard.push(event));
-    expect(heard.filter(({ kind }) => kind === 'note').map(({ node, severity, text }) => [node, severity, text])).toEqual([
+    expect(
+      heard
+        .filter(({ kind }) => kind === 'note')
+        .map(({ node, severity, text }) => [node, severity, text]),
+    ).toEqual([
       ['n2', 'error', expect.stringMatching(/^does not serve: .*refill n2/)],
       ['n2', 'info', 'has the same data as the others again'],
     ]);

@@ -9,10 +9,21 @@ it('names the term that a node has led, and does not call a new term leaderless'
     words.describe(
       node,
       0,
-      { type: 'role', role: 'follower', term: asTerm(term), leader: null, reason: `n2 is in term ${term}` },
+      {
+        type: 'role',
+        role: 'follower',
+        term: asTerm(term),
+        leader: null,
+        reason: `n2 is in term ${term}`,
+      },
       3,
     )?.text;
-  words.describe(node, 0, { type: 'role', role: 'leader', term: asTerm(7), leader: node, reason: '' }, 3);
+  words.describe(
+    node,
+    0,
+    { type: 'role', role: 'leader', term: asTerm(7), leader: node, reason: '' },
+    3,
+  );
   expect(learn(8)).toBe('steps down as leader of term 7 (it learned of term 8 from n2)');
   expect(learn(9)).toBe('enters term 9 (it learned of term 9 from n2)');
 });

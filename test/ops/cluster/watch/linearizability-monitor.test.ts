@@ -31,7 +31,15 @@ function watched(kv: KvClient = new FakeKv()) {
   });
   const store = recordCalls(kv, traffic, (written) => acknowledged.push(written));
   const pause = (): Promise<unknown> => vi.advanceTimersByTimeAsync(300);
-  return { traffic, store, judged, acknowledged, pause, hold: () => (isHeld = true), release: () => hold.release?.() };
+  return {
+    traffic,
+    store,
+    judged,
+    acknowledged,
+    pause,
+    hold: () => (isHeld = true),
+    release: () => hold.release?.(),
+  };
 }
 
 describe('the traffic of this program', () => {
@@ -50,7 +58,12 @@ describe('the traffic of this program', () => {
     await store.range({ prefix: 'k' });
     expect(traffic.status()).toMatchObject({ verdict: 'none', waiting: 5 });
     await pause();
-    expect(traffic.status()).toMatchObject({ verdict: 'linearizable', waiting: 0, leftOut: 0, culprit: null });
+    expect(traffic.status()).toMatchObject({
+      verdict: 'linearizable',
+      waiting: 0,
+      leftOut: 0,
+      culprit: null,
+    });
     expect(traffic.status().checked).toBe(5);
     expect(acknowledged).toHaveLength(1);
   });
@@ -70,12 +83,17 @@ describe('the traffic of this program', () => {
   });
 
   it('is not linearizable when a read misses a write, and stays so', async () => {
-    const kv = new FakeKv().wrap((call) => dispatch({ 'kv.get': async () => ({ kv: null, revision: asRevision(1) }) }, call));
+    const kv = new FakeKv().wrap((call) =>
+      dispatch({ 'kv.get': async () => ({ kv: null, revision: asRevision(1) }) }, call),
+    );
     const { traffic, store, pause } = watched(kv);
     await store.put('k', 'new');
     await store.get('k');
     await pause();
-    expect(traffic.status()).toMatchObject({ verdict: 'not-linearizable', detail: expect.stringContaining('get "k"') });
+    expect(traffic.status()).toMatchObject({
+      verdict: 'not-linearizable',
+      detail: expect.stringContaining('get "k"'),
+    });
     expect(traffic.status().culprit?.violations.length).toBeGreaterThan(0);
     await store.put('k', 'again');
     await pause();
@@ -83,7 +101,9 @@ describe('the traffic of this program', () => {
   });
 
   it('is not linearizable when an answer is older than one that came before its call, at once', async () => {
-    const kv = new FakeKv().wrap((call) => dispatch({ 'kv.get': async () => ({ kv: null, revision: asRevision(1) }) }, call));
+    const kv = new FakeKv().wrap((call) =>
+      dispatch({ 'kv.get': async () => ({ kv: null, revision: asRevision(1) }) }, call),
+    );
     const { traffic, store } = watched(kv);
     await store.put('a', '1');
     await store.put('a', '2');

@@ -32,7 +32,12 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-const row = (index: number, inTerm: number, text = `put k "${index}"`, request: LogRow['request'] = null): LogRow => ({
+const row = (
+  index: number,
+  inTerm: number,
+  text = `put k "${index}"`,
+  request: LogRow['request'] = null,
+): LogRow => ({
   index: asLogIndex(index),
   term: asTerm(inTerm),
   kind: 'command',
@@ -40,7 +45,8 @@ const row = (index: number, inTerm: number, text = `put k "${index}"`, request: 
   text,
   request,
 });
-const rowsOf = (terms: readonly number[]): readonly LogRow[] => terms.map((at, place) => row(place + 1, at));
+const rowsOf = (terms: readonly number[]): readonly LogRow[] =>
+  terms.map((at, place) => row(place + 1, at));
 
 /** Nodes that tell what a test writes down, and have these logs when they are asked. */
 function watching(logs: Readonly<Record<string, readonly LogRow[]>>) {
@@ -57,10 +63,26 @@ function watching(logs: Readonly<Record<string, readonly LogRow[]>>) {
     const rows = logs[node] ?? [];
     const last = asLogIndex(rows.length);
     const first = Math.max(0, rows.length - 64);
-    const tail = { first: asLogIndex(first + 1), terms: rows.slice(first).map((each) => each.term) };
-    const ends = { lastIndex: last, lastTerm: rows.at(-1)?.term ?? asTerm(0), commitIndex: last, durableIndex: last };
+    const tail = {
+      first: asLogIndex(first + 1),
+      terms: rows.slice(first).map((each) => each.term),
+    };
+    const ends = {
+      lastIndex: last,
+      lastTerm: rows.at(-1)?.term ?? asTerm(0),
+      commitIndex: last,
+      durableIndex: last,
+    };
     const applied = { appliedIndex: last, revision: asRevision(last) };
-    live.status(fakeStatus(node, { ...ends, ...applied, term: rows.at(-1)?.term ?? asTerm(0), tail, ...changes }));
+    live.status(
+      fakeStatus(node, {
+        ...ends,
+        ...applied,
+        term: rows.at(-1)?.term ?? asTerm(0),
+        tail,
+        ...changes,
+      }),
+    );
   };
   const stateOf = (id: string) => live.results().find((promise) => promise.id === id);
   return { live, tell, broken, asked, stateOf, brokenIds: () => broken.map(({ id }) => id) };
@@ -68,11 +90,16 @@ function watching(logs: Readonly<Record<string, readonly LogRow[]>>) {
 
 const SEEDS = Number(process.env['SEEDS'] ?? searchSize(5, 3));
 
-const hashed = (index: number, hash: number): Partial<MemberStatus> => ({ checkpoints: [{ index: asLogIndex(index), hash }] });
+const hashed = (index: number, hash: number): Partial<MemberStatus> => ({
+  checkpoints: [{ index: asLogIndex(index), hash }],
+});
 
 describe('live invariants', () => {
   it('hold on equal logs, and say how often and when they were compared', async () => {
-    const { tell, broken, stateOf, live } = watching({ n1: rowsOf([1, 1, 2]), n2: rowsOf([1, 1, 2]) });
+    const { tell, broken, stateOf, live } = watching({
+      n1: rowsOf([1, 1, 2]),
+      n2: rowsOf([1, 1, 2]),
+    });
     expect(stateOf('log-matching')).toMatchObject({ state: 'not-yet', checked: 0, lastAt: null });
     for (const node of [n1, n2]) tell(node, hashed(3, 77));
     await vi.advanceTimersByTimeAsync(300);
@@ -84,11 +111,18 @@ describe('live invariants', () => {
   });
 
   it('detect different states at the same applied index, and stay violated', () => {
-    const { tell, brokenIds, stateOf } = watching({ n1: rowsOf([1]), n2: rowsOf([1]), n3: rowsOf([1]) });
+    const { tell, brokenIds, stateOf } = watching({
+      n1: rowsOf([1]),
+      n2: rowsOf([1]),
+      n3: rowsOf([1]),
+    });
     tell(n1, hashed(1, 77));
     tell(n2, hashed(1, 78));
     expect(brokenIds()).toEqual(['state-machine-safety']);
-    expect(stateOf('state-machine-safety')).toMatchObject({ state: 'broken', detail: expect.stringContaining('"n2":78') });
+    expect(stateOf('state-machine-safety')).toMatchObject({
+      state: 'broken',
+      detail: expect.stringContaining('"n2":78'),
+    });
     tell(n3, hashed(1, 77));
     expect(stateOf('state-machine-safety')?.state).toBe('broken');
     expect(brokenIds()).toHaveLength(1);
@@ -102,7 +136,10 @@ describe('live invariants', () => {
   });
 
   it('detect different entries with the same index and term', async () => {
-    const { tell, brokenIds } = watching({ n1: [row(1, 1, 'put k "a"')], n2: [row(1, 1, 'put k "b"')] });
+    const { tell, brokenIds } = watching({
+      n1: [row(1, 1, 'put k "a"')],
+      n2: [row(1, 1, 'put k "b"')],
+    });
     tell(n1);
     tell(n2);
     expect(brokenIds()).toEqual([]);
@@ -112,8 +149,21 @@ describe('live invariants', () => {
 
   it('detect two leaders or two votes in one term from the statuses', () => {
     const { live, brokenIds } = watching({});
-    const leads = { type: 'role', role: 'leader', term: asTerm(4), leader: null, reason: '' } as const;
-    const vote = { type: 'vote-received', from: n3, term: asTerm(5), preVote: false, granted: true, refusal: null } as const;
+    const leads = {
+      type: 'role',
+      role: 'leader',
+      term: asTerm(4),
+      leader: null,
+      reason: '',
+    } as const;
+    const vote = {
+      type: 'vote-received',
+      from: n3,
+      term: asTerm(5),
+      preVote: false,
+      granted: true,
+      refusal: null,
+    } as const;
     live.event(n1, leads);
     live.event(n1, leads);
     live.event(n2, leads);
@@ -133,7 +183,14 @@ describe('live invariants', () => {
     ['a newer term', { term: asTerm(6), votedFor: null }, []],
   ])('compare a reported vote with the status of the restarted node: %s', (_, says, broken) => {
     const { live, tell, brokenIds } = watching({});
-    const vote = { type: 'vote-received', from: n3, term: asTerm(5), preVote: false, granted: true, refusal: null } as const;
+    const vote = {
+      type: 'vote-received',
+      from: n3,
+      term: asTerm(5),
+      preVote: false,
+      granted: true,
+      refusal: null,
+    } as const;
     live.event(n1, vote);
     // While the connection lasts a status may be older than the vote.
     tell(n3, { term: asTerm(4) });
@@ -170,14 +227,32 @@ describe('live invariants', () => {
 
   it('let a node come back with another disk, which remembers neither votes nor entries', () => {
     const { live, tell, brokenIds } = watching({ n1: rowsOf([1, 1]), n2: rowsOf([1, 1]) });
-    const peer = { id: n1, state: 'replicate', nextIndex: asLogIndex(3), inflight: 0, heardAgoMs: asMillis(0) } as const;
+    const peer = {
+      id: n1,
+      state: 'replicate',
+      nextIndex: asLogIndex(3),
+      inflight: 0,
+      heardAgoMs: asMillis(0),
+    } as const;
     const leads = { role: 'leader', leader: n2, votedFor: n2 } as const;
-    live.event(n2, { type: 'vote-received', from: n1, term: asTerm(1), preVote: false, granted: true, refusal: null });
+    live.event(n2, {
+      type: 'vote-received',
+      from: n1,
+      term: asTerm(1),
+      preVote: false,
+      granted: true,
+      refusal: null,
+    });
     tell(n1, { votedFor: n2 });
     tell(n2, { ...leads, peers: [{ ...peer, matchIndex: asLogIndex(2) }] });
     live.lost(n1);
     live.event(n1, { type: 'repair', since: asTerm(2), state: 'begun' });
-    tell(n1, { votedFor: n1, commitIndex: asLogIndex(0), appliedIndex: asLogIndex(0), repairing: true });
+    tell(n1, {
+      votedFor: n1,
+      commitIndex: asLogIndex(0),
+      appliedIndex: asLogIndex(0),
+      repairing: true,
+    });
     tell(n2, { ...leads, peers: [{ ...peer, matchIndex: asLogIndex(0) }] });
     expect(brokenIds()).toEqual([]);
     tell(n2, { ...leads, peers: [{ ...peer, matchIndex: asLogIndex(2) }] });
@@ -186,7 +261,9 @@ describe('live invariants', () => {
   });
 
   it('do not ask for what is compacted', async () => {
-    const { live, tell, asked, broken } = watching({ n1: rowsOf(Array.from({ length: 300 }, () => 1)) });
+    const { live, tell, asked, broken } = watching({
+      n1: rowsOf(Array.from({ length: 300 }, () => 1)),
+    });
     tell(n1, { compactedIndex: asLogIndex(290), snapshotIndex: asLogIndex(298) });
     expect(asked).toEqual([{ node: 'n1', from: 291, limit: 10 }]);
     await vi.advanceTimersByTimeAsync(0);
@@ -198,7 +275,8 @@ describe('live invariants', () => {
     const { live, tell, asked } = watching(logs);
     tell(n1);
     await vi.advanceTimersByTimeAsync(2_000);
-    // Up to the end of a page that is the same for all nodes, then pages; the end is not whole and waits for a while.
+    // Up to the end of a page that is the same for all nodes, then pages; the end is not whole and
+    // waits for a while.
     expect(asked.map(({ from, limit }) => [from, limit])).toEqual([
       [489, 24],
       [513, 256],
@@ -221,10 +299,19 @@ describe('live invariants', () => {
   it('count a page the same whether two nodes share its object or not', async () => {
     const counts = await Promise.all(
       [rowsOf([1, 1, 2]), null].map(async (shared) => {
-        const live = new LiveInvariants({ logRows: async () => shared ?? rowsOf([1, 1, 2]), onViolation: () => {} });
-        const ends = { lastIndex: asLogIndex(3), lastTerm: asTerm(2), commitIndex: asLogIndex(3), durableIndex: asLogIndex(3) };
+        const live = new LiveInvariants({
+          logRows: async () => shared ?? rowsOf([1, 1, 2]),
+          onViolation: () => {},
+        });
+        const ends = {
+          lastIndex: asLogIndex(3),
+          lastTerm: asTerm(2),
+          commitIndex: asLogIndex(3),
+          durableIndex: asLogIndex(3),
+        };
         const tail = { first: asLogIndex(1), terms: [asTerm(1), asTerm(1), asTerm(2)] };
-        for (const node of [n1, n2, n3]) live.status(fakeStatus(node, { ...ends, term: asTerm(2), tail }));
+        for (const node of [n1, n2, n3])
+          live.status(fakeStatus(node, { ...ends, term: asTerm(2), tail }));
         await vi.advanceTimersByTimeAsync(300);
         return live.results().map(({ id, checked, state }) => [id, checked, state]);
       }),
@@ -249,7 +336,10 @@ describe('live invariants', () => {
   });
 });
 
-/** A simulated cluster under faults, seen only by statuses ten times a second and by pages that arrive late. */
+/**
+ * A simulated cluster under faults, seen only by statuses ten times a second and by pages that
+ * arrive late.
+ */
 async function watchSimulated(
   seed: number,
 ): Promise<{ readonly live: LiveInvariants; readonly broken: readonly InvariantCheckResult[] }> {
@@ -283,7 +373,8 @@ async function watchSimulated(
     disturb(cluster, any(), random.next());
     for (let i = random.next() < 0.1 ? 120 : 6; i > 0; i -= 1) write(cluster, random, live);
     await cluster.queue.advance(end, () => false);
-    for (const node of nodes) if (node.replica !== null && node.state === 'up') live.status(statusOf(node));
+    for (const node of nodes)
+      if (node.replica !== null && node.state === 'up') live.status(statusOf(node));
     await vi.advanceTimersByTimeAsync(100);
   }
   live.stop();
@@ -296,16 +387,28 @@ function disturb(cluster: SimCluster, node: SimNode | undefined, chance: number)
   if (chance > 0.93) (cluster.leader() ?? node).crash();
   else if (chance > 0.88) node.crash();
   else if (chance > 0.85) node.losePower();
-  else if (chance > 0.78) cluster.setLinks([{ from: node.id, to: '*', drop: 1, delayMs: [0, 0], duplicate: 0, until: null }]);
+  else if (chance > 0.78)
+    cluster.setLinks([
+      { from: node.id, to: '*', drop: 1, delayMs: [0, 0], duplicate: 0, until: null },
+    ]);
   else if (chance > 0.7) cluster.setLinks([]);
 }
 
-function write(cluster: SimCluster, random: ReturnType<typeof createSeededRandom>, live: LiveInvariants): void {
+function write(
+  cluster: SimCluster,
+  random: ReturnType<typeof createSeededRandom>,
+  live: LiveInvariants,
+): void {
   const leader = cluster.leader();
   const replica = leader?.replica;
   if (leader === null || replica === null || replica === undefined) return;
   const key = `k${random.integer(0, 9)}`;
-  const text = encodeKvCommand({ type: 'put', key, value: String(random.integer(0, 1e6)), request: null });
+  const text = encodeKvCommand({
+    type: 'put',
+    key,
+    value: String(random.integer(0, 1e6)),
+    request: null,
+  });
   replica.propose(text, asMillis(leader.clock.now() + 2_000), (outcome) => {
     if (outcome.ok) live.acknowledged(outcome.at);
   });
@@ -332,7 +435,8 @@ describe('live invariants on a simulated cluster', () => {
       for (let seed = 1; seed <= SEEDS; seed += 1) {
         const { live, broken } = await watchSimulated(seed);
         expect(broken, `seed ${seed}`).toEqual([]);
-        for (const { id, checked } of live.results()) counts.set(id, (counts.get(id) ?? 0) + checked);
+        for (const { id, checked } of live.results())
+          counts.set(id, (counts.get(id) ?? 0) + checked);
       }
       for (const [id, checked] of counts) expect(checked, id).toBeGreaterThan(10);
     },

@@ -13,7 +13,11 @@ const n2 = asNodeId('n2');
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-function ledBy(name: string, change: Partial<MemberStatus> = {}, silent: readonly string[] = []): ClusterStatus {
+function ledBy(
+  name: string,
+  change: Partial<MemberStatus> = {},
+  silent: readonly string[] = [],
+): ClusterStatus {
   const base = fakeClusterStatus(3);
   const leader = asNodeId(name);
   return {
@@ -22,7 +26,12 @@ function ledBy(name: string, change: Partial<MemberStatus> = {}, silent: readonl
     nodes: base.nodes.map((node) => ({
       ...node,
       silence: silent.includes(node.id) ? 'it does not answer' : undefined,
-      status: node.status && { ...node.status, leader, role: node.id === leader ? 'leader' : 'follower', ...change },
+      status: node.status && {
+        ...node.status,
+        leader,
+        role: node.id === leader ? 'leader' : 'follower',
+        ...change,
+      },
     })),
   };
 }
@@ -41,7 +50,10 @@ const withTarget = (heardAgoMs: number): ClusterStatus =>
     ],
   });
 
-/** Runs `transfer n2` on a cluster in which the transfer is pending for 2 s, and which then has the status `end`. */
+/**
+ * Runs `transfer n2` on a cluster in which the transfer is pending for 2 s, and which then has the
+ * status `end`.
+ */
 async function transfer(
   end: ClusterStatus,
   context: Partial<CommandContext> = { surface: 'argv', clusterFlags: { cluster: 'prod' } },
@@ -51,7 +63,11 @@ async function transfer(
   cluster.status = () => (Date.now() - startedAt < 2_000 ? ledBy('n1', { transferTo: n2 }) : end);
   const spec = COMMAND_REGISTRY.find(({ name }) => name === 'transfer') ?? expect.unreachable();
   const args = { values: new Map([['node', 'n2']]), rest: [], flags: {} };
-  const result = prepareCommand(spec, args, contextOf(cluster, { commands: COMMAND_REGISTRY, ...context })).run();
+  const result = prepareCommand(
+    spec,
+    args,
+    contextOf(cluster, { commands: COMMAND_REGISTRY, ...context }),
+  ).run();
   await vi.runAllTimersAsync();
   return { ...(await result), elapsedMs: Date.now() - startedAt };
 }
@@ -73,7 +89,10 @@ it.each([
   ['n2 does not answer n1', withTarget(9_000)],
   ['n3 is the leader', ledBy('n3')],
 ])('fails as soon as the transfer has ended and %s', async (cause, end) => {
-  const error = { message: expect.stringContaining(cause), next: expect.stringContaining('--cluster prod') };
+  const error = {
+    message: expect.stringContaining(cause),
+    next: expect.stringContaining('--cluster prod'),
+  };
   expect(await transfer(end)).toMatchObject({ exit: 1, json: { error }, elapsedMs: 2_000 });
 });
 
@@ -88,9 +107,17 @@ it('stops waiting at Ctrl-C', async () => {
   const stop = new AbortController();
   const result = transfer(ledBy('n2'), { surface: 'argv', signal: stop.signal });
   stop.abort();
-  expect(await result).toMatchObject({ exit: 4, json: { error: { outcome: 'unknown' } }, elapsedMs: 0 });
+  expect(await result).toMatchObject({
+    exit: 4,
+    json: { error: { outcome: 'unknown' } },
+    elapsedMs: 0,
+  });
 });
 
 it('does not wait at a prompt', async () => {
-  expect(await transfer(ledBy('n1'), {})).toMatchObject({ exit: 0, lines: ['did transfer'], elapsedMs: 0 });
+  expect(await transfer(ledBy('n1'), {})).toMatchObject({
+    exit: 0,
+    lines: ['did transfer'],
+    elapsedMs: 0,
+  });
 });

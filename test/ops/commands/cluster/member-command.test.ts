@@ -9,7 +9,10 @@ function clusterOfThree() {
   const voters = status.nodes.slice(0, 2).map(({ id }) => id);
   const learners = status.nodes.slice(2).map(({ id }) => id);
   const configuration = { voters, outgoing: [], learners };
-  const nodes = status.nodes.map((node) => ({ ...node, status: fakeStatus(node.id, { configuration, version: '0.2.0' }) }));
+  const nodes = status.nodes.map((node) => ({
+    ...node,
+    status: fakeStatus(node.id, { configuration, version: '0.2.0' }),
+  }));
   return fakeCluster({ ...status, nodes }, ['member-changes']);
 }
 
@@ -23,13 +26,21 @@ describe('member', () => {
       'n3      learner  up     0.2.0    ws://127.0.0.1:7003/',
       '2 voters, quorum 2: tolerates no failure',
     ]);
-    expect(json).toMatchObject({ quorum: 2, mayFail: 0, nodes: [{ id: 'n1', role: 'voter' }, {}, { role: 'learner' }] });
+    expect(json).toMatchObject({
+      quorum: 2,
+      mayFail: 0,
+      nodes: [{ id: 'n1', role: 'voter' }, {}, { role: 'learner' }],
+    });
   });
 
   it('counts only the nodes that answer', async () => {
-    const cluster = fakeCluster(withNode(fakeClusterStatus(3), 'n3', { state: 'down' }, null), ['member-changes']);
+    const cluster = fakeCluster(withNode(fakeClusterStatus(3), 'n3', { state: 'down' }, null), [
+      'member-changes',
+    ]);
     const { lines, json } = await runShellLine('member', contextOf(cluster));
-    expect(lines.at(-1)).toBe('3 voters, quorum 2: tolerates no failure, since n3 is not available');
+    expect(lines.at(-1)).toBe(
+      '3 voters, quorum 2: tolerates no failure, since n3 is not available',
+    );
     expect(json).toMatchObject({ mayFail: 0 });
   });
 
@@ -42,15 +53,31 @@ describe('member', () => {
   });
 
   it.each([
-    ['member add', { type: 'add-member', node: null, address: null, out: null, staysLearner: false, force: false }],
-    ['member add n4 --learner', { type: 'add-member', node: 'n4', address: null, staysLearner: true }],
+    [
+      'member add',
+      {
+        type: 'add-member',
+        node: null,
+        address: null,
+        out: null,
+        staysLearner: false,
+        force: false,
+      },
+    ],
+    [
+      'member add n4 --learner',
+      { type: 'add-member', node: 'n4', address: null, staysLearner: true },
+    ],
     [
       'member add n4=host4:7000 --out prod',
       { type: 'add-member', node: 'n4', address: { host: 'host4', port: 7_000 }, out: 'prod' },
     ],
     ['member remove 2 --force', { type: 'remove-member', node: 'n2', force: true }],
     ['member promote n3', { type: 'promote-member', node: 'n3' }],
-    ['member update n2=host9:7001', { type: 'update-member', node: 'n2', address: { host: 'host9', port: 7_001 } }],
+    [
+      'member update n2=host9:7001',
+      { type: 'update-member', node: 'n2', address: { host: 'host9', port: 7_001 } },
+    ],
   ])('%s asks for that change', async (line, action) => {
     const cluster = clusterOfThree();
     expect((await runShellLine(line, contextOf(cluster))).exit).toBe(0);

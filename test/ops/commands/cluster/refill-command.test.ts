@@ -19,14 +19,25 @@ function store(writes: readonly string[], remembered = 1_000): KvMachine {
   machine.limitHistory(historyLimitsFor(remembered));
   writes.forEach((write, i) => {
     const [key = '', value] = write.split('=');
-    const command = value === undefined ? { type: 'delete', key, request: null } : { type: 'put', key, value, request: null };
+    const command =
+      value === undefined
+        ? { type: 'delete', key, request: null }
+        : { type: 'put', key, value, request: null };
     machine.apply(asLogIndex(i + 1), encodeKvCommand(command as never));
   });
   return machine;
 }
 
-/** (error) n1 is the leader: its data are the ones to copy; n3 has other data. Both answer as nodes do. */
-function clusterOf(leader: KvMachine, odd: KvMachine, divergence: StateDivergence | null = null, url = false) {
+/**
+ * (error) n1 is the leader: its data are the ones to copy; n3 has other data. Both answer as nodes
+ * do.
+ */
+function clusterOf(
+  leader: KvMachine,
+  odd: KvMachine,
+  divergence: StateDivergence | null = null,
+  url = false,
+) {
   const status = clusterStatusOf(3);
   const nodes = status.nodes.map((node) => ({
     ...node,
@@ -36,7 +47,16 @@ function clusterOf(leader: KvMachine, odd: KvMachine, divergence: StateDivergenc
   const range: KvClient['range'] = async (query, options = {}) => {
     const machine = options.node === undefined ? leader : odd;
     if (options.node !== undefined) asked.push(options.diverged ?? false);
-    const whole = { start: '', end: null, prefix: null, limit: 0, reverse: false, keysOnly: false, countOnly: false, ...query };
+    const whole = {
+      start: '',
+      end: null,
+      prefix: null,
+      limit: 0,
+      reverse: false,
+      keysOnly: false,
+      countOnly: false,
+      ...query,
+    };
     const limits = { rows: 3, bytes: 1e6 } as never;
     const page =
       options.revision === undefined
@@ -50,7 +70,11 @@ function clusterOf(leader: KvMachine, odd: KvMachine, divergence: StateDivergenc
 
 const LEADS = ['a=1', 'b=2', 'c=3', 'd=4', 'e=5', 'f=6'];
 const OTHER = ['a=1', 'x=own', 'c=other', 'd=4', 'e=5', 'f=6'];
-const STOPPED: StateDivergence = { index: asLogIndex(6), from: [asNodeId('n1'), asNodeId('n2')], stopped: true };
+const STOPPED: StateDivergence = {
+  index: asLogIndex(6),
+  from: [asNodeId('n1'), asNodeId('n2')],
+  stopped: true,
+};
 
 describe('the data that only one node has', () => {
   it('lists each key whose value differs on the leader, and counts the missing keys', async () => {
@@ -68,16 +92,25 @@ describe('the data that only one node has', () => {
 
   it('excludes keys that the leader has written since', async () => {
     const { driver, asked } = clusterOf(store([...LEADS, 'a=new', 'b', 'g=7']), store(LEADS));
-    expect(await compareDataWithLeader(driver, asNodeId('n3'))).toEqual({ keys: [], missing: 0, revision: 6 });
+    expect(await compareDataWithLeader(driver, asNodeId('n3'))).toEqual({
+      keys: [],
+      missing: 0,
+      revision: 6,
+    });
     // A node of an older release does not know the word, and needs it not.
     expect(new Set(asked)).toEqual(new Set([false]));
   });
 
   it('is compared with the newest data if the leader cannot read the same revision', async () => {
     const forgetful = clusterOf(store([...LEADS, 'a=new', 'a=newer'], 1), store(OTHER));
-    expect((await compareDataWithLeader(forgetful.driver, asNodeId('n3'))).keys.map(({ key }) => key)).toEqual(['a', 'c', 'x']);
+    expect(
+      (await compareDataWithLeader(forgetful.driver, asNodeId('n3'))).keys.map(({ key }) => key),
+    ).toEqual(['a', 'c', 'x']);
     const young = clusterOf(store(['a=1']), store(LEADS));
-    expect(await compareDataWithLeader(young.driver, asNodeId('n3'))).toMatchObject({ missing: 0, keys: { length: 5 } });
+    expect(await compareDataWithLeader(young.driver, asNodeId('n3'))).toMatchObject({
+      missing: 0,
+      keys: { length: 5 },
+    });
   });
 });
 
@@ -90,7 +123,9 @@ describe('refill', () => {
       '  "c" = "other"  revision 3; on n1 "3", revision 3',
       '  "x" = "own"  revision 2; not on n1',
       '1 key of n1 is missing on n3.',
-      expect.stringMatching(/^Nothing was changed\. refill n3 --yes copies the data: n3 stops, its data are moved aside/),
+      expect.stringMatching(
+        /^Nothing was changed\. refill n3 --yes copies the data: n3 stops, its data are moved aside/,
+      ),
     ]);
     expect([result.exit, driver.actions]).toEqual([1, []]);
     expect(result.json).toMatchObject({ refilled: false, onlyHere: { length: 2 } });
@@ -99,13 +134,24 @@ describe('refill', () => {
   it.each([
     [null, 2, /^Every applied key.*\nNot compared: 2 log entries .* acknowledged writes/],
     [asNodeId('n1'), 0, /^Every key and value of n3 is on n1 as well.\nNothing/],
-  ])('warns of unapplied entries unless the node follows the leader: %s', async (leader, uncomparedEntries, text) => {
-    const { driver } = clusterOf(store(LEADS), store(LEADS));
-    const status = withNode(driver.status(), 'n3', {}, { leader, appliedIndex: asLogIndex(6), lastIndex: asLogIndex(8) });
-    const { json, lines } = await runShellLine('refill n3', contextOf(Object.assign(driver, { status: () => status })));
-    expect(lines.join('\n')).toMatch(text);
-    expect(json).toMatchObject({ uncomparedEntries });
-  });
+  ])(
+    'warns of unapplied entries unless the node follows the leader: %s',
+    async (leader, uncomparedEntries, text) => {
+      const { driver } = clusterOf(store(LEADS), store(LEADS));
+      const status = withNode(
+        driver.status(),
+        'n3',
+        {},
+        { leader, appliedIndex: asLogIndex(6), lastIndex: asLogIndex(8) },
+      );
+      const { json, lines } = await runShellLine(
+        'refill n3',
+        contextOf(Object.assign(driver, { status: () => status })),
+      );
+      expect(lines.join('\n')).toMatch(text);
+      expect(json).toMatchObject({ uncomparedEntries });
+    },
+  );
 
   it('asks an interactive user after showing the differences', async () => {
     for (const answer of [false, true]) {
@@ -118,7 +164,9 @@ describe('refill', () => {
       const { exit, lines } = await runShellLine('refill n3', contextOf(driver, { confirm }));
       expect(shown).toContain('  "x" = "own"  revision 2; not on n1');
       expect(lines).toHaveLength(1);
-      expect([exit, driver.actions]).toEqual(answer ? [0, [{ type: 'refill', node: 'n3' }]] : [1, []]);
+      expect([exit, driver.actions]).toEqual(
+        answer ? [0, [{ type: 'refill', node: 'n3' }]] : [1, []],
+      );
     }
   });
 
@@ -126,13 +174,19 @@ describe('refill', () => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
     const gate = createWriteProtection({ isOpen: true, pinned: 'test' });
     const context = contextOf({ ...driver, gate }, { confirm: async () => true });
-    expect((await runShellLine('refill n3', context)).json).toMatchObject({ refilled: false, onlyHere: { length: 2 } });
+    expect((await runShellLine('refill n3', context)).json).toMatchObject({
+      refilled: false,
+      onlyHere: { length: 2 },
+    });
     expect((await runShellLine('refill n3 --yes', context)).lines[0]).toContain('read-only');
     expect(driver.actions).toEqual([]);
   });
 
   it('lists the first few, and all as JSON', async () => {
-    const many = Array.from({ length: 40 }, (_, i) => `k${String(i).padStart(2, '0')}=${'v'.repeat(100)}`);
+    const many = Array.from(
+      { length: 40 },
+      (_, i) => `k${String(i).padStart(2, '0')}=${'v'.repeat(100)}`,
+    );
     const { driver } = clusterOf(store(['a=1']), store(many));
     const { json, lines } = await runShellLine('refill n3 --yes', contextOf(driver));
     expect(lines.filter((line) => line.startsWith('  "k'))).toHaveLength(10);
@@ -157,7 +211,10 @@ describe('refill', () => {
     const { driver } = clusterOf(store(LEADS), store(OTHER), STOPPED);
     Object.assign(driver, { dialect: { cannotRefill: true } });
     const { exit, lines } = await runShellLine('refill n3', contextOf(driver));
-    expect([exit, lines[0]]).toEqual([1, expect.stringContaining('a member cannot rejoin without its data')]);
+    expect([exit, lines[0]]).toEqual([
+      1,
+      expect.stringContaining('a member cannot rejoin without its data'),
+    ]);
   });
 
   it('refuses the leader, and does nothing in a read-only console', async () => {
@@ -165,9 +222,10 @@ describe('refill', () => {
     expect((await runShellLine('refill n1 --yes', contextOf(driver))).lines[0]).toContain(
       '(error) n1 is the leader, so it is the source of the data',
     );
-    expect((await runShellLine('refill n3 --yes', contextOf(driver, { readOnlyReason: 'only looking' }))).lines[0]).toContain(
-      'only looking',
-    );
+    expect(
+      (await runShellLine('refill n3 --yes', contextOf(driver, { readOnlyReason: 'only looking' })))
+        .lines[0],
+    ).toContain('only looking');
     expect(driver.actions).toEqual([]);
   });
 });

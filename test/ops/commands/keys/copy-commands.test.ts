@@ -5,7 +5,12 @@ import { connect } from '../../../support/one-node-client.ts';
 
 it('copies and renames, and asks for a flag before it overwrites or takes several transactions', async () => {
   const { kv } = connect((serve) => serve());
-  const context = { driver: { ...new FakeDriver(), kv }, marked: [], cursor: null, signal: new AbortController().signal };
+  const context = {
+    driver: { ...new FakeDriver(), kv },
+    marked: [],
+    cursor: null,
+    signal: new AbortController().signal,
+  };
   for (let i = 100; i < 170; i += 1) await kv.put(`a/${i}`, Uint8Array.of(0xff, i));
   for (const [line, exit, text] of [
     ['copy a/100 one', 0, 'Copied "a/100".'],
@@ -23,26 +28,47 @@ it('copies and renames, and asks for a flag before it overwrites or takes severa
     ['rename a/ b/ --prefix --in-batches', 0, 'Renamed 69 keys.'],
   ] as const) {
     const result = await runShellLine(line, context);
-    expect([result.exit, [...result.lines, result.notice].join()], line).toEqual([exit, expect.stringContaining(text)]);
+    expect([result.exit, [...result.lines, result.notice].join()], line).toEqual([
+      exit,
+      expect.stringContaining(text),
+    ]);
   }
   expect((await kv.range({ prefix: 'a/' })).count).toBe(0);
-  expect([...((await kv.getBytes('one')) ?? []), ...((await kv.getBytes('b/169')) ?? [])]).toEqual([0xff, 101, 0xff, 169]);
+  expect([...((await kv.getBytes('one')) ?? []), ...((await kv.getBytes('b/169')) ?? [])]).toEqual([
+    0xff, 101, 0xff, 169,
+  ]);
 });
 
 it('says how to finish a rename that was interrupted', async () => {
   const interrupt = new AbortController();
-  const { kv } = connect((serve, params) => serve().finally(() => 'success' in params && interrupt.abort()));
-  const context = { driver: { ...new FakeDriver(), kv }, marked: [], cursor: null, signal: interrupt.signal };
+  const { kv } = connect((serve, params) =>
+    serve().finally(() => 'success' in params && interrupt.abort()),
+  );
+  const context = {
+    driver: { ...new FakeDriver(), kv },
+    marked: [],
+    cursor: null,
+    signal: interrupt.signal,
+  };
   for (let i = 100; i < 170; i += 1) await kv.put(`a/${i}`, 'v');
   const line = 'rename a/ b/ --prefix --in-batches';
-  expect((await runShellLine(line, context)).lines.join()).toContain(`To finish: ${line} --resume 70`);
-  expect((await runShellLine(line, { ...context, signal: new AbortController().signal })).exit).toBe(0);
+  expect((await runShellLine(line, context)).lines.join()).toContain(
+    `To finish: ${line} --resume 70`,
+  );
+  expect(
+    (await runShellLine(line, { ...context, signal: new AbortController().signal })).exit,
+  ).toBe(0);
   expect((await kv.range({ prefix: 'b/' })).count).toBe(70);
 });
 
 it('copies a key that is not text', async () => {
   const { kv } = connect((serve) => serve());
-  const context = { driver: { ...new FakeDriver(), kv }, marked: [], cursor: null, signal: new AbortController().signal };
+  const context = {
+    driver: { ...new FakeDriver(), kv },
+    marked: [],
+    cursor: null,
+    signal: new AbortController().signal,
+  };
   await kv.put('a/\udcff', 'v');
   await runShellLine('cp a/ b/ --prefix', context);
   expect((await kv.get('b/\udcff')).kv?.value).toBe('v');
@@ -50,21 +76,31 @@ it('copies a key that is not text', async () => {
 
 async function openShell(...keys: readonly string[]) {
   const { kv } = connect((serve) => serve());
-  const context = { driver: { ...new FakeDriver(), kv }, marked: [], cursor: null, signal: new AbortController().signal };
+  const context = {
+    driver: { ...new FakeDriver(), kv },
+    marked: [],
+    cursor: null,
+    signal: new AbortController().signal,
+  };
   for (const key of keys) await kv.put(key, 'v');
   return (line: string) => runShellLine(line, context);
 }
 
-it.each(['/', ':'])('warns when a prefix without its "%s" also takes keys beside the folder', async (separator) => {
-  const type = await openShell(`prod${separator}a`, 'production', 'test', `test${separator}a`);
-  expect((await type('copy prod live --prefix --dry-run')).notice).toContain('"production" becomes "liveuction"');
-  for (const names of [`prod${separator} live${separator}`, 'pro li', 'test live'])
-    expect((await type(`copy ${names} --prefix --dry-run`)).notice, names).toBeUndefined();
-  expect(await type('rename prod live --prefix')).toMatchObject({
-    lines: ['Renamed 2 keys.'],
-    notice: expect.stringContaining('liveuction'),
-  });
-});
+it.each(['/', ':'])(
+  'warns when a prefix without its "%s" also takes keys beside the folder',
+  async (separator) => {
+    const type = await openShell(`prod${separator}a`, 'production', 'test', `test${separator}a`);
+    expect((await type('copy prod live --prefix --dry-run')).notice).toContain(
+      '"production" becomes "liveuction"',
+    );
+    for (const names of [`prod${separator} live${separator}`, 'pro li', 'test live'])
+      expect((await type(`copy ${names} --prefix --dry-run`)).notice, names).toBeUndefined();
+    expect(await type('rename prod live --prefix')).toMatchObject({
+      lines: ['Renamed 2 keys.'],
+      notice: expect.stringContaining('liveuction'),
+    });
+  },
+);
 
 it.each([
   ['copy user:* u:*', 'Copied 2 keys.'],

@@ -37,7 +37,10 @@ describe('del', () => {
     expect((await runShellLine('del none --if-revision 0', contextOf(cluster))).lines).toEqual([
       '(unchanged) there is no such key',
     ]);
-    expect(await runShellLine('del a1 --if-revision 5', contextOf(cluster))).toMatchObject({ exit: 0, json: { deleted: true } });
+    expect(await runShellLine('del a1 --if-revision 5', contextOf(cluster))).toMatchObject({
+      exit: 0,
+      json: { deleted: true },
+    });
     expect(cluster.store.has('a1')).toBe(false);
   });
 
@@ -62,9 +65,13 @@ describe('del', () => {
   it('deletes more keys than one revision changes in batches only', async () => {
     const cluster = fakeCluster();
     for (let i = 0; i <= 10_000; i += 1) await cluster.kv.put(`k${i}`, '');
-    expect((await runShellLine('del --all', contextOf(cluster))).lines.join('\n')).toContain('--in-batches');
+    expect((await runShellLine('del --all', contextOf(cluster))).lines.join('\n')).toContain(
+      '--in-batches',
+    );
     expect(cluster.store.size).toBe(10_001);
-    expect((await runShellLine('del --all --in-batches', contextOf(cluster))).lines).toEqual(['(integer) 10001']);
+    expect((await runShellLine('del --all --in-batches', contextOf(cluster))).lines).toEqual([
+      '(integer) 10001',
+    ]);
     expect(cluster.store.size).toBe(0);
   });
 });

@@ -21,7 +21,11 @@ it('keeps the draft after a conflict, and overwrites only when the user agrees',
 
 it.each([
   ['get k', '{\n  "n": 1\n}', '"{\\"n\\":1}"'],
-  ['del k*', '(integer) 0\ndel takes no pattern; to delete these keys, write: del --prefix k', '(integer) 0'],
+  [
+    'del k*',
+    '(integer) 0\ndel takes no pattern; to delete these keys, write: del --prefix k',
+    '(integer) 0',
+  ],
 ])('answers %s for a person, and as a script expects it', async (line, forPerson, forScript) => {
   const cluster = fakeCluster();
   await cluster.kv.put('k', '{"n":1}');

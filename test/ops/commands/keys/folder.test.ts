@@ -1,4 +1,7 @@
-/** Names that are folders, and the way from a damaged folder to the revert that restores it, on a node in virtual time. */
+/**
+ * Names that are folders, and the way from a damaged folder to the revert that restores it, on a
+ * node in virtual time.
+ */
 import { expect, it, onTestFinished } from 'vitest';
 import { VirtualEnvironment } from '../../../../src/lab/scenario/virtual-environment.ts';
 import type { ClusterDriver } from '../../../../src/ops/cluster/driver.ts';
@@ -19,17 +22,31 @@ async function damaged(overrides: Partial<ClusterDriver> = {}) {
     const text = [...emitted, ...result.lines].join('\n');
     return { ...result, text, advised: text.slice(text.lastIndexOf(': ') + 2) };
   };
-  const lines = ['put config/host good', 'put config/port 80', 'put other 1', 'put config/host bad', 'del config/port'];
+  const lines = [
+    'put config/host good',
+    'put config/port 80',
+    'put other 1',
+    'put config/host bad',
+    'del config/port',
+  ];
   for (const line of lines) await type(line);
-  return { type, stored: async () => (await type('range')).raw?.replaceAll('\t', '=').trim().split('\n').join(' ') };
+  return {
+    type,
+    stored: async () =>
+      (await type('range')).raw?.replaceAll('\t', '=').trim().split('\n').join(' '),
+  };
 }
 
 it('lists the changes of a prefix with its deletions, in pages', async () => {
   const { type } = await damaged();
   await type('put other 2');
   const { text, raw } = await type('history config/ --prefix');
-  expect(text).toMatch(/^rev 5 {2}"config\/port" {2}\(deleted\) {2}\d{4}-.*\nrev 4 {2}"config\/host" {2}"bad"/);
-  expect(raw).toBe('5\tdelete\tconfig/port\t\n4\tput\tconfig/host\tbad\n2\tput\tconfig/port\t80\n1\tput\tconfig/host\tgood\n');
+  expect(text).toMatch(
+    /^rev 5 {2}"config\/port" {2}\(deleted\) {2}\d{4}-.*\nrev 4 {2}"config\/host" {2}"bad"/,
+  );
+  expect(raw).toBe(
+    '5\tdelete\tconfig/port\t\n4\tput\tconfig/host\tbad\n2\tput\tconfig/port\t80\n1\tput\tconfig/host\tgood\n',
+  );
   expect(await type('history --prefix config/ --limit 2')).toMatchObject({
     json: { changes: [{ revision: 5 }, { revision: 4 }], more: true },
     notice: 'for older changes, add --before 4',
@@ -46,19 +63,24 @@ it('lists the changes of a prefix with its deletions, in pages', async () => {
   });
 });
 
-it.each(['revert --prefix config/', 'revert config/ --prefix', 'revert config/', 'revert config', 'revert config/*'])(
-  'answers %s with the recent changes, and a line that takes back the last',
-  async (line) => {
-    const { type, stored } = await damaged();
-    const { exit, text, advised } = await type(line);
-    expect([exit, advised]).toEqual([2, 'revert --prefix config/ --to 4']);
-    expect(text).toMatch(/rev 5 .* del config\/port\n.*rev 4 .* put config\/host "bad"\n/);
-    expect(text).toMatch(line.includes('--prefix') ? /--to REVISION(.|\n)*subtract 1/ : /not a key(.|\n)*subtract 1/);
-    expect(await stored()).toBe('config/host=bad other=1');
-    await type(advised);
-    expect(await stored()).toBe('config/host=bad config/port=80 other=1');
-  },
-);
+it.each([
+  'revert --prefix config/',
+  'revert config/ --prefix',
+  'revert config/',
+  'revert config',
+  'revert config/*',
+])('answers %s with the recent changes, and a line that takes back the last', async (line) => {
+  const { type, stored } = await damaged();
+  const { exit, text, advised } = await type(line);
+  expect([exit, advised]).toEqual([2, 'revert --prefix config/ --to 4']);
+  expect(text).toMatch(/rev 5 .* del config\/port\n.*rev 4 .* put config\/host "bad"\n/);
+  expect(text).toMatch(
+    line.includes('--prefix') ? /--to REVISION(.|\n)*subtract 1/ : /not a key(.|\n)*subtract 1/,
+  );
+  expect(await stored()).toBe('config/host=bad other=1');
+  await type(advised);
+  expect(await stored()).toBe('config/host=bad config/port=80 other=1');
+});
 
 it('says that a list lacks the newest changes, and advises no revision from it', async () => {
   const { type } = await damaged({
@@ -68,7 +90,11 @@ it('says that a list lacks the newest changes, and advises no revision from it',
     },
   });
   const incomplete = expect.stringContaining('the list is incomplete');
-  expect(await type('history --prefix config/')).toMatchObject({ exit: 1, json: { incomplete: true }, notice: incomplete });
+  expect(await type('history --prefix config/')).toMatchObject({
+    exit: 1,
+    json: { incomplete: true },
+    notice: incomplete,
+  });
   for (const line of ['revert --prefix config/', 'revert config/']) {
     const { text } = await type(line);
     expect(text).toEqual(incomplete);
@@ -79,13 +105,18 @@ it('says that a list lacks the newest changes, and advises no revision from it',
 it('advises no revision that is compacted', async () => {
   const { type } = await damaged();
   await type('compact 5');
-  expect(await type('revert --prefix config/')).toMatchObject({ exit: 2, text: expect.stringContaining('no earlier revision') });
+  expect(await type('revert --prefix config/')).toMatchObject({
+    exit: 2,
+    text: expect.stringContaining('no earlier revision'),
+  });
 });
 
 it('finds a folder whose keys are all deleted, and keeps a dry run dry', async () => {
   const { type, stored } = await damaged();
   await type('del --prefix config/');
-  expect((await type('revert config --dry-run')).advised).toBe('revert --prefix config/ --to 5 --dry-run');
+  expect((await type('revert config --dry-run')).advised).toBe(
+    'revert --prefix config/ --to 5 --dry-run',
+  );
   await type((await type('revert config --to 3')).advised);
   expect(await stored()).toBe('config/host=good config/port=80 other=1');
 });
@@ -116,5 +147,8 @@ it.each([
 it('says nothing of folders for a key that is only missing, or already as it was', async () => {
   const { type } = await damaged();
   expect((await type('get conf')).text).toBe('(nil)');
-  expect(await type('revert other --to 3')).toMatchObject({ exit: 0, text: expect.stringContaining('already as they were') });
+  expect(await type('revert other --to 3')).toMatchObject({
+    exit: 0,
+    text: expect.stringContaining('already as they were'),
+  });
 });

@@ -2,7 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asRevision, asWallClockTime } from '../../../../src/base/brand.ts';
 import type { KvClient, PutOrDeleteEvent } from '../../../../src/client/kv-client.ts';
 import type { PartialCommandResult } from '../../../../src/ops/commands/command.ts';
-import { formatForTerminal, stringifyTerminalSafeJson } from '../../../../src/ops/commands/render-result.ts';
+import {
+  formatForTerminal,
+  stringifyTerminalSafeJson,
+} from '../../../../src/ops/commands/render-result.ts';
 import { parseShellLineToCommand, runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import type { KeyVersion } from '../../../../src/store/kv/history.ts';
 import { withMethods } from '../../../support/fake-kv.ts';
@@ -48,8 +51,15 @@ describe('history', () => {
     const context = clusterWith({
       history: async (_key, page = {}) => {
         asked.push(page.before);
-        const from = all.filter((version) => page.before === undefined || version.revision < page.before);
-        return { versions: from.slice(0, 2), more: from.length > 2, compactedBelow: asRevision(0), revision: asRevision(9) };
+        const from = all.filter(
+          (version) => page.before === undefined || version.revision < page.before,
+        );
+        return {
+          versions: from.slice(0, 2),
+          more: from.length > 2,
+          compactedBelow: asRevision(0),
+          revision: asRevision(9),
+        };
       },
     });
     const { lines, json, exit, trailer } = await runShellLine('history k --limit 0', context);
@@ -80,7 +90,10 @@ describe('history', () => {
       trailer: expect.stringContaining('versions replaced before rev 7 are compacted'),
       notice: 'versions replaced before rev 7 are compacted',
     });
-    expect(await runShellLine('history k --before 3', context)).toMatchObject({ lines: ['(nothing)'], exit: 3 });
+    expect(await runShellLine('history k --before 3', context)).toMatchObject({
+      lines: ['(nothing)'],
+      exit: 3,
+    });
   });
 });
 
@@ -143,15 +156,21 @@ describe('watch', () => {
     expect(parts).toHaveLength(3);
   });
 
-  it.each(['watch', 'watch k --prefix k', 'watch k --from-revision 0'])('refuses %s', async (line) => {
-    expect(await runShellLine(line, contextOf(fakeCluster()))).toMatchObject({ exit: 2 });
-  });
+  it.each(['watch', 'watch k --prefix k', 'watch k --from-revision 0'])(
+    'refuses %s',
+    async (line) => {
+      expect(await runShellLine(line, contextOf(fakeCluster()))).toMatchObject({ exit: 2 });
+    },
+  );
 
   it('escapes unsafe characters for a terminal', async () => {
     const parts: PartialCommandResult[] = [];
     const hostile = { ...kvOf(HOSTILE, 4), key: HOSTILE };
     const context = {
-      ...clusterWith({ watch: () => told({ type: 'put', key: HOSTILE, revision: 4, kv: hostile, previous: hostile }) }),
+      ...clusterWith({
+        watch: () =>
+          told({ type: 'put', key: HOSTILE, revision: 4, kv: hostile, previous: hostile }),
+      }),
       emit: (part: PartialCommandResult) => void parts.push(part),
     };
     await runShellLine('watch --prefix ""', context);
@@ -168,16 +187,26 @@ describe('compact', () => {
     const cluster = fakeCluster();
     for (const value of ['a', 'b', 'c']) await cluster.kv.put('k', value);
     const context = contextOf(cluster);
-    expect(await runShellLine('compact 2', context)).toMatchObject({ lines: ['OK'], json: { compactedBelow: 2 } });
-    expect(await runShellLine('compaction', context)).toMatchObject({ json: { compactedBelow: 3 } });
+    expect(await runShellLine('compact 2', context)).toMatchObject({
+      lines: ['OK'],
+      json: { compactedBelow: 2 },
+    });
+    expect(await runShellLine('compaction', context)).toMatchObject({
+      json: { compactedBelow: 3 },
+    });
     expect((await runShellLine('compact 9', context)).exit).toBe(2);
-    expect((await runShellLine('compact old', context)).lines.join('\n')).toContain('a whole number');
+    expect((await runShellLine('compact old', context)).lines.join('\n')).toContain(
+      'a whole number',
+    );
     expect(cluster.actions).toEqual([]);
   });
 
   it('is an action where the engine has database files', async () => {
     const cluster = fakeCluster(undefined, ['compaction']);
     const prepared = parseShellLineToCommand('compact 7', contextOf(cluster));
-    expect(prepared).toMatchObject({ ok: true, command: { action: { type: 'compact', revision: 7 } } });
+    expect(prepared).toMatchObject({
+      ok: true,
+      command: { action: { type: 'compact', revision: 7 } },
+    });
   });
 });

@@ -3,7 +3,13 @@ import { asRevision } from '../../../../src/base/brand.ts';
 import { parseKeySearch } from '../../../../src/ops/commands/keys/key-search.ts';
 
 const revision = asRevision(1);
-const kv = { key: 'users/42/mail', value: 'Ann@example.org (x)', createRevision: revision, modRevision: revision, version: 1 };
+const kv = {
+  key: 'users/42/mail',
+  value: 'Ann@example.org (x)',
+  createRevision: revision,
+  modRevision: revision,
+  version: 1,
+};
 
 it.each([
   ['users/', { name: [0, 6], value: null }],

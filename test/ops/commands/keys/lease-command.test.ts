@@ -23,7 +23,9 @@ describe('lease', () => {
       '    2  1d 23h  48h     0',
     ]);
     expect(await run('lease ls --limit 1')).toHaveLength(3);
-    expect((await runShellLine('lease ls', context)).raw).toBe('1\t89600\t90000\t1\n2\t172799600\t172800000\t0\n');
+    expect((await runShellLine('lease ls', context)).raw).toBe(
+      '1\t89600\t90000\t1\n2\t172799600\t172800000\t0\n',
+    );
     expect(await run('lease revoke 1')).toEqual([0, 'OK']);
     expect(await run('get k')).toEqual([3, '(nil)']);
     expect(await run('lease revoke 1')).toEqual([3, '(nil)']);
@@ -33,13 +35,24 @@ describe('lease', () => {
 
   it('says so when the node lists only some keys of a lease, also in a pipe', async () => {
     const cluster = fakeCluster();
-    cluster.kv.leaseTimeToLive = async (id) => ({ id, ttlMs: 9_000, remainingMs: 9_000, keyCount: 3, keys: ['a'] });
+    cluster.kv.leaseTimeToLive = async (id) => ({
+      id,
+      ttlMs: 9_000,
+      remainingMs: 9_000,
+      keyCount: 3,
+      keys: ['a'],
+    });
     const { notice, raw } = await runShellLine('lease ttl 1 --keys', contextOf(cluster));
-    expect([raw, notice]).toEqual(['a\n', 'the first 1 of 3 keys; the rest do not fit into one response']);
+    expect([raw, notice]).toEqual([
+      'a\n',
+      'the first 1 of 3 keys; the rest do not fit into one response',
+    ]);
   });
 
   it('quotes a time to live that is too long as it was typed', async () => {
-    expect((await runShellLine('lease grant 366d', contextOf(fakeCluster()))).lines.join()).toContain('"366d" is too long');
+    expect(
+      (await runShellLine('lease grant 366d', contextOf(fakeCluster()))).lines.join(),
+    ).toContain('"366d" is too long');
   });
 
   it('puts a key with a lease of its own, and leaves none behind when the key is refused', async () => {
@@ -68,7 +81,9 @@ describe('lease', () => {
     await cluster.kv.grantLease(60_000);
     expect(await runShellLine('lease keep-alive 1', context)).toMatchObject({ exit: 0, lines: [] });
     expect(told.map(({ lines }) => lines)).toEqual([['lease 1 has 1m again']]);
-    expect((await runShellLine('lease keep-alive 1 --once', contextOf(cluster))).lines).toEqual(['lease 1 has 1m again']);
+    expect((await runShellLine('lease keep-alive 1 --once', contextOf(cluster))).lines).toEqual([
+      'lease 1 has 1m again',
+    ]);
     expect((await runShellLine('lease keep-alive 7', contextOf(cluster))).exit).toBe(3);
   });
 
@@ -92,7 +107,9 @@ describe('lease', () => {
     const context = contextOf(cluster, { readOnlyReason: 'this console only looks' });
     expect((await runShellLine('lease ls', context)).exit).toBe(0);
     for (const line of ['lease grant 5s', 'compact 1', `txn 'put a 1'`, 'lock a', 'claim a b'])
-      expect((await runShellLine(line, context)).lines, line).toEqual(['(error) this console only looks']);
+      expect((await runShellLine(line, context)).lines, line).toEqual([
+        '(error) this console only looks',
+      ]);
     expect((await cluster.kv.listLeases()).count).toBe(0);
   });
 });

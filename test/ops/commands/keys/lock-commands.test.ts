@@ -9,8 +9,12 @@ import { contextOf, type FakeCluster, fakeCluster } from '../fake-cluster.ts';
 /** A cluster in which nothing changes while a watch waits. */
 function quietCluster(): FakeCluster {
   const cluster = fakeCluster();
-  async function* watch(_query: unknown, { signal }: { readonly signal?: AbortSignal } = {}): AsyncGenerator<PutOrDeleteEvent> {
-    if (signal?.aborted !== true) await new Promise((resolve) => signal?.addEventListener('abort', resolve));
+  async function* watch(
+    _query: unknown,
+    { signal }: { readonly signal?: AbortSignal } = {},
+  ): AsyncGenerator<PutOrDeleteEvent> {
+    if (signal?.aborted !== true)
+      await new Promise((resolve) => signal?.addEventListener('abort', resolve));
     signal?.throwIfAborted();
   }
   return Object.assign(cluster, { kv: withMethods(cluster.kv, { watch }) });
@@ -24,14 +28,19 @@ async function runUntilFirstPart(line: string, cluster: FakeCluster) {
     parts.push(part);
     stop.abort();
   };
-  return { result: await runShellLine(line, contextOf(cluster, { signal: stop.signal, emit })), parts };
+  return {
+    result: await runShellLine(line, contextOf(cluster, { signal: stop.signal, emit })),
+    parts,
+  };
 }
 
 describe('lock', () => {
   it('holds the lock until it is stopped', async () => {
     const cluster = quietCluster();
     const { parts, result } = await runUntilFirstPart('lock jobs', cluster);
-    expect(parts).toMatchObject([{ json: { name: 'jobs', key: 'jobs/1', token: 1 }, raw: 'jobs/1\t1\n' }]);
+    expect(parts).toMatchObject([
+      { json: { name: 'jobs', key: 'jobs/1', token: 1 }, raw: 'jobs/1\t1\n' },
+    ]);
     expect(result).toMatchObject({ exit: 0, trailer: 'jobs is free' });
     expect(cluster.store.size).toBe(0);
   });
@@ -39,7 +48,9 @@ describe('lock', () => {
   it('runs a program while it holds the lock, and ends with its exit code', async () => {
     const cluster = quietCluster();
     const script = `const { RAFTKV_LOCK_KEY: key, RAFTKV_LOCK_TOKEN: token } = process.env; process.exit(key === 'jobs/1' && token === '1' ? 42 : 1)`;
-    const run = await cli(['lock', 'jobs', '--ttl', '5s', '--', process.execPath, '-e', script], { cluster });
+    const run = await cli(['lock', 'jobs', '--ttl', '5s', '--', process.execPath, '-e', script], {
+      cluster,
+    });
     expect(run).toEqual({ exit: 42, out: '', err: '' });
     expect(cluster.store.size).toBe(0);
   });
@@ -51,7 +62,10 @@ describe('lock', () => {
         signal.addEventListener('abort', () => resolve(143));
         void cluster.kv.revokeLease(1);
       });
-    const result = await runShellLine('lock jobs --ttl 1s -- work', contextOf(cluster, { runExternalProgram }));
+    const result = await runShellLine(
+      'lock jobs --ttl 1s -- work',
+      contextOf(cluster, { runExternalProgram }),
+    );
     expect(result).toMatchObject({
       exit: 4,
       lines: ["(error) 'jobs' was lost while the program ran: lease 1 has expired or was revoked"],
@@ -60,7 +74,8 @@ describe('lock', () => {
 
   it('does not call a name taken when the cluster gave no answer', async () => {
     const cluster = quietCluster();
-    cluster.kv.grantLease = (_, { signal } = {}) => new Promise((_, reject) => signal?.addEventListener('abort', reject));
+    cluster.kv.grantLease = (_, { signal } = {}) =>
+      new Promise((_, reject) => signal?.addEventListener('abort', reject));
     const result = await runShellLine('lock jobs --deadline 20ms', contextOf(cluster));
     expect(result).toMatchObject({
       exit: 4,
@@ -71,16 +86,23 @@ describe('lock', () => {
     });
   });
 
-  it.each(['lock jobs', 'claim jobs me'])('does not call the name taken when Ctrl-C stops %s', async (line) => {
-    const cluster = quietCluster();
-    const stop = new AbortController();
-    cluster.kv.grantLease = async () => {
-      stop.abort();
-      throw stop.signal.reason;
-    };
-    const result = await runShellLine(line, contextOf(cluster, { signal: stop.signal }));
-    expect(result).toMatchObject({ exit: 1, json: { owned: false }, lines: ['(stopped) jobs was not acquired'] });
-  });
+  it.each(['lock jobs', 'claim jobs me'])(
+    'does not call the name taken when Ctrl-C stops %s',
+    async (line) => {
+      const cluster = quietCluster();
+      const stop = new AbortController();
+      cluster.kv.grantLease = async () => {
+        stop.abort();
+        throw stop.signal.reason;
+      };
+      const result = await runShellLine(line, contextOf(cluster, { signal: stop.signal }));
+      expect(result).toMatchObject({
+        exit: 1,
+        json: { owned: false },
+        lines: ['(stopped) jobs was not acquired'],
+      });
+    },
+  );
 
   it('gives up waiting in time, and says which claim it waited for', async () => {
     const cluster = quietCluster();
@@ -90,7 +112,9 @@ describe('lock', () => {
     const context = contextOf(cluster, { emit: (part) => void parts.push(part) });
     const result = await runShellLine('lock jobs --deadline 700ms', context);
     expect(result).toMatchObject({ exit: 4, lines: ["(error) 'jobs' was not free within 700 ms"] });
-    expect(parts).toMatchObject([{ notice: 'waiting for jobs: "host-a pid 7" has owned it since rev 1', raw: '' }]);
+    expect(parts).toMatchObject([
+      { notice: 'waiting for jobs: "host-a pid 7" has owned it since rev 1', raw: '' },
+    ]);
     expect([...cluster.store.keys()]).toEqual(['jobs/1']);
   });
 
@@ -114,20 +138,32 @@ describe('lock', () => {
 
   it('runs no program without a command line, and none that is not there', async () => {
     const cluster = quietCluster();
-    expect((await runShellLine('lock jobs -- work', contextOf(cluster))).lines.join('\n')).toContain('raftkv-tui lock jobs --');
+    expect(
+      (await runShellLine('lock jobs -- work', contextOf(cluster))).lines.join('\n'),
+    ).toContain('raftkv-tui lock jobs --');
     const run = await cli(['lock', 'jobs', '--', '/nonexistent/program'], { cluster });
-    expect(run).toMatchObject({ exit: 2, err: expect.stringContaining('cannot run /nonexistent/program') });
+    expect(run).toMatchObject({
+      exit: 2,
+      err: expect.stringContaining('cannot run /nonexistent/program'),
+    });
   });
 });
 
 describe('claim', () => {
   it('leads with a value that others read', async () => {
     const cluster = quietCluster();
-    expect(await runShellLine('claim web --owner', contextOf(cluster))).toMatchObject({ exit: 3, lines: ['(nil)'] });
+    expect(await runShellLine('claim web --owner', contextOf(cluster))).toMatchObject({
+      exit: 3,
+      lines: ['(nil)'],
+    });
     await cluster.kv.grantLease(9_000);
     await cluster.kv.put('web/1', '10.0.0.7', { lease: 1 });
     const owner = await runShellLine('claim web --owner', contextOf(cluster));
-    expect(owner).toMatchObject({ exit: 0, lines: ['"10.0.0.7"'], json: { name: 'web', value: '10.0.0.7', token: 1 } });
+    expect(owner).toMatchObject({
+      exit: 0,
+      lines: ['"10.0.0.7"'],
+      json: { name: 'web', value: '10.0.0.7', token: 1 },
+    });
     const { parts, result } = await runUntilFirstPart('claim web --listen', cluster);
     expect([result.exit, parts.map(({ raw }) => raw)]).toEqual([0, ['1\t10.0.0.7\n']]);
   });
@@ -141,20 +177,26 @@ describe('claim', () => {
   });
 });
 
-it.each(['watch web', 'claim web --listen'])('%s reports an outage once, and its end, also in a pipe', async (line) => {
-  const cluster = fakeCluster();
-  async function* watch(_query: unknown, { onStart, onTrouble }: WatchOptions = {}): AsyncGenerator<PutOrDeleteEvent> {
-    onStart?.('n1', 7);
-    for (const node of ['n1', 'n2']) onTrouble?.(new Error(`${node} is down`), 7);
-    onStart?.('n3', 7);
-    yield* [];
-  }
-  const { out, err } = await cli(line.split(' '), {
-    cluster: Object.assign(cluster, { kv: withMethods(cluster.kv, { watch }) }),
-  });
-  expect(out.trim()).toBe('');
-  expect(err).toBe('raftkv-tui: n1 is down; retrying from rev 8\nraftkv-tui: watching on n3\n');
-});
+it.each(['watch web', 'claim web --listen'])(
+  '%s reports an outage once, and its end, also in a pipe',
+  async (line) => {
+    const cluster = fakeCluster();
+    async function* watch(
+      _query: unknown,
+      { onStart, onTrouble }: WatchOptions = {},
+    ): AsyncGenerator<PutOrDeleteEvent> {
+      onStart?.('n1', 7);
+      for (const node of ['n1', 'n2']) onTrouble?.(new Error(`${node} is down`), 7);
+      onStart?.('n3', 7);
+      yield* [];
+    }
+    const { out, err } = await cli(line.split(' '), {
+      cluster: Object.assign(cluster, { kv: withMethods(cluster.kv, { watch }) }),
+    });
+    expect(out.trim()).toBe('');
+    expect(err).toBe('raftkv-tui: n1 is down; retrying from rev 8\nraftkv-tui: watching on n3\n');
+  },
+);
 
 describe('locks', () => {
   it('tells which program owns each name, and which wait', async () => {
@@ -178,7 +220,10 @@ describe('locks', () => {
       'owner                "host-a"      1      1',
       'waiting, position 1  "host-b"      3      5',
     ]);
-    expect(await runShellLine('locks free', context)).toMatchObject({ exit: 3, trailer: 'free is free' });
+    expect(await runShellLine('locks free', context)).toMatchObject({
+      exit: 3,
+      trailer: 'free is free',
+    });
   });
 });
 
@@ -186,7 +231,9 @@ it('says what it waits for beside a pipe, unless it is to be quiet', async () =>
   const cluster = quietCluster();
   await cluster.kv.put('jobs/1', 'host-a', { lease: await cluster.kv.grantLease(9_000) });
   const argv = ['lock', 'jobs', '--deadline', '700ms'];
-  expect((await cli(argv, { cluster })).err).toMatch(/^raftkv-tui: waiting for jobs: "host-a" has owned it/);
+  expect((await cli(argv, { cluster })).err).toMatch(
+    /^raftkv-tui: waiting for jobs: "host-a" has owned it/,
+  );
   expect((await cli([...argv, '--quiet'], { cluster })).err).not.toContain('waiting');
   expect((await cli([...argv, '--json'], { cluster })).err).toBe('');
 });

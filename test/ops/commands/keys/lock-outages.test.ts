@@ -31,8 +31,12 @@ describe.each(['lock job', 'claim job here'])('%s', (command) => {
   it('says that the program did not run without a quorum', () =>
     VirtualClients.run(async (kv, world) => {
       void outage(world);
-      const context = contextOf(Object.assign(fakeCluster(), { kv }), { runExternalProgram: async () => 0 });
-      expect((await runShellLine(`${command} -- work`, context)).lines[0]).toContain('The program did not run.');
+      const context = contextOf(Object.assign(fakeCluster(), { kv }), {
+        runExternalProgram: async () => 0,
+      });
+      expect((await runShellLine(`${command} -- work`, context)).lines[0]).toContain(
+        'The program did not run.',
+      );
     }));
 
   it('keeps waiting for a holder through an outage that outlasts its lease', () =>

@@ -6,8 +6,15 @@ import { contextOf, fakeCluster } from '../fake-cluster.ts';
 describe('txn', () => {
   it('shows which list was carried out, and what each operation brought', async () => {
     const context = contextOf(fakeCluster());
-    const first = await runShellLine(`txn 'version(lock) = 0' then 'put lock "ann b"' 'put log 1' else 'get lock'`, context);
-    expect(first).toMatchObject({ lines: ['SUCCESS', '1) OK', '2) OK'], exit: 0, json: { succeeded: true, revision: 1 } });
+    const first = await runShellLine(
+      `txn 'version(lock) = 0' then 'put lock "ann b"' 'put log 1' else 'get lock'`,
+      context,
+    );
+    expect(first).toMatchObject({
+      lines: ['SUCCESS', '1) OK', '2) OK'],
+      exit: 0,
+      json: { succeeded: true, revision: 1 },
+    });
     const second = await runShellLine(
       `txn 'version(lock) = 0' 'put lock bob' else 'get lock' 'get none' 'get l --prefix' 'get l --prefix --count-only' 'del log'`,
       context,
@@ -34,10 +41,21 @@ describe('txn', () => {
     const cluster = fakeCluster();
     const input =
       'mod("key1") > "0"\n\nput key1 "overwrote-key1"\n\nput key1 "created-key1"\nput key2 "some extra key"\n\nnot read';
-    expect(await cli(['txn'], { cluster, input })).toMatchObject({ exit: 3, out: 'FAILURE\nOK\nOK\n' });
-    expect(await cli(['txn', '-'], { cluster, input })).toMatchObject({ exit: 0, out: 'SUCCESS\nOK\n' });
-    expect([...cluster.store.values()].map(({ value }) => value)).toEqual(['overwrote-key1', 'some extra key']);
-    expect(await cli(['txn', '--json'], { cluster, input: '\nget key2\n' })).toMatchObject({ exit: 0 });
+    expect(await cli(['txn'], { cluster, input })).toMatchObject({
+      exit: 3,
+      out: 'FAILURE\nOK\nOK\n',
+    });
+    expect(await cli(['txn', '-'], { cluster, input })).toMatchObject({
+      exit: 0,
+      out: 'SUCCESS\nOK\n',
+    });
+    expect([...cluster.store.values()].map(({ value }) => value)).toEqual([
+      'overwrote-key1',
+      'some extra key',
+    ]);
+    expect(await cli(['txn', '--json'], { cluster, input: '\nget key2\n' })).toMatchObject({
+      exit: 0,
+    });
     expect(await cli(['txn', '-i'], { cluster, input: '\nget key2\n' })).toMatchObject({ exit: 0 });
     expect(await cli(['txn'], { cluster, input: '' })).toMatchObject({ exit: 2 });
   });

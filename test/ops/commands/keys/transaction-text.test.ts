@@ -43,9 +43,17 @@ describe('transactions in the language of etcdctl', () => {
   });
 
   it('finds the parts with and without the word then', () => {
-    const whole = { compare: [{ key: 'a', version: 0 }], success: [{ put: 'a', value: '1' }], failure: [{ get: 'a' }] };
-    expect(parseTransactionStatements(['version(a) = 0', 'then', 'put a 1', 'else', 'get a'])).toEqual(whole);
-    expect(parseTransactionStatements(['version(a) = 0', 'put a 1', 'ELSE', 'get a'])).toEqual(whole);
+    const whole = {
+      compare: [{ key: 'a', version: 0 }],
+      success: [{ put: 'a', value: '1' }],
+      failure: [{ get: 'a' }],
+    };
+    expect(
+      parseTransactionStatements(['version(a) = 0', 'then', 'put a 1', 'else', 'get a']),
+    ).toEqual(whole);
+    expect(parseTransactionStatements(['version(a) = 0', 'put a 1', 'ELSE', 'get a'])).toEqual(
+      whole,
+    );
     expect(parseTransactionStatements(['version(a) = 0', 'else', 'get a'])).toMatchObject({
       success: [],
       failure: [{ get: 'a' }],

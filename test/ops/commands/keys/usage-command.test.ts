@@ -9,13 +9,22 @@ it('names the writers of each prefix, and counts one key as one', async () => {
     recentWrites: 1,
     since: 0,
   });
-  const { lines } = await runShellLine('usage', { driver: { usage, status: () => ({}) }, wall: 3_000 } as never);
+  const { lines } = await runShellLine('usage', {
+    driver: { usage, status: () => ({}) },
+    wall: 3_000,
+  } as never);
   expect(lines[1]).toMatch(/^"user:" .* 100 % +100 % +billing \(session 2\)$/);
   expect(lines[2]).toMatch(/^1 key; writes: the newest 1, from the last 3s$/);
 });
 
 it('aligns prefixes with wide characters', async () => {
-  const rows = ['用户:', 'user:'].map((prefix) => ({ prefix, keys: 1, bytes: 10, writes: 0, writers: [] }));
+  const rows = ['用户:', 'user:'].map((prefix) => ({
+    prefix,
+    keys: 1,
+    bytes: 10,
+    writes: 0,
+    writers: [],
+  }));
   const usage = async () => ({ keys: 2, rows, recentWrites: 0, since: null });
   const { lines } = await runShellLine('usage', { driver: { usage, status: () => ({}) } } as never);
   expect(lines[1]?.replace('用户', 'user')).toBe(lines[2]);

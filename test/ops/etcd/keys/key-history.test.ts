@@ -14,7 +14,13 @@ function keyWith(changes: ReadonlyMap<number, string | null>, newest: number, co
     const since = past.slice(past.findLastIndex(([, value]) => value === null) + 1);
     const [[created] = [0], [changed, value] = [0, null]] = [since[0], since.at(-1)];
     if (value === null) return null;
-    return { key: 'k', value, createRevision: asRevision(created), modRevision: asRevision(changed), version: since.length };
+    return {
+      key: 'k',
+      value,
+      createRevision: asRevision(created),
+      modRevision: asRevision(changed),
+      version: since.length,
+    };
   };
   const get = async (_: string, { revision = newest }: ReadOptions = {}) => {
     reads += 1;
@@ -26,7 +32,11 @@ function keyWith(changes: ReadonlyMap<number, string | null>, newest: number, co
     for (const [revision] of changes) {
       const kv = at(revision);
       if (revision >= from && revision <= last)
-        onChange({ key: 'k', revision, ...(kv === null ? { type: 'delete', kv } : { type: 'put', kv }) });
+        onChange({
+          key: 'k',
+          revision,
+          ...(kv === null ? { type: 'delete', kv } : { type: 'put', kv }),
+        });
     }
     return true;
   };
@@ -43,7 +53,13 @@ it('finds all versions, also those before a deletion, and reads each only once',
   ] as const);
   const { reader, reads } = keyWith(changes, 20);
   const { compactedBelow, more, versions } = await reader.read('k', {}, {});
-  expect(versions.map(({ revision, type }) => `${type} ${revision}`)).toEqual(['put 12', 'put 11', 'delete 8', 'put 5', 'put 3']);
+  expect(versions.map(({ revision, type }) => `${type} ${revision}`)).toEqual([
+    'put 12',
+    'put 11',
+    'delete 8',
+    'put 5',
+    'put 3',
+  ]);
   expect([more, compactedBelow]).toEqual([false, 0]);
   const before = reads();
   await reader.read('k', {}, {});

@@ -1,6 +1,9 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { type EtcdKeyCountWithFirstKey, findStartOfLastEtcdKeys } from '../../../../src/ops/etcd/keys/last-keys.ts';
+import {
+  type EtcdKeyCountWithFirstKey,
+  findStartOfLastEtcdKeys,
+} from '../../../../src/ops/etcd/keys/last-keys.ts';
 
 /** A sorted set of keys that counts how often it is asked. */
 function countedKeys(names: readonly string[]): {
@@ -13,17 +16,27 @@ function countedKeys(names: readonly string[]): {
   const keysFrom = async (from: Buffer): Promise<EtcdKeyCountWithFirstKey> => {
     asked += 1;
     const at = keys.findIndex((key) => Buffer.compare(key, from) >= 0);
-    return at < 0 ? { count: 0, first: null } : { count: keys.length - at, first: keys[at] ?? null };
+    return at < 0
+      ? { count: 0, first: null }
+      : { count: keys.length - at, first: keys[at] ?? null };
   };
   return { keys, keysFrom, asked: () => asked };
 }
 
-const countFrom = (keys: readonly Buffer[], from: Buffer): number => keys.filter((key) => Buffer.compare(key, from) >= 0).length;
+const countFrom = (keys: readonly Buffer[], from: Buffer): number =>
+  keys.filter((key) => Buffer.compare(key, from) >= 0).length;
 
 it('finds the last page of 100,000 keys with few counts', async () => {
-  const names = Array.from({ length: 100_000 }, (_, i) => `/registry/pods/default/pod-${String(i * 7_919).padStart(10, '0')}`);
+  const names = Array.from(
+    { length: 100_000 },
+    (_, i) => `/registry/pods/default/pod-${String(i * 7_919).padStart(10, '0')}`,
+  );
   const { asked, keys, keysFrom } = countedKeys(names);
-  const from = await findStartOfLastEtcdKeys({ start: Buffer.from('/registry/'), wanted: 100, keysFrom });
+  const from = await findStartOfLastEtcdKeys({
+    start: Buffer.from('/registry/'),
+    wanted: 100,
+    keysFrom,
+  });
   expect(countFrom(keys, from)).toBeGreaterThanOrEqual(100);
   expect(countFrom(keys, from)).toBeLessThanOrEqual(400);
   expect(asked()).toBeLessThanOrEqual(60);

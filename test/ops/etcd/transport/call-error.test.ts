@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { classifyEtcdFailure, EtcdCallError } from '../../../../src/ops/etcd/transport/call-error.ts';
+import {
+  classifyEtcdFailure,
+  EtcdCallError,
+} from '../../../../src/ops/etcd/transport/call-error.ts';
 
 const sent = (grpcCode: number | undefined, message: string): EtcdCallError =>
   new EtcdCallError(message, { wasSent: true, ...(grpcCode === undefined ? {} : { grpcCode }) });
@@ -32,7 +35,11 @@ describe('a failed write', () => {
     [11, 'etcdserver: mvcc: required revision has been compacted', 'COMPACTED', false],
   ])('did not happen: %s %s', (code, message, kind, mayRetry) => {
     const failure = classifyEtcdFailure(sent(code, message), true);
-    expect([failure.error.kind, failure.error.outcome, failure.mayRetry]).toEqual([kind, 'definite', mayRetry]);
+    expect([failure.error.kind, failure.error.outcome, failure.mayRetry]).toEqual([
+      kind,
+      'definite',
+      mayRetry,
+    ]);
   });
 
   it('that no member can have received goes to the next one', () => {

@@ -1,11 +1,22 @@
-/** Different causes give the same error. Each test checks that the rest of the evidence decides which one is named. */
+/**
+ * Different causes give the same error. Each test checks that the rest of the evidence decides
+ * which one is named.
+ */
 import { expect, it } from 'vitest';
 import { asLogIndex, asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import { judgeSilentNode } from '../../../../src/ops/cluster/watch/silent-nodes.ts';
-import { listRecentErrors, reportOnMembers } from '../../../../src/ops/explain/diagnosis/member-report.ts';
+import {
+  listRecentErrors,
+  reportOnMembers,
+} from '../../../../src/ops/explain/diagnosis/member-report.ts';
 import { RecentErrors } from '../../../../src/store/node/health/recent-errors.ts';
-import type { AddressAnswer, MemberStatus, NodeCheck, PeerConnectionStatus } from '../../../../src/store/replica/status.ts';
+import type {
+  AddressAnswer,
+  MemberStatus,
+  NodeCheck,
+  PeerConnectionStatus,
+} from '../../../../src/store/replica/status.ts';
 import { FAKE_NOW, fakeClusterStatus, fakeIds, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 
@@ -24,14 +35,23 @@ const three = withAll(
 );
 
 /** Changes the links that match, which are written as `n1>n3`. */
-function withLinks(links: RegExp, change: Partial<PeerConnectionStatus>, cluster = three): ClusterStatus {
+function withLinks(
+  links: RegExp,
+  change: Partial<PeerConnectionStatus>,
+  cluster = three,
+): ClusterStatus {
   return cluster.nodes.reduce(
     (sofar, { id, status }) =>
       withNode(
         sofar,
         id,
         {},
-        { links: status?.links.map((link) => (links.test(`${id}>${link.peer}`) ? { ...link, ...change } : link)) ?? [] },
+        {
+          links:
+            status?.links.map((link) =>
+              links.test(`${id}>${link.peer}`) ? { ...link, ...change } : link,
+            ) ?? [],
+        },
       ),
     cluster,
   );
@@ -80,9 +100,21 @@ it.each<readonly [string, ClusterStatus, RegExp]>([
     withLinks(/>n3/, { ...REFUSED, refusal: 'no certificate of that member: none has arrived' }),
     /^n3 gets no acceptable/,
   ],
-  ['a refused token without fingerprints', withLinks(/>n3/, { connected: false, failure: 'HTTP 401' }), /or a proxy drops/],
-  ["the operator's clock", withAll(three, { wallTime: FAKE_NOW + 9_000 }), /this machine is 9.0 s behind/],
-  ['a disk quota', withNode(three, 'n3', {}, { fullDisk: { dir: '/d' }, space: SPACE }), /although 64.* are free/],
+  [
+    'a refused token without fingerprints',
+    withLinks(/>n3/, { connected: false, failure: 'HTTP 401' }),
+    /or a proxy drops/,
+  ],
+  [
+    "the operator's clock",
+    withAll(three, { wallTime: FAKE_NOW + 9_000 }),
+    /this machine is 9.0 s behind/,
+  ],
+  [
+    'a disk quota',
+    withNode(three, 'n3', {}, { fullDisk: { dir: '/d' }, space: SPACE }),
+    /although 64.* are free/,
+  ],
   [
     'connections that break',
     withLinks(/>n3/, { breaks: { count: 5, last: { agoMs: 9, text: 'closed' } } }),
@@ -91,12 +123,22 @@ it.each<readonly [string, ClusterStatus, RegExp]>([
   ['a distant node', withLinks(/n3/, { rttMs: 900 }), /of n3 .* are slow/],
   [
     'a volume from before a recovery',
-    withNode(three, 'n3', {}, { halted: { cause: 'log-conflict', recovery: 'replaced-cluster', detail: '' } }),
+    withNode(
+      three,
+      'n3',
+      {},
+      { halted: { cause: 'log-conflict', recovery: 'replaced-cluster', detail: '' } },
+    ),
     /from before a restore/,
   ],
   [
     'an interrupted recovery',
-    withNode(three, 'n3', {}, { halted: { cause: 'log-conflict', recovery: 'left-cluster', detail: '' } }),
+    withNode(
+      three,
+      'n3',
+      {},
+      { halted: { cause: 'log-conflict', recovery: 'left-cluster', detail: '' } },
+    ),
     /n3 has left the cluster/,
   ],
 ])('describes %s', (_, cluster, text) => {
@@ -108,33 +150,56 @@ it.each([
   [{ runningShare: 0.9, waitingShare: 0 }, /fewer or smaller requests/],
   [{ runningShare: 0.02, waitingShare: 0 }, /pauses of the process/],
 ])('does not blame the disk or the links of a process that stalls with %j', (scheduling, fix) => {
-  const slow = { scheduling, loopDelay: { p99Ms: 500, maxMs: 600 }, sync: { p50Ms: 1, p99Ms: 550, maxMs: 600, count: 99 } };
+  const slow = {
+    scheduling,
+    loopDelay: { p99Ms: 500, maxMs: 600 },
+    sync: { p50Ms: 1, p99Ms: 550, maxMs: 600, count: 99 },
+  };
   expect(examine(withNode(withLinks(/n3/, { rttMs: 500 }), 'n3', {}, slow))).toMatchObject([
     { kind: 'busy-node', fix: expect.stringMatching(fix) },
   ]);
 });
 
 it('does not call a node down that its peers hear, and shows both directions', () => {
-  const cluster = withLinks(/>n3/, { connected: false, failure: 'ECONNREFUSED', incomingIp: '10.0.0.3', silentMs: 5 });
+  const cluster = withLinks(/>n3/, {
+    connected: false,
+    failure: 'ECONNREFUSED',
+    incomingIp: '10.0.0.3',
+    silentMs: 5,
+  });
   const { nodes } = withNode(cluster, 'n3', { silence: 'ECONNREFUSED' });
-  expect(nodes.map((node) => judgeSilentNode(node, nodes, false)).at(-1)).toMatchObject({ state: 'up' });
-  expect(reportOnMembers(cluster, undefined)[0]?.observations).toContain('to n3: fails: ECONNREFUSED; from n3: heard (10.0.0.3)');
+  expect(nodes.map((node) => judgeSilentNode(node, nodes, false)).at(-1)).toMatchObject({
+    state: 'up',
+  });
+  expect(reportOnMembers(cluster, undefined)[0]?.observations).toContain(
+    'to n3: fails: ECONNREFUSED; from n3: heard (10.0.0.3)',
+  );
 });
 
 it('makes an error of what would stop a running node from starting, and evidence of it for one that is down', () => {
-  const audit = checked({ problems: [{ topic: 'configuration', level: 'fatal', text: 'a bad rule', remedy: 'correct it' }] });
+  const audit = checked({
+    problems: [
+      { topic: 'configuration', level: 'fatal', text: 'a bad rule', remedy: 'correct it' },
+    ],
+  });
   expect(examine(three, [], audit)).toMatchObject([{ kind: 'next-start', severity: 'error' }]);
-  expect(examine(withNode(three, 'n3', {}, { reloadFailure: 'a bad rule' }), [], audit)).toMatchObject([
-    { kind: 'reload', severity: 'error' },
-  ]);
+  expect(
+    examine(withNode(three, 'n3', {}, { reloadFailure: 'a bad rule' }), [], audit),
+  ).toMatchObject([{ kind: 'reload', severity: 'error' }]);
   const [down] = examine(withNode(three, 'n3', { state: 'down' }, null), [], audit);
-  expect(down).toMatchObject({ kind: 'node-down', severity: 'warn', fix: expect.stringMatching(/^on host-n3: correct it/) });
+  expect(down).toMatchObject({
+    kind: 'node-down',
+    severity: 'warn',
+    fix: expect.stringMatching(/^on host-n3: correct it/),
+  });
   expect(down?.evidence[0]).toContain('a bad rule');
 });
 
 it('warns of a name that has stopped resolving under an open connection', () => {
   const audit = checked({ names: [{ host: 'host-n1', ips: [], error: 'ENOTFOUND' }] });
-  expect(examine(withLinks(/n3>n1/, { url: 'wss://host-n1:7000/' }), [], audit)[0]?.text).toMatch(/^n3 cannot resolve host-n1/);
+  expect(examine(withLinks(/n3>n1/, { url: 'wss://host-n1:7000/' }), [], audit)[0]?.text).toMatch(
+    /^n3 cannot resolve host-n1/,
+  );
 });
 
 it('offers both ways out when only one of two old disks was trusted', () => {
@@ -144,8 +209,16 @@ it('offers both ways out when only one of two old disks was trusted', () => {
     { refusedCopy: { kind: 'older', copy: place, member: place } },
     withLinks(/n2>n1/, REFUSED),
   );
-  const halted = withNode(refusing, 'n3', {}, { halted: { cause: 'older-disk', peer: asNodeId('n1'), detail: '' } });
-  const findings = examine({ ...withAll(halted, { leader: null, role: 'follower' }), leader: null });
+  const halted = withNode(
+    refusing,
+    'n3',
+    {},
+    { halted: { cause: 'older-disk', peer: asNodeId('n1'), detail: '' } },
+  );
+  const findings = examine({
+    ...withAll(halted, { leader: null, role: 'follower' }),
+    leader: null,
+  });
   expect(findings[0]?.fix).toMatch(/^raftkv-tui recover --live .*trust n3$/);
   expect(JSON.stringify(findings)).not.toMatch(/links are cut|firewall/);
 });
@@ -155,7 +228,10 @@ it.each([
   ['other', /of n3 differs from that of n1 and n2\.$/],
 ])('judges a refused peer token by its fingerprint: %s', (ofN3, text) => {
   const credentials = new Map(
-    three.nodes.map(({ id }) => [id, [{ kind: 'peer', name: 'peer', fingerprint: id === 'n3' ? ofN3 : 'same' } as const]]),
+    three.nodes.map(({ id }) => [
+      id,
+      [{ kind: 'peer', name: 'peer', fingerprint: id === 'n3' ? ofN3 : 'same' } as const],
+    ]),
   );
   const cluster = withLinks(/>n3/, { connected: false, failure: 'HTTP 401' });
   expect(examine(cluster, [], { credentials, errors: new Map() })[0]?.text).toMatch(text);
@@ -164,39 +240,68 @@ it.each([
 it('shows the logged cause as well as its consequence, and drops a repair that has finished', () => {
   const errors = new RecentErrors();
   const log = errors.observe(() => {});
-  const shown = (): readonly string[] => listRecentErrors(three, checked({ errors: errors.list() }));
+  const shown = (): readonly string[] =>
+    listRecentErrors(three, checked({ errors: errors.list() }));
   log('warn', 'damaged log');
   log('warn', 'repairing: no vote until the lost entries are restored');
-  expect(shown()).toEqual([expect.stringContaining('damaged log'), expect.stringContaining('repairing')]);
+  expect(shown()).toEqual([
+    expect.stringContaining('damaged log'),
+    expect.stringContaining('repairing'),
+  ]);
   log('info', 'repaired: the log is complete again');
-  expect(shown()).toEqual([expect.stringContaining('damaged log'), expect.stringContaining('repaired')]);
+  expect(shown()).toEqual([
+    expect.stringContaining('damaged log'),
+    expect.stringContaining('repaired'),
+  ]);
 });
 
 it('asks to fix the error of a failed start before the next start', () => {
   const cluster = withLinks(/>n3/, { connected: false, failedStart: { agoMs: 9, text: 'EACCES' } });
-  expect(examine(withNode(cluster, 'n3', { state: 'down' }, null))[0]?.fix).toMatch(/^on host-n3: fix .*--check.*start n3/);
+  expect(examine(withNode(cluster, 'n3', { state: 'down' }, null))[0]?.fix).toMatch(
+    /^on host-n3: fix .*--check.*start n3/,
+  );
 });
 
 it('does not offer new certificates to a node that another init has set up', () => {
-  const cluster = withLinks(/>n3/, { connected: false, failure: 'SELF_SIGNED_CERT_IN_CHAIN', answer: answering(['n3']) });
+  const cluster = withLinks(/>n3/, {
+    connected: false,
+    failure: 'SELF_SIGNED_CERT_IN_CHAIN',
+    answer: answering(['n3']),
+  });
   const { fix } = examine(withNode(cluster, 'n3', { state: 'down' }, null))[0] ?? {};
   expect(fix).toMatch(/^if .*same clusterId.*replace ca.crt.*another run of init/);
 });
 
 const refusedWith = (refusal: string) => ({ connected: false, failure: 'HTTP 403', refusal });
-const listRefused = (cluster: ClusterStatus) => examine(cluster).filter(({ kind }) => kind === 'refused');
+const listRefused = (cluster: ClusterStatus) =>
+  examine(cluster).filter(({ kind }) => kind === 'refused');
 
 it('expects new members to refuse each other only while a leader fills both', () => {
   const refusing = withLinks(/n2>n3|n3>n2/, refusedWith('at least one of them waits to join'));
-  const joining = ['n2', 'n3'].reduce((sofar, id) => withNode(sofar, id, {}, { lastIndex: asLogIndex(0) }), refusing);
+  const joining = ['n2', 'n3'].reduce(
+    (sofar, id) => withNode(sofar, id, {}, { lastIndex: asLogIndex(0) }),
+    refusing,
+  );
   expect(listRefused(joining)).toEqual([]);
   expect(listRefused(withNode(joining, 'n3', {}, { leader: null }))).toHaveLength(1);
 });
 
 it('expects a node to refuse a new learner of which it has not heard yet', () => {
-  const refusing = withLinks(/n3>n2/, { ...refusedWith('n3 is not a member'), refusalKind: 'members' });
-  const withMembers = (cluster: ClusterStatus, id: string, learners: readonly string[]): ClusterStatus =>
-    withNode(cluster, id, {}, { configuration: { voters: fakeIds(2), outgoing: [], learners: learners.map(asNodeId) } });
+  const refusing = withLinks(/n3>n2/, {
+    ...refusedWith('n3 is not a member'),
+    refusalKind: 'members',
+  });
+  const withMembers = (
+    cluster: ClusterStatus,
+    id: string,
+    learners: readonly string[],
+  ): ClusterStatus =>
+    withNode(
+      cluster,
+      id,
+      {},
+      { configuration: { voters: fakeIds(2), outgoing: [], learners: learners.map(asNodeId) } },
+    );
   const stranger = withMembers(withMembers(refusing, 'n2', []), 'n1', []);
   expect(listRefused(stranger)).toHaveLength(1);
   expect(listRefused(withMembers(stranger, 'n1', ['n3']))).toEqual([]);
@@ -206,8 +311,15 @@ it.each([
   [['n3'], three.leader, 'move its data folder aside'],
   [['n2', 'n3'], null, 'recover --live'],
 ])('blames %s for answering from another cluster', (ids, leader, advice) => {
-  const refused = withLinks(new RegExp(`>(${ids.join('|')})`), refusedWith('a peer of another cluster'), { ...three, leader });
-  const cluster = { ...refused, nodes: refused.nodes.map((node) => (ids.includes(node.id) ? { ...node, status: null } : node)) };
+  const refused = withLinks(
+    new RegExp(`>(${ids.join('|')})`),
+    refusedWith('a peer of another cluster'),
+    { ...three, leader },
+  );
+  const cluster = {
+    ...refused,
+    nodes: refused.nodes.map((node) => (ids.includes(node.id) ? { ...node, status: null } : node)),
+  };
   expect(listRefused(cluster).map(({ nodes }) => nodes)).toEqual([ids]);
   expect(
     examine(cluster)
@@ -219,7 +331,11 @@ it.each([
 it.each(['EADDRNOTAVAIL', 'EPERM', 'nothing listens at that address (ECONNREFUSED)'])(
   'points to the one node whose connections all fail with %s',
   (failure) => {
-    const remedy = examine(withLinks(/n3>/, { connected: false, failure })).flatMap((finding) => finding.remedy);
-    expect(remedy).toMatchObject([{ machine: 'host-n3', text: expect.stringContaining('n3 cannot connect to any peer') }]);
+    const remedy = examine(withLinks(/n3>/, { connected: false, failure })).flatMap(
+      (finding) => finding.remedy,
+    );
+    expect(remedy).toMatchObject([
+      { machine: 'host-n3', text: expect.stringContaining('n3 cannot connect to any peer') },
+    ]);
   },
 );

@@ -12,8 +12,13 @@ const own = { kind: 'client', name: 'client', fingerprint: 'aa' } as const;
 const billing = { kind: 'client', name: 'billing', fingerprint: 'bb' } as const;
 
 /** `holders` accept the token of billing. */
-function auditOf(holders: readonly string[], folder: readonly CredentialFingerprint[] | null): ClusterAudit {
-  const credentials = new Map(fakeIds(3).map((id) => [id, holders.includes(id) ? [own, billing] : [own]]));
+function auditOf(
+  holders: readonly string[],
+  folder: readonly CredentialFingerprint[] | null,
+): ClusterAudit {
+  const credentials = new Map(
+    fakeIds(3).map((id) => [id, holders.includes(id) ? [own, billing] : [own]]),
+  );
   return {
     credentials,
     errors: new Map(),
@@ -23,7 +28,12 @@ function auditOf(holders: readonly string[], folder: readonly CredentialFingerpr
 
 describe('tokens', () => {
   it.each([
-    [['n3'], [own], 'error', 'n3 accepts the client token "billing" (bb), which is not in ./prod/client.token.'],
+    [
+      ['n3'],
+      [own],
+      'error',
+      'n3 accepts the client token "billing" (bb), which is not in ./prod/client.token.',
+    ],
     [
       ['n1', 'n2', 'n3'],
       [own],
@@ -38,7 +48,9 @@ describe('tokens', () => {
     ],
     [['n3'], null, 'error', 'n3 accepts the client token "billing" (bb), but n1 and n2 do not.'],
   ])('that %j accept are compared', (holders, folder, severity, text) => {
-    expect(examine(remote, [], auditOf(holders, folder))).toMatchObject([{ kind: 'credentials', severity, text }]);
+    expect(examine(remote, [], auditOf(holders, folder))).toMatchObject([
+      { kind: 'credentials', severity, text },
+    ]);
   });
 
   it('that are equal everywhere are no finding', () => {
@@ -51,44 +63,64 @@ describe('tokens', () => {
     ['NO_QUORUM', 'no answer'],
   ] as const)('that a node does not report are said to be uncompared: %s', (kind, reason) => {
     const audit = { credentials: new Map(), errors: new Map([[asNodeId('n2'), kind]]) };
-    expect(listUncompared(remote, audit)).toEqual([expect.stringContaining(`of n2 were not compared: ${reason}`)]);
+    expect(listUncompared(remote, audit)).toEqual([
+      expect.stringContaining(`of n2 were not compared: ${reason}`),
+    ]);
   });
 });
 
 describe('limited tokens', () => {
   const current = { kind: 'limited', name: 'app', fingerprint: 'cc' } as const;
   const examineWith = (...ofN3: readonly CredentialFingerprint[]) => {
-    const credentials = new Map(fakeIds(3).map((id) => [id, [own, ...(id === 'n3' ? ofN3 : [current])]]));
+    const credentials = new Map(
+      fakeIds(3).map((id) => [id, [own, ...(id === 'n3' ? ofN3 : [current])]]),
+    );
     return examine(remote, [], { ...auditOf([], [own, current]), credentials });
   };
 
   it('with outdated rules are one finding', () => {
-    const text = 'n3 accepts the limited token "app" (dd), but its rules or secrets differ from those in ./prod/limited.token.';
-    expect(examineWith({ ...current, fingerprint: 'dd' })).toMatchObject([{ severity: 'error', nodes: ['n3'], text }]);
+    const text =
+      'n3 accepts the limited token "app" (dd), but its rules or secrets differ from those in ./prod/limited.token.';
+    expect(examineWith({ ...current, fingerprint: 'dd' })).toMatchObject([
+      { severity: 'error', nodes: ['n3'], text },
+    ]);
   });
 
   it('may need an upgrade of a node that has none', () => {
     expect(JSON.stringify(examineWith())).toContain('upgrade n3');
-    expect(JSON.stringify(examineWith({ ...current, name: 'other', fingerprint: 'dd' }))).not.toContain('upgrade');
+    expect(
+      JSON.stringify(examineWith({ ...current, name: 'other', fingerprint: 'dd' })),
+    ).not.toContain('upgrade');
   });
 });
 
 describe('settings', () => {
   const running = (...all: readonly object[]) => ({
     ...remote,
-    nodes: remote.nodes.map((node, at) => ({ ...node, status: node.status && { ...node.status, settings: all[at] } })),
+    nodes: remote.nodes.map((node, at) => ({
+      ...node,
+      status: node.status && { ...node.status, settings: all[at] },
+    })),
   });
   const slow = { electionMs: 900 };
 
   it('are compared with those of most nodes', () => {
     expect(examine(running(slow, slow, {}))).toMatchObject([
-      { kind: 'settings', nodes: ['n3'], fix: expect.stringContaining('set "electionMs": 900 in the node.json of n3') },
+      {
+        kind: 'settings',
+        nodes: ['n3'],
+        fix: expect.stringContaining('set "electionMs": 900 in the node.json of n3'),
+      },
     ]);
   });
 
   it("are compared with the operator's folder if there is one", () => {
     expect(examine(running(slow, slow, {}), [], auditOf([], [own]))).toMatchObject([
-      { kind: 'settings', nodes: ['n1', 'n2'], fix: expect.stringContaining('remove "electionMs" from') },
+      {
+        kind: 'settings',
+        nodes: ['n1', 'n2'],
+        fix: expect.stringContaining('remove "electionMs" from'),
+      },
     ]);
   });
 
@@ -100,21 +132,38 @@ describe('settings', () => {
 describe('a heartbeat that is not below the election timeout', () => {
   const withSettings = (settings: object, cluster = remote): typeof remote => ({
     ...cluster,
-    nodes: cluster.nodes.map((node) => ({ ...node, status: node.status && { ...node.status, settings } })),
+    nodes: cluster.nodes.map((node) => ({
+      ...node,
+      status: node.status && { ...node.status, settings },
+    })),
   });
 
   it('is a finding, whose remedy restarts one node at a time', () => {
     const findings = examine(withSettings({ heartbeatMs: 500 }));
     expect(findings).toMatchObject([
-      { kind: 'slow-heartbeat', text: expect.stringContaining('heartbeatMs 500 is not below electionMs 500') },
+      {
+        kind: 'slow-heartbeat',
+        text: expect.stringContaining('heartbeatMs 500 is not below electionMs 500'),
+      },
     ]);
-    expect(findings[0]?.remedy.at(-1)).toMatchObject({ text: expect.stringMatching(/one at a time.*can-stop/) });
+    expect(findings[0]?.remedy.at(-1)).toMatchObject({
+      text: expect.stringMatching(/one at a time.*can-stop/),
+    });
     expect(examine(withSettings({ heartbeatMs: 500, electionMs: 5_000 }))).toEqual([]);
-    expect(examine(withSettings({ heartbeatMs: 500 }, { ...remote, nodes: fakeClusterStatus(1).nodes }))).toEqual([]);
+    expect(
+      examine(withSettings({ heartbeatMs: 500 }, { ...remote, nodes: fakeClusterStatus(1).nodes })),
+    ).toEqual([]);
   });
 
   it.each([null, 'leader', 'n2'])('is named by why %s', (about) => {
-    const context = { status: withSettings({ heartbeatMs: 1_000 }), events: [], wall: FAKE_NOW, failure: null };
-    expect(answerWhyQuestion(context, about, { marked: [], cursor: null }).join()).toContain('heartbeatMs 1000');
+    const context = {
+      status: withSettings({ heartbeatMs: 1_000 }),
+      events: [],
+      wall: FAKE_NOW,
+      failure: null,
+    };
+    expect(answerWhyQuestion(context, about, { marked: [], cursor: null }).join()).toContain(
+      'heartbeatMs 1000',
+    );
   });
 });

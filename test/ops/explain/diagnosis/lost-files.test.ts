@@ -1,4 +1,7 @@
-/** Where a majority has lost data, `doctor` advises `recover`, and no step before it discards the memory of a node. */
+/**
+ * Where a majority has lost data, `doctor` advises `recover`, and no step before it discards the
+ * memory of a node.
+ */
 import { describe, expect, it } from 'vitest';
 import type { ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
 import type { MemberStatus } from '../../../../src/store/replica/status.ts';
@@ -10,17 +13,27 @@ const alone = { leader: null, role: 'follower', links: [], version: '0.11.0' } a
 const LOCAL = { dir: '/clusters/demo' };
 const MACHINES = { dir: null, operatorDir: './prod' };
 
-function withStatuses(place: Partial<ClusterStatus>, statuses: Record<string, Partial<MemberStatus>>): ClusterStatus {
+function withStatuses(
+  place: Partial<ClusterStatus>,
+  statuses: Record<string, Partial<MemberStatus>>,
+): ClusterStatus {
   const cluster: ClusterStatus = { ...fakeClusterStatus(3), leader: null, ...place };
-  return Object.entries(statuses).reduce((each, [id, status]) => withNode(each, id, {}, status), cluster);
+  return Object.entries(statuses).reduce(
+    (each, [id, status]) => withNode(each, id, {}, status),
+    cluster,
+  );
 }
 
-function withHaltedMajority(place: Partial<ClusterStatus>, n1: Partial<MemberStatus> = {}): ClusterStatus {
+function withHaltedMajority(
+  place: Partial<ClusterStatus>,
+  n1: Partial<MemberStatus> = {},
+): ClusterStatus {
   const lost = { ...alone, ...fakeLog([1, 2, 2, 2], 3), halted };
   return withStatuses(place, { n1: { ...alone, ...n1 }, n2: lost, n3: lost });
 }
 
-const adviceOf = (cluster: ClusterStatus) => examine(cluster)[0]?.fix.replace(/raftkv-tui | --(cluster|home) [\w./]+/g, '');
+const adviceOf = (cluster: ClusterStatus) =>
+  examine(cluster)[0]?.fix.replace(/raftkv-tui | --(cluster|home) [\w./]+/g, '');
 
 describe.each([
   ['a local cluster', LOCAL, 'stop; recover; start --detach'],
@@ -35,30 +48,49 @@ describe.each([
   });
 });
 
-it.each(['down', 'paused'] as const)('needs no step for a local node that is %s, since recover reads its disk', (state) => {
-  expect(adviceOf(withNode(withHaltedMajority(LOCAL), 'n1', { state }, null))).toBe('stop; recover; start --detach');
-});
+it.each(['down', 'paused'] as const)(
+  'needs no step for a local node that is %s, since recover reads its disk',
+  (state) => {
+    expect(adviceOf(withNode(withHaltedMajority(LOCAL), 'n1', { state }, null))).toBe(
+      'stop; recover; start --detach',
+    );
+  },
+);
 
 it('has a silent machine started before the recovery', () => {
-  expect(adviceOf(withNode(withHaltedMajority(MACHINES), 'n1', { state: 'down' }, null))).toMatch(/^start n1.*recover --live/);
+  expect(adviceOf(withNode(withHaltedMajority(MACHINES), 'n1', { state: 'down' }, null))).toMatch(
+    /^start n1.*recover --live/,
+  );
 });
 
 it.each([
-  [{ platform: 'systemd' }, /ssh \S+ sudo tar -c -C \/var\/lib\/raftkv\/data \. \| tar -x -C disks\/n1/],
+  [
+    { platform: 'systemd' },
+    /ssh \S+ sudo tar -c -C \/var\/lib\/raftkv\/data \. \| tar -x -C disks\/n1/,
+  ],
   [{ platform: 'compose' }, /docker compose --project-directory \.\/prod exec -T n1 tar -c /],
   [{ platform: 'kubernetes', namespace: 'shop' }, /kubectl -n shop exec n1 -- tar -c /],
-])('gives the line that copies a damaged log on %o, but copies no halted node', (deployment, line) => {
-  const place = { ...MACHINES, deployment } as Partial<ClusterStatus>;
-  const advice = adviceOf(withHaltedMajority(place, { ...fakeLog([1], 1), repairing: true }));
-  expect(advice).toMatch(/^leave n1 running, and copy its data folder to disks\/n1 [^;]*; recover disks --live$/);
-  expect(advice).toMatch(line);
-});
+])(
+  'gives the line that copies a damaged log on %o, but copies no halted node',
+  (deployment, line) => {
+    const place = { ...MACHINES, deployment } as Partial<ClusterStatus>;
+    const advice = adviceOf(withHaltedMajority(place, { ...fakeLog([1], 1), repairing: true }));
+    expect(advice).toMatch(
+      /^leave n1 running, and copy its data folder to disks\/n1 [^;]*; recover disks --live$/,
+    );
+    expect(advice).toMatch(line);
+  },
+);
 
 it('has nodes that cannot leave their cluster backed up', () => {
-  expect(adviceOf(withHaltedMajority(MACHINES, { version: '0.5.0' }))).toMatch(/^backup n2\.backup.*backup n3\.backup.*restore/);
+  expect(adviceOf(withHaltedMajority(MACHINES, { version: '0.5.0' }))).toMatch(
+    /^backup n2\.backup.*backup n3\.backup.*restore/,
+  );
 });
 
 it('advises no refill before the other nodes can have elected a leader', () => {
   const cluster = withStatuses(LOCAL, { n1: { ...alone, halted }, n2: alone });
-  expect(adviceOf(withNode(cluster, 'n3', { state: 'down' }, null))).toBe('restart n3; once the other nodes run: doctor');
+  expect(adviceOf(withNode(cluster, 'n3', { state: 'down' }, null))).toBe(
+    'restart n3; once the other nodes run: doctor',
+  );
 });

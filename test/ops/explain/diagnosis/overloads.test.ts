@@ -3,8 +3,13 @@ import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
 import { examine } from '../../../support/findings.ts';
 
 function findingsFor(recent: Readonly<Record<string, number>>) {
-  const entries = Object.entries(recent).map(([cause, refusedLately]) => [cause, { refused: 90_000, refusedLately }]);
-  return examine(withNode(fakeClusterStatus(3), 'n2', {}, { overloads: Object.fromEntries(entries) }));
+  const entries = Object.entries(recent).map(([cause, refusedLately]) => [
+    cause,
+    { refused: 90_000, refusedLately },
+  ]);
+  return examine(
+    withNode(fakeClusterStatus(3), 'n2', {}, { overloads: Object.fromEntries(entries) }),
+  );
 }
 
 it('reports many recent refusals, with the remedy for their main cause', () => {

@@ -7,9 +7,17 @@ const SMALL = { data: 1, history: 2, log: 3, settings: {}, limit: 'the memory of
 
 function findShortage({ data, history, log, settings, limit }: typeof SMALL) {
   const detail = `n1 uses 220 MiB of 256 MiB, ${limit}`;
-  const shortage = { kind: 'memory', refusesWrites: true, detail, historyBytes: history * MIB, logBytes: log * MIB } as const;
+  const shortage = {
+    kind: 'memory',
+    refusesWrites: true,
+    detail,
+    historyBytes: history * MIB,
+    logBytes: log * MIB,
+  } as const;
   const status = { shortage, dataBytes: data * MIB, memoryBytes: 270 * MIB, settings };
-  return examine(withNode(fakeClusterStatus(1), 'n1', {}, status)).find(({ kind }) => kind === 'shortage');
+  return examine(withNode(fakeClusterStatus(1), 'n1', {}, status)).find(
+    ({ kind }) => kind === 'shortage',
+  );
 }
 
 it('names what holds the memory', () => {

@@ -1,7 +1,10 @@
 import { expect, it } from 'vitest';
 import { asMillis, asNodeId } from '../../../../src/base/brand.ts';
 import type { ClusterAudit, ClusterStatus } from '../../../../src/ops/cluster/driver.ts';
-import { listRecentErrors, reportOnMembers } from '../../../../src/ops/explain/diagnosis/member-report.ts';
+import {
+  listRecentErrors,
+  reportOnMembers,
+} from '../../../../src/ops/explain/diagnosis/member-report.ts';
 import { describeFatalErrors } from '../../../../src/ops/explain/diagnosis/restarts.ts';
 import { StorageError } from '../../../../src/store/storage/storage-error.ts';
 import { fakeClusterStatus, withNode } from '../../../support/fake-picture.ts';
@@ -15,7 +18,12 @@ const damage = (kind: 'corrupt' | 'suspect'): string =>
 
 function failingWith(error: string): ClusterStatus {
   const restarts = { count: 1, runs: [], startedAt: 2, lastFatal: { time: 1, error } };
-  return withNode({ ...fakeClusterStatus(3), dir: null }, 'n3', {}, { snapshotFailure: { error, count: 9 }, restarts });
+  return withNode(
+    { ...fakeClusterStatus(3), dir: null },
+    'n3',
+    {},
+    { snapshotFailure: { error, count: 9 }, restarts },
+  );
 }
 
 it("leads a node whose release cannot read the leader's data to the way back", () => {
@@ -23,7 +31,9 @@ it("leads a node whose release cannot read the leader's data to the way back", (
     {
       kind: 'snapshot',
       text: expect.stringContaining('its release is too old'),
-      fix: expect.stringMatching(/install the leader's release.*"Go back with a backup" in docs\/reference\/old-releases.md/),
+      fix: expect.stringMatching(
+        /install the leader's release.*"Go back with a backup" in docs\/reference\/old-releases.md/,
+      ),
     },
   ]);
   expect(examine(failingWith(damage('corrupt')))).toMatchObject([
@@ -59,9 +69,9 @@ it('says what the clients of a stuck node suffer', () => {
   expect(examine(withNode(fakeClusterStatus(3), 'n3', {}, { isStuck: true }))).toMatchObject([
     { kind: 'stuck', nodes: ['n3'], evidence: [watches] },
   ]);
-  expect(examine(withNode(fakeClusterStatus(3), 'n3', {}, { isStuck: true, etcdApi }))).toMatchObject([
-    { evidence: [watches, expect.stringContaining('refuses writes')] },
-  ]);
+  expect(
+    examine(withNode(fakeClusterStatus(3), 'n3', {}, { isStuck: true, etcdApi })),
+  ).toMatchObject([{ evidence: [watches, expect.stringContaining('refuses writes')] }]);
 });
 
 it('tells doctor of a follower that is not ready, unless it has just started', () => {
@@ -75,7 +85,11 @@ it('tells doctor of a follower that is not ready, unless it has just started', (
   expect(examine(withNode(lagging, 'n3', {}, { etcdApi }), [], audit)).toMatchObject([
     { evidence: [probe, expect.stringContaining('refuses new writes')] },
   ]);
-  expect(examine(withNode(lagging, 'n3', {}, { uptimeMs: asMillis(2_000) }), [], audit)).toEqual([]);
-  expect(examine(withNode(lagging, 'n3', {}, { repairing: true }), [], audit)).toMatchObject([{ kind: 'repairing' }]);
+  expect(examine(withNode(lagging, 'n3', {}, { uptimeMs: asMillis(2_000) }), [], audit)).toEqual(
+    [],
+  );
+  expect(examine(withNode(lagging, 'n3', {}, { repairing: true }), [], audit)).toMatchObject([
+    { kind: 'repairing' },
+  ]);
   expect(examine(lagging)).toEqual([]);
 });

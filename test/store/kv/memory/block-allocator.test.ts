@@ -22,11 +22,16 @@ describe('the rows of blocks', () => {
   });
 });
 
-type Step = { readonly type: 'add'; readonly bytes: number } | { readonly type: 'remove'; readonly which: number };
+type Step =
+  | { readonly type: 'add'; readonly bytes: number }
+  | { readonly type: 'remove'; readonly which: number };
 const step = fc.oneof<fc.WeightedArbitrary<Step>[]>(
   {
     weight: 5,
-    arbitrary: fc.record({ type: fc.constant('add' as const), bytes: fc.constantFrom(8, 40, 41, 300, 301, 40_000, 200_000) }),
+    arbitrary: fc.record({
+      type: fc.constant('add' as const),
+      bytes: fc.constantFrom(8, 40, 41, 300, 301, 40_000, 200_000),
+    }),
   },
   { weight: 3, arbitrary: fc.record({ type: fc.constant('remove' as const), which: fc.nat() }) },
 );
@@ -47,7 +52,9 @@ describe('blocks', () => {
             const row = blockSizeClass(each.bytes);
             const place = blocks.add(row, owner);
             const at = blocks.offset(row, place);
-            blocks.page(row, place).bytes.fill(owner & 0xff, at + MEMORY_BLOCK_OWNER_ID_BYTES, at + blockBytesOf(row));
+            blocks
+              .page(row, place)
+              .bytes.fill(owner & 0xff, at + MEMORY_BLOCK_OWNER_ID_BYTES, at + blockBytesOf(row));
             places.set(owner, { row, place, fill: owner & 0xff });
           } else if (places.size > 0) {
             const gone = [...places.keys()][each.which % places.size] ?? 0;
@@ -60,11 +67,15 @@ describe('blocks', () => {
           const at = blocks.offset(row, place);
           const block = blocks.page(row, place).bytes.subarray(at, at + blockBytesOf(row));
           expect(block.readUInt32LE(0)).toBe(id);
-          expect(block.subarray(MEMORY_BLOCK_OWNER_ID_BYTES).every((byte) => byte === fill)).toBe(true);
+          expect(block.subarray(MEMORY_BLOCK_OWNER_ID_BYTES).every((byte) => byte === fill)).toBe(
+            true,
+          );
         }
         const rows = Map.groupBy(places.values(), ({ row }) => row);
         for (const found of rows.values()) {
-          expect(found.map(({ place }) => place).toSorted((a, b) => a - b)).toEqual(found.map((_, i) => i));
+          expect(found.map(({ place }) => place).toSorted((a, b) => a - b)).toEqual(
+            found.map((_, i) => i),
+          );
         }
       }),
       { numRuns: 300 },

@@ -10,19 +10,22 @@ describe('memory that grows', () => {
     const sevens = Buffer.alloc(MOST, 7);
     const zeros = Buffer.alloc(MAX_STEP);
     fc.assert(
-      fc.property(fc.array(fc.integer({ min: 1, max: MAX_STEP }), { minLength: 1, maxLength: 6 }), (steps) => {
-        let memory: ArrayBufferLike = new ArrayBuffer(8);
-        let filled = 8;
-        new Uint8Array(memory).fill(7);
-        for (const more of steps) {
-          memory = growArrayBuffer(memory, filled + more, MOST);
-          const bytes = Buffer.from(memory, 0, filled + more);
-          expect(bytes.subarray(0, filled).equals(sevens.subarray(0, filled))).toBe(true);
-          expect(bytes.subarray(filled).equals(zeros.subarray(0, more))).toBe(true);
-          bytes.fill(7, filled);
-          filled += more;
-        }
-      }),
+      fc.property(
+        fc.array(fc.integer({ min: 1, max: MAX_STEP }), { minLength: 1, maxLength: 6 }),
+        (steps) => {
+          let memory: ArrayBufferLike = new ArrayBuffer(8);
+          let filled = 8;
+          new Uint8Array(memory).fill(7);
+          for (const more of steps) {
+            memory = growArrayBuffer(memory, filled + more, MOST);
+            const bytes = Buffer.from(memory, 0, filled + more);
+            expect(bytes.subarray(0, filled).equals(sevens.subarray(0, filled))).toBe(true);
+            expect(bytes.subarray(filled).equals(zeros.subarray(0, more))).toBe(true);
+            bytes.fill(7, filled);
+            filled += more;
+          }
+        },
+      ),
       { numRuns: 20 },
     );
   });

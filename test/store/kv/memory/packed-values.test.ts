@@ -20,7 +20,9 @@ const kv: fc.Arbitrary<KeyValue> = fc.record({
   version: fc.maxSafeNat(),
 });
 /** Null clears the slot. */
-const steps = fc.array(fc.tuple(fc.nat({ max: 20 }), fc.option(kv, { freq: 4 })), { maxLength: 100 });
+const steps = fc.array(fc.tuple(fc.nat({ max: 20 }), fc.option(kv, { freq: 4 })), {
+  maxLength: 100,
+});
 
 describe('packed values', () => {
   it('are what was put in, whatever is put in and taken out beside them; the sum is that of their parts', () => {
@@ -58,7 +60,12 @@ describe('packed values', () => {
         const to = new PackedValues(other);
         from.set(3, payload);
         const { bytes, ...record } = from.record(3);
-        to.restore(slot, payload.key, { ...record, keyAt: null }, createMemoryPageFromBuffer(bytes));
+        to.restore(
+          slot,
+          payload.key,
+          { ...record, keyAt: null },
+          createMemoryPageFromBuffer(bytes),
+        );
         expect(to.get(slot, payload.key)).toEqual(payload);
         expect(other.value()).toBe(one.value());
       }),

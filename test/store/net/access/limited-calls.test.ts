@@ -7,21 +7,34 @@ import { createLimitedToken } from '../../../../src/lab/sim/machine/host.ts';
 import { WINDOW } from '../../../../src/store/wire/session-numbers.ts';
 import { inCluster } from '../../../support/in-cluster.ts';
 
-const LIMITED = { limitedTokens: [createLimitedToken('client', [{ right: 'write', prefix: 'app/' }])] };
+const LIMITED = {
+  limitedTokens: [createLimitedToken('client', [{ right: 'write', prefix: 'app/' }])],
+};
 const SOON = { deadlineMs: 100 };
 
-it.each(['request', 'response'])('lets a client write on after the %s of a write was lost', (lost) =>
-  inCluster(async ({ kv, cluster, leader }) => {
-    const heal = lost === 'request' ? cluster.network.sever('client', leader.id) : cluster.network.sever(leader.id, 'client');
-    const writes = [kv.put('app/a', 'old', SOON), kv.put('app/b', 'old', SOON), kv.put('forbidden', 'old', SOON)];
-    for (const write of writes) await expect(write).rejects.toMatchObject({ outcome: 'unknown' });
-    cluster.network.reset('client', leader.id);
-    heal();
-    await kv.put('app/a', 'new');
-    await Promise.all(Array.from({ length: WINDOW + 1 }, (_, at) => kv.delete(`app/absent${at}`)));
-    expect((await kv.get('app/a')).kv?.value).toBe('new');
-    expect(cluster.referee.model.versionsOf('forbidden')).toEqual([]);
-  }, LIMITED),
+it.each(['request', 'response'])(
+  'lets a client write on after the %s of a write was lost',
+  (lost) =>
+    inCluster(async ({ kv, cluster, leader }) => {
+      const heal =
+        lost === 'request'
+          ? cluster.network.sever('client', leader.id)
+          : cluster.network.sever(leader.id, 'client');
+      const writes = [
+        kv.put('app/a', 'old', SOON),
+        kv.put('app/b', 'old', SOON),
+        kv.put('forbidden', 'old', SOON),
+      ];
+      for (const write of writes) await expect(write).rejects.toMatchObject({ outcome: 'unknown' });
+      cluster.network.reset('client', leader.id);
+      heal();
+      await kv.put('app/a', 'new');
+      await Promise.all(
+        Array.from({ length: WINDOW + 1 }, (_, at) => kv.delete(`app/absent${at}`)),
+      );
+      expect((await kv.get('app/a')).kv?.value).toBe('new');
+      expect(cluster.referee.model.versionsOf('forbidden')).toEqual([]);
+    }, LIMITED),
 );
 
 it('deletes no key for a cancellation, and refuses other deletes under its prefix', () =>
@@ -29,7 +42,10 @@ it('deletes no key for a cancellation, and refuses other deletes under its prefi
     const key = 'cancelled-write/abc';
     await callAt(leader, 'kv.put', { key, value: 'of another application' });
     expect(await kv.delete(key)).toMatchObject({ deleted: false });
-    expect(await Promise.all([kv.delete(key), kv.delete(`${key}d`)])).toMatchObject([{ deleted: false }, { deleted: false }]);
+    expect(await Promise.all([kv.delete(key), kv.delete(`${key}d`)])).toMatchObject([
+      { deleted: false },
+      { deleted: false },
+    ]);
     await expect(kv.delete(`${key}/d`)).rejects.toMatchObject({ kind: 'FORBIDDEN' });
     await expect(kv.deleteRange({ prefix: key })).rejects.toMatchObject({ kind: 'FORBIDDEN' });
     expect(await callAt(leader, 'kv.get', { key })).toMatchObject({ kv: { version: 1 } });
@@ -40,7 +56,9 @@ it('lets a client write on if it may no longer fetch the result of an unanswered
     const { lease } = (await callAt(leader, 'lease.grant', { ttlMs: 60_000 })) as { lease: number };
     await callAt(leader, 'kv.put', { key: 'app/shared', value: '', lease });
     const heal = cluster.network.sever(leader.id, 'client');
-    const error = await kv.put('app/a', 'old', { ...SOON, lease }).catch((thrown: unknown) => thrown);
+    const error = await kv
+      .put('app/a', 'old', { ...SOON, lease })
+      .catch((thrown: unknown) => thrown);
     cluster.network.reset('client', leader.id);
     heal();
     await callAt(leader, 'kv.put', { key: 'other', value: '', lease });
@@ -58,14 +76,19 @@ it('ends a loop on hasRetry for a forbidden write whose first attempt was not an
     const error = await kv.put('forbidden', 'v', SOON).catch((thrown: unknown) => thrown);
     heal();
     const retried = hasRetry(error) ? error.retry() : expect.fail('the outcome is known');
-    await expect(retried).rejects.toMatchObject({ outcome: 'unknown', cause: { kind: 'FORBIDDEN' } });
+    await expect(retried).rejects.toMatchObject({
+      outcome: 'unknown',
+      cause: { kind: 'FORBIDDEN' },
+    });
     expect(await retried.catch(hasRetry)).toBe(false);
   }, LIMITED));
 
 it('counts the leases of a limited token for the client that was granted them or renews them', () =>
   inCluster(async ({ kv, callAt, cluster, leader }) => {
     const leasesByClient = async () => {
-      const { clients } = (await callAt(leader, 'node.clients', {})) as { clients: { name: string; leases: number }[] };
+      const { clients } = (await callAt(leader, 'node.clients', {})) as {
+        clients: { name: string; leases: number }[];
+      };
       return Object.fromEntries(clients.map(({ name, leases }) => [name, leases]));
     };
     const [{ id }] = [await kv.grantLease(60_000), await kv.grantLease(60_000)];

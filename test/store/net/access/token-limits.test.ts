@@ -13,13 +13,29 @@ import { runShellLine } from '../../../../src/ops/shell/run-line.ts';
 import { METHOD_NAMES, type MethodName } from '../../../../src/store/etcd-proto/services.ts';
 import { RPC_NEEDS } from '../../../../src/store/net/access/rpc-needs.ts';
 import { ETCD_NEEDS } from '../../../../src/store/net/etcd-api/needs.ts';
-import { RPC_METHODS, type RpcMethodName, type RpcMethodResult } from '../../../../src/store/wire/methods.ts';
+import {
+  RPC_METHODS,
+  type RpcMethodName,
+  type RpcMethodResult,
+} from '../../../../src/store/wire/methods.ts';
 import { bytes, EtcdNodes, tokenOf } from '../etcd-api/nodes.ts';
 
-const lineOf = (name: string, rules: string): string => `${tokenOf(name)} ${tokenOf(`secret-${name}`)} ${name} ${rules}\n`;
+const lineOf = (name: string, rules: string): string =>
+  `${tokenOf(name)} ${tokenOf(`secret-${name}`)} ${name} ${rules}\n`;
 const TOKENS =
-  lineOf('app', 'write app/ read cfg/ write "b\\u{dcc3}"') + lineOf('reader', 'read ""') + lineOf('lists', 'read x/a/ read x/c/');
-const MARKED = ['MARK', 'app.MARK', 'app0MARK', 'b\udcc2MARK', 'bĀMARK', 'cfg0MARK', 'z/MARK', '\udcffMARK'];
+  lineOf('app', 'write app/ read cfg/ write "b\\u{dcc3}"') +
+  lineOf('reader', 'read ""') +
+  lineOf('lists', 'read x/a/ read x/c/');
+const MARKED = [
+  'MARK',
+  'app.MARK',
+  'app0MARK',
+  'b\udcc2MARK',
+  'bĀMARK',
+  'cfg0MARK',
+  'z/MARK',
+  '\udcffMARK',
+];
 /** Calls name these keys, and refusals quote them, so only their values are marked. */
 const NAMED = ['app', 'app0', 'b', 'b\udcc4', 'z/1'];
 const FORBIDDEN = { kind: 'FORBIDDEN', outcome: 'definite' };
@@ -32,8 +48,17 @@ const other = { lease: 0, session: 0 };
 async function connect(name: string, url = nodes.urlOf(1)) {
   const events: unknown[] = [];
   const closed = Promise.withResolvers<void>();
-  const listeners = { onNotification: (...event: unknown[]) => void events.push(event), onClose: () => closed.resolve() };
-  const connection = await dialNode({ url, token: tokenOf(name), ca: null, timeoutMs: 10_000, ...listeners });
+  const listeners = {
+    onNotification: (...event: unknown[]) => void events.push(event),
+    onClose: () => closed.resolve(),
+  };
+  const connection = await dialNode({
+    url,
+    token: tokenOf(name),
+    ca: null,
+    timeoutMs: 10_000,
+    ...listeners,
+  });
   const call = <M extends RpcMethodName>(method: M, params: object = {}) =>
     connection.request(method, params, 10_000) as Promise<RpcMethodResult<M>>;
   return { call, events, closed: closed.promise };
@@ -45,9 +70,16 @@ beforeAll(async () => {
   const { call } = await connect('client');
   other.lease = (await vi.waitFor(() => call('lease.grant', { ttlMs: 600_000 }), 10_000)).lease;
   other.session = (await call('session.open')).session;
-  for (const key of [...MARKED, ...NAMED]) await call('kv.put', { key, value: 'MARK', lease: other.lease });
+  for (const key of [...MARKED, ...NAMED])
+    await call('kv.put', { key, value: 'MARK', lease: other.lease });
   await call('kv.put', { key: 'cfg/1', value: 'shared' });
-  await call('kv.cas', { key: 'MARK', expect: null, value: '', session: other.session, sequence: 1 });
+  await call('kv.cas', {
+    key: 'MARK',
+    expect: null,
+    value: '',
+    session: other.session,
+    sequence: 1,
+  });
 }, 60_000);
 afterAll(() => nodes[Symbol.asyncDispose]());
 
@@ -61,21 +93,33 @@ describe('a limited token', { timeout: 60_000 }, () => {
   it('is refused every method that declares nothing', async () => {
     const { call } = await connect('app');
     const etcd = etcdOf('app');
-    const served = (Object.keys(RPC_METHODS) as RpcMethodName[]).filter((name) => /client|admin/.test(RPC_METHODS[name].role));
+    const served = (Object.keys(RPC_METHODS) as RpcMethodName[]).filter((name) =>
+      /client|admin/.test(RPC_METHODS[name].role),
+    );
     const undeclared = served.filter((name) => !(name in RPC_NEEDS));
     expect(undeclared).toEqual(
-      served.filter((name) => RPC_METHODS[name].role === 'admin' || name === 'kv.compact' || name === 'etcd.call'),
+      served.filter(
+        (name) =>
+          RPC_METHODS[name].role === 'admin' || name === 'kv.compact' || name === 'etcd.call',
+      ),
     );
-    for (const name of undeclared) await expect(call(name)).rejects.toThrow(`The token "app" may not call ${name}.`);
+    for (const name of undeclared)
+      await expect(call(name)).rejects.toThrow(`The token "app" may not call ${name}.`);
     const refused = METHOD_NAMES.filter((name) => !(name in ETCD_NEEDS));
     expect(refused).toContain('Compact');
-    for (const name of refused) await expect(etcd.call(name, {}), name).rejects.toMatchObject(DENIED);
+    for (const name of refused)
+      await expect(etcd.call(name, {}), name).rejects.toMatchObject(DENIED);
   });
 
   it('is checked in batches, behind a relay, at the gateway and in streams', async () => {
     const { call } = await connect('app', `${nodes.urlOf(1)}members/n0`);
-    await expect(call('kv.delete', { key: 'cfg/1' })).rejects.toThrow('The token "app" may not write the key "cfg/1".');
-    const writes = ['z/1', 'app/1', 'cfg/1', 'bé'].map((key) => ({ method: 'kv.put', params: { key, value: '' } }));
+    await expect(call('kv.delete', { key: 'cfg/1' })).rejects.toThrow(
+      'The token "app" may not write the key "cfg/1".',
+    );
+    const writes = ['z/1', 'app/1', 'cfg/1', 'bé'].map((key) => ({
+      method: 'kv.put',
+      params: { key, value: '' },
+    }));
     expect((await call('kv.batch', { writes })).responses.map(({ error }) => error?.code)).toEqual([
       -32007,
       undefined,
@@ -97,17 +141,30 @@ describe('a limited token', { timeout: 60_000 }, () => {
 
   it('cannot compare other keys, even in a branch that does not run', async () => {
     const compare = [{ key: 'z/1', target: 'version', operand: 1 }];
-    await expect((await connect('app')).call('kv.txn', { compare })).rejects.toMatchObject(FORBIDDEN);
-    const failure = [{ request_txn: { compare: [{ key: bytes('app/1'), range_end: bytes('z') }] } }];
+    await expect((await connect('app')).call('kv.txn', { compare })).rejects.toMatchObject(
+      FORBIDDEN,
+    );
+    const failure = [
+      { request_txn: { compare: [{ key: bytes('app/1'), range_end: bytes('z') }] } },
+    ];
     await expect(etcdOf('app').call('Txn', { failure })).rejects.toMatchObject(DENIED);
   });
 
   it("keeps its session on every node, and cannot enter another client's", async () => {
     const first = await connect('app', nodes.urlOf(0));
     const second = await connect('app');
-    const write = { key: 'app/once', expect: null, value: '1', sequence: 1, ...(await first.call('session.open')) };
-    for (const { call } of [first, second]) expect(await call('kv.cas', write)).toMatchObject({ swapped: true });
-    await expect(first.call('kv.cas', { ...write, session: other.session })).rejects.toMatchObject({ kind: 'SESSION_EXPIRED' });
+    const write = {
+      key: 'app/once',
+      expect: null,
+      value: '1',
+      sequence: 1,
+      ...(await first.call('session.open')),
+    };
+    for (const { call } of [first, second])
+      expect(await call('kv.cas', write)).toMatchObject({ swapped: true });
+    await expect(first.call('kv.cas', { ...write, session: other.session })).rejects.toMatchObject({
+      kind: 'SESSION_EXPIRED',
+    });
   });
 
   it('uses its own leases on both ports, and leaves those of others alone', async () => {
@@ -116,7 +173,9 @@ describe('a limited token', { timeout: 60_000 }, () => {
     const etcd = etcdOf('app', 0);
     const empty = { lease: (await full.call('lease.grant', { ttlMs: 60_000 })).lease };
     await expect(call('lease.revoke', empty)).rejects.toMatchObject(FORBIDDEN);
-    await expect(call('kv.put', { key: 'app/l', value: '', ...empty })).rejects.toMatchObject(FORBIDDEN);
+    await expect(call('kv.put', { key: 'app/l', value: '', ...empty })).rejects.toMatchObject(
+      FORBIDDEN,
+    );
     await expect(etcd.call('LeaseGrant', { ID: 5, TTL: 60 })).rejects.toMatchObject({ code: 7 });
     await expect(etcdOf('reader').call('LeaseGrant', { TTL: 60 })).rejects.toMatchObject(DENIED);
     const { lease } = await call('lease.grant', { ttlMs: 60_000 });
@@ -127,8 +186,12 @@ describe('a limited token', { timeout: 60_000 }, () => {
     await expect(call('lease.revoke', { lease })).rejects.toMatchObject(FORBIDDEN);
     await full.call('kv.delete', { key: 'guest' });
     expect(await call('lease.revoke', { lease })).toMatchObject({ deleted: 2 });
-    expect(await call('lease.keepAlive', { leases: [lease] })).toEqual({ leases: [{ lease, ttlMs: null }] });
-    await expect(call('kv.put', { key: 'app/l', value: '', lease })).rejects.toMatchObject({ kind: 'LEASE_NOT_FOUND' });
+    expect(await call('lease.keepAlive', { leases: [lease] })).toEqual({
+      leases: [{ lease, ttlMs: null }],
+    });
+    await expect(call('kv.put', { key: 'app/l', value: '', lease })).rejects.toMatchObject({
+      kind: 'LEASE_NOT_FOUND',
+    });
   });
 
   it("shares locks between our client and etcd's", async () => {
@@ -153,7 +216,10 @@ describe('a limited token', { timeout: 60_000 }, () => {
 
   it('watches from the current revision with our client, whose query for it counts no other key', async () => {
     await (await connect('client')).call('kv.put', { key: ' MARK', value: 'MARK' });
-    const kv = new ClusterClient({ endpoints: [{ id: 'n1', url: nodes.urlOf(1) }], token: tokenOf('app') });
+    const kv = new ClusterClient({
+      endpoints: [{ id: 'n1', url: nodes.urlOf(1) }],
+      token: tokenOf('app'),
+    });
     try {
       const events = kv.watch({ prefix: 'app/w' })[Symbol.asyncIterator]();
       const [first, { revision }] = await Promise.all([events.next(), kv.put('app/w', '1')]);
@@ -190,7 +256,8 @@ describe('a limited token', { timeout: 60_000 }, () => {
     const app = await connect('app', nodes.urlOf(at));
     const full = await connect('client');
     const etcd = etcdOf('app', at);
-    const readOthers = async () => (await full.call('kv.range')).kvs.filter(({ key }) => !/^app\/|^b[é\udcc3]/.test(key));
+    const readOthers = async () =>
+      (await full.call('kv.range')).kvs.filter(({ key }) => !/^app\/|^b[é\udcc3]/.test(key));
     const before = await readOthers();
     const draw = createCalls(Number(process.env['PROPERTY_SEED'] ?? 1) + at);
     const watches = etcd.stream('Watch');
@@ -206,11 +273,13 @@ describe('a limited token', { timeout: 60_000 }, () => {
       for (const method of Object.keys(RPC_NEEDS) as RpcMethodName[]) {
         if (round > 0 && !(method in rpc)) continue;
         const view = method === 'view.read' && {
-          revision: (replies.findLast((each) => 'node' in Object(each)) as { revision?: number })?.revision,
+          revision: (replies.findLast((each) => 'node' in Object(each)) as { revision?: number })
+            ?.revision,
         };
         await note(method, app.call(method, { ...rpc[method], ...view }));
       }
-      for (const [method, request] of Object.entries(grpc)) await note(method, etcd.call(method as MethodName, request));
+      for (const [method, request] of Object.entries(grpc))
+        await note(method, etcd.call(method as MethodName, request));
       watches.send({ create_request: watch });
       do replies.push(await watches.next());
       while (!(replies.at(-1) as { created: boolean }).created);
@@ -224,9 +293,11 @@ describe('a limited token', { timeout: 60_000 }, () => {
     const markAt = text.indexOf('MARK');
     expect(markAt, text.slice(Math.max(0, markAt - 80), markAt + 4)).toBe(-1);
     expect(await readOthers()).toEqual(before);
-    expect([...Object.keys(RPC_NEEDS), 'Range', 'Put', 'DeleteRange', 'Txn'].filter((method) => !accepted.has(method))).toEqual(
-      [],
-    );
+    expect(
+      [...Object.keys(RPC_NEEDS), 'Range', 'Put', 'DeleteRange', 'Txn'].filter(
+        (method) => !accepted.has(method),
+      ),
+    ).toEqual([]);
   });
 
   it('lets commands list, search and export the readable keys', async () => {
@@ -234,7 +305,9 @@ describe('a limited token', { timeout: 60_000 }, () => {
     const readable = ['x/a/1', 'x/a/2', 'x/c/1', 'x/c/2'];
     for (const key of [...readable, 'x/b/1']) await call('kv.put', { key, value: 'hay' });
     nodes.write('lists', tokenOf('lists'));
-    const driver = await connectByUrls([nodes.urlOf(1)], join(nodes.folder, 'lists'), { watch: false });
+    const driver = await connectByUrls([nodes.urlOf(1)], join(nodes.folder, 'lists'), {
+      watch: false,
+    });
     const keysOf = async (pages: AsyncIterable<{ kvs: readonly { key: string }[] }>) =>
       (await Array.fromAsync(pages)).flatMap(({ kvs }) => kvs.map(({ key }) => key));
     const { signal } = new AbortController();
@@ -242,17 +315,27 @@ describe('a limited token', { timeout: 60_000 }, () => {
     try {
       for (const rows of [1, 2, 3]) {
         expect(await keysOf(readRangePages(driver.kv, {}, {}, rows))).toEqual(readable);
-        expect(await keysOf(readRangePages(driver.kv, { reverse: true }, {}, rows))).toEqual(readable.toReversed());
+        expect(await keysOf(readRangePages(driver.kv, { reverse: true }, {}, rows))).toEqual(
+          readable.toReversed(),
+        );
       }
       expect(await driver.kv.range({ start: 'y' })).toMatchObject({ count: 0 });
       await expect(driver.kv.range({ prefix: 'x/b/' })).rejects.toMatchObject(FORBIDDEN);
       expect(
-        await copyRevision(driver.kv, { prefix: null, revision: null, signal }, { restart: null }, (pages) => keysOf(pages())),
+        await copyRevision(
+          driver.kv,
+          { prefix: null, revision: null, signal },
+          { restart: null },
+          (pages) => keysOf(pages()),
+        ),
       ).toEqual(readable);
       const notice = 'the token "lists" shows only the keys under x/a/ and x/c/';
       expect(await run('search hay')).toMatchObject({ notice, json: { searched: 4 } });
       expect(await run('locks')).toMatchObject({ notice });
-      expect(await run('usage')).toMatchObject({ notice, json: { keys: 4, rows: [{ prefix: 'x/', keys: 4 }] } });
+      expect(await run('usage')).toMatchObject({
+        notice,
+        json: { keys: 4, rows: [{ prefix: 'x/', keys: 4 }] },
+      });
     } finally {
       await driver.close();
     }
@@ -270,7 +353,9 @@ describe('a limited token', { timeout: 60_000 }, () => {
     await nodes.reload(1);
     await expect(watch.next()).rejects.toMatchObject({ code: 14 });
     await app.closed;
-    await expect((await connect('app')).call('kv.watch', { key: 'cfg/1' })).rejects.toMatchObject(FORBIDDEN);
+    await expect((await connect('app')).call('kv.watch', { key: 'cfg/1' })).rejects.toMatchObject(
+      FORBIDDEN,
+    );
     expect((await reader.call('kv.get', { key: 'cfg/1' })).kv?.value).toBe('shared');
   });
 });
@@ -280,30 +365,69 @@ function createCalls(seed: number) {
   const random = createSeededRandom(seed);
   const pick = <T>(...items: T[]): T => items[random.integer(0, items.length)] as T;
   const some = <T>(draw: () => T): T[] => Array.from({ length: random.integer(0, 2) }, draw);
-  const key = () => pick(pick('app/', 'app/1', 'app/\udcff', 'bé', 'b\udcc3'), pick(...NAMED, 'cfg/', 'cfg/1', 'cfg0', '\0'));
+  const key = () =>
+    pick(
+      pick('app/', 'app/1', 'app/\udcff', 'bé', 'b\udcc3'),
+      pick(...NAMED, 'cfg/', 'cfg/1', 'cfg0', '\0'),
+    );
   const prefix = () => ({ prefix: pick(key(), key(), '') });
-  const range = () => pick<object>(prefix(), { start: key() }, { start: key(), end: key() }, { ...prefix(), end: key() });
+  const range = () =>
+    pick<object>(
+      prefix(),
+      { start: key() },
+      { start: key(), end: key() },
+      { ...prefix(), end: key() },
+    );
   const put = () => ({ key: key(), value: 'v', lease: pick(undefined, undefined, other.lease) });
-  const step = () => pick<object>({ type: 'put', ...put() }, { type: pick('range', 'delete'), ...pick(range(), { key: key() }) });
+  const step = () =>
+    pick<object>(
+      { type: 'put', ...put() },
+      { type: pick('range', 'delete'), ...pick(range(), { key: key() }) },
+    );
   const lease = () => pick(other.lease, 1e9);
-  const etcdRange = () => ({ key: textToBytes(key()), range_end: textToBytes(pick('', key(), '\0')), prev_kv: true });
+  const etcdRange = () => ({
+    key: textToBytes(key()),
+    range_end: textToBytes(pick('', key(), '\0')),
+    prev_kv: true,
+  });
   const etcdPut = () => ({ key: textToBytes(key()), lease: put().lease ?? 0, prev_kv: true });
   const etcdStep = (): object =>
     random.next() < 0.3
       ? { request_txn: etcdTxn() }
-      : pick<object>({ request_put: etcdPut() }, { request_range: etcdRange() }, { request_delete_range: etcdRange() });
-  const etcdTxn = () => ({ compare: some(etcdRange), success: some(etcdStep), failure: some(etcdStep) });
+      : pick<object>(
+          { request_put: etcdPut() },
+          { request_range: etcdRange() },
+          { request_delete_range: etcdRange() },
+        );
+  const etcdTxn = () => ({
+    compare: some(etcdRange),
+    success: some(etcdStep),
+    failure: some(etcdStep),
+  });
   const rpc = (): Partial<Record<RpcMethodName, object>> => ({
     'kv.get': { key: key() },
-    'kv.range': { ...range(), reverse: pick(true, false), consistency: pick('stale', 'linearizable') },
+    'kv.range': {
+      ...range(),
+      reverse: pick(true, false),
+      consistency: pick('stale', 'linearizable'),
+    },
     'kv.history': { key: key() },
     'kv.watch': { ...range(), fromRevision: 1, prevKv: true },
     'kv.unwatch': { watch: 1 },
     'kv.usage': prefix(),
     'kv.put': put(),
     'kv.delete': { key: key() },
-    'kv.cas': { key: key(), expect: null, value: 'v', ...pick({}, { session: other.session, sequence: 1 }) },
-    'kv.txn': { compare: some(() => ({ key: key(), target: 'version', operand: 7 })), success: some(step), failure: some(step) },
+    'kv.cas': {
+      key: key(),
+      expect: null,
+      value: 'v',
+      ...pick({}, { session: other.session, sequence: 1 }),
+    },
+    'kv.txn': {
+      compare: some(() => ({ key: key(), target: 'version', operand: 7 })),
+      success: some(step),
+      failure: some(step),
+    },
     'kv.batch': {
       writes: [
         { method: 'kv.put', params: put() },

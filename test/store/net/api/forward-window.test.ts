@@ -27,7 +27,12 @@ beforeEach(() => {
   events = [];
 });
 
-function write(writer: object, name: string, units = LARGE, { deadlineMs = 60_000, followsOthers = false } = {}): void {
+function write(
+  writer: object,
+  name: string,
+  units = LARGE,
+  { deadlineMs = 60_000, followsOthers = false } = {},
+): void {
   const send = () => {
     events.push(name);
     return sleep(realClock, RESPONSE_MS);
@@ -42,7 +47,14 @@ it('lets writers take turns, each in its own order', async () => {
   for (const name of ['b1', 'b2']) write(other, name);
   await vi.runAllTimersAsync();
   expect(events.indexOf('b1')).toBeLessThan(events.indexOf('a3'));
-  expect(events.toSorted((one, next) => one.charCodeAt(0) - next.charCodeAt(0))).toEqual(['a1', 'a2', 'a3', 'a4', 'b1', 'b2']);
+  expect(events.toSorted((one, next) => one.charCodeAt(0) - next.charCodeAt(0))).toEqual([
+    'a1',
+    'a2',
+    'a3',
+    'a4',
+    'b1',
+    'b2',
+  ]);
 });
 
 it('sends more as soon as writes have reached the leader, with few markers, and up to 4 MiB without a response', async () => {
@@ -75,12 +87,15 @@ it('refuses the writes that follow a refused one, and sends a small one that onl
 it.each([
   [1, 'b1'],
   [2, 'refused b1'],
-])('judges a write that has too little time at its turn after %i slow transfers', async (count, expected) => {
-  for (let done = 0; done < count; done += 1) write(bulk, 'a');
-  await vi.advanceTimersByTimeAsync(count * RESPONSE_MS - 100);
-  write(other, 'b1', LARGE, { deadlineMs: 1_000 });
-  await vi.runAllTimersAsync();
-  expect(events.at(-1)).toBe(expected);
-  write(other, 'alone', LARGE, { deadlineMs: 1_000 });
-  expect(events.at(-1)).toBe('alone');
-});
+])(
+  'judges a write that has too little time at its turn after %i slow transfers',
+  async (count, expected) => {
+    for (let done = 0; done < count; done += 1) write(bulk, 'a');
+    await vi.advanceTimersByTimeAsync(count * RESPONSE_MS - 100);
+    write(other, 'b1', LARGE, { deadlineMs: 1_000 });
+    await vi.runAllTimersAsync();
+    expect(events.at(-1)).toBe(expected);
+    write(other, 'alone', LARGE, { deadlineMs: 1_000 });
+    expect(events.at(-1)).toBe('alone');
+  },
+);

@@ -36,7 +36,10 @@ describe('while the leader has not answered 4 MiB of forwarded writes', () => {
   const FIRST = ['1', '2', '3', '4', '5'];
 
   async function block() {
-    const [leader, follower] = await Promise.all([FakeNode.start({ id: 'n1' }), FakeNode.start({ id: 'n2' })]);
+    const [leader, follower] = await Promise.all([
+      FakeNode.start({ id: 'n1' }),
+      FakeNode.start({ id: 'n2' }),
+    ]);
     onTestFinished(async () => void (await Promise.all([follower.stop(), leader.stop()])));
     const { service } = leader;
     follower.service.known = service.known;
@@ -51,7 +54,8 @@ describe('while the leader has not answered 4 MiB of forwarded writes', () => {
       throw new RpcError('STORAGE_FULL');
     };
     const [bulk, other] = await Promise.all([follower.client(), follower.client()]);
-    for (const key of FIRST) bulk.request('kv.put', { key, value: LARGE, deadlineMs: 60_000 }).catch(() => {});
+    for (const key of FIRST)
+      bulk.request('kv.put', { key, value: LARGE, deadlineMs: 60_000 }).catch(() => {});
     await arrived.promise;
     return {
       bulk,
@@ -66,7 +70,10 @@ describe('while the leader has not answered 4 MiB of forwarded writes', () => {
     const waiting = [
       bulk.request('kv.put', { key: 'large', value: LARGE, deadlineMs: 60_000 }),
       bulk.request('kv.put', { key: 'small', value: '', deadlineMs: 60_000 }),
-      bulk.request('kv.batch', { writes: [{ method: 'kv.delete', params: { key: 'batch' } }], deadlineMs: 60_000 }),
+      bulk.request('kv.batch', {
+        writes: [{ method: 'kv.delete', params: { key: 'batch' } }],
+        deadlineMs: 60_000,
+      }),
     ];
     await bulk.request('kv.get', { key: 'first' });
     await other.request('kv.put', { key: 'other', value: '' });

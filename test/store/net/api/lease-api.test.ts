@@ -13,7 +13,10 @@ async function start(id = 'n1'): Promise<FakeNode> {
 }
 
 function grant({ service }: FakeNode, keys: Iterable<string> = []): number {
-  const { lease } = expectStoreReplyType(service.apply({ type: 'grant-lease', ttlMs: 9_000, request: null }).reply, 'lease');
+  const { lease } = expectStoreReplyType(
+    service.apply({ type: 'grant-lease', ttlMs: 9_000, request: null }).reply,
+    'lease',
+  );
   for (const key of keys)
     service.apply({
       type: 'transaction',
@@ -35,10 +38,22 @@ describe('the methods of leases', () => {
     const client = await node.client();
     const at = { index: asLogIndex(5), term: asTerm(1) };
     node.service.intercept = async () => ({ reply: { type: 'lease', lease: 5, ttlMs: 2_000 }, at });
-    expect(await client.request('lease.grant', { ttlMs: 2_000, session: 3, sequence: 1 })).toEqual({ lease: 5, ttlMs: 2_000 });
-    const revoked = { type: 'revoked', revoked: true, deleted: 2, revision: asRevision(8) } as const;
+    expect(await client.request('lease.grant', { ttlMs: 2_000, session: 3, sequence: 1 })).toEqual({
+      lease: 5,
+      ttlMs: 2_000,
+    });
+    const revoked = {
+      type: 'revoked',
+      revoked: true,
+      deleted: 2,
+      revision: asRevision(8),
+    } as const;
     node.service.intercept = async () => ({ reply: revoked, at });
-    expect(await client.request('lease.revoke', { lease: 5 })).toEqual({ revoked: true, deleted: 2, revision: 8 });
+    expect(await client.request('lease.revoke', { lease: 5 })).toEqual({
+      revoked: true,
+      deleted: 2,
+      revision: 8,
+    });
     expect(node.service.proposed).toEqual([
       { type: 'grant-lease', ttlMs: 2_000, request: { session: 3, sequence: 1, acknowledged: 0 } },
       { type: 'revoke-lease', lease: 5, request: null },
@@ -60,8 +75,13 @@ describe('the methods of leases', () => {
     });
     const row = { lease, ttlMs: 9_000, remainingMs: 4_000, keyCount: 2 };
     expect(await client.request('lease.timeToLive', { lease })).toEqual(row);
-    expect(await client.request('lease.timeToLive', { lease, keys: true })).toEqual({ ...row, keys: ['a', 'b'] });
-    await expect(client.request('lease.timeToLive', { lease: 6 })).rejects.toMatchObject({ kind: 'LEASE_NOT_FOUND' });
+    expect(await client.request('lease.timeToLive', { lease, keys: true })).toEqual({
+      ...row,
+      keys: ['a', 'b'],
+    });
+    await expect(client.request('lease.timeToLive', { lease: 6 })).rejects.toMatchObject({
+      kind: 'LEASE_NOT_FOUND',
+    });
     const here = client.request('lease.keepAlive', { leases: [lease], forward: false });
     await expect(here).rejects.toMatchObject({ kind: 'NOT_LEADER', data: { leader: 'n1' } });
   });
@@ -77,16 +97,27 @@ describe('the methods of leases', () => {
       more: true,
       count: 3,
     });
-    expect(await client.request('lease.list', { after: second })).toMatchObject({ leases: [{ lease: third }], more: false });
+    expect(await client.request('lease.list', { after: second })).toMatchObject({
+      leases: [{ lease: third }],
+      more: false,
+    });
     const lease = grant(
       node,
-      Array.from({ length: LIMITS.changesPerRevision }, (_, i) => `${i}`.padStart(LIMITS.keyBytes, '0')),
+      Array.from({ length: LIMITS.changesPerRevision }, (_, i) =>
+        `${i}`.padStart(LIMITS.keyBytes, '0'),
+      ),
     );
-    const { keyCount, keys } = (await client.request('lease.timeToLive', { lease, keys: true })) as {
+    const { keyCount, keys } = (await client.request('lease.timeToLive', {
+      lease,
+      keys: true,
+    })) as {
       readonly keyCount: number;
       readonly keys: readonly string[];
     };
-    expect([keyCount, keys.length]).toEqual([LIMITS.changesPerRevision, Math.floor(LIMITS.rangeBytes / LIMITS.keyBytes)]);
+    expect([keyCount, keys.length]).toEqual([
+      LIMITS.changesPerRevision,
+      Math.floor(LIMITS.rangeBytes / LIMITS.keyBytes),
+    ]);
   });
 
   it.each([
@@ -98,6 +129,8 @@ describe('the methods of leases', () => {
     ['lease.revoke', { lease: 0 }],
     ['lease.timeToLive', { lease: 'x' }],
   ])('refuse %s %j', async (method, params) => {
-    await expect((await (await start()).client()).request(method, params)).rejects.toMatchObject({ kind: 'INVALID_PARAMS' });
+    await expect((await (await start()).client()).request(method, params)).rejects.toMatchObject({
+      kind: 'INVALID_PARAMS',
+    });
   });
 });

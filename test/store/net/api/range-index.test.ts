@@ -7,7 +7,11 @@ import { RangeIndex } from '../../../../src/store/net/api/range-index.ts';
 it('a range index visits exactly the ranges that have a key, each once', () => {
   const key = fc.nat(40).map(String);
   const range = fc.oneof(key.map(singleKeyRange), fc.record({ start: key, end: fc.option(key) }));
-  const step = fc.record({ added: range, removed: fc.nat(60), keys: fc.uniqueArray(key, { maxLength: 4 }) });
+  const step = fc.record({
+    added: range,
+    removed: fc.nat(60),
+    keys: fc.uniqueArray(key, { maxLength: 4 }),
+  });
   fc.assert(
     fc.property(fc.array(step, { minLength: 40 }), (steps) => {
       const index = new RangeIndex<KeyRangeBounds>();

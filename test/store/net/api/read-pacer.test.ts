@@ -44,7 +44,9 @@ describe('the read pacer', () => {
     const closed = connection(2 ** 21);
     const stuck = connection(2 ** 21);
     const answer = vi.fn(() => 1);
-    const reads = Promise.allSettled([slow, closed, stuck, connection()].map((each) => run(each, answer)));
+    const reads = Promise.allSettled(
+      [slow, closed, stuck, connection()].map((each) => run(each, answer)),
+    );
     vi.advanceTimersByTime(100);
     expect(answer).toHaveBeenCalledTimes(1);
     slow.bufferedBytes = 0;
@@ -52,7 +54,12 @@ describe('the read pacer', () => {
     vi.advanceTimersByTime(100);
     expect(answer).toHaveBeenCalledTimes(2);
     vi.advanceTimersByTime(LIMITS.requestDeadlineMs);
-    expect((await reads).map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'fulfilled', 'fulfilled']);
+    expect((await reads).map(({ status }) => status)).toEqual([
+      'fulfilled',
+      'rejected',
+      'fulfilled',
+      'fulfilled',
+    ]);
     expect(clock.timers).toBe(0);
   });
 });

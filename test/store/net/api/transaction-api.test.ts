@@ -24,10 +24,26 @@ const BYTES = Buffer.from([0, 0xff, 0x80]).toString('base64');
 describe('a transaction on the wire', () => {
   it('may have all lists full, with every field given', async () => {
     const { client } = await startWithStore();
-    const range = { type: 'range', start: '', end: 'z', prefix: '', limit: 1, reverse: true, keysOnly: true, countOnly: true };
+    const range = {
+      type: 'range',
+      start: '',
+      end: 'z',
+      prefix: '',
+      limit: 1,
+      reverse: true,
+      keysOnly: true,
+      countOnly: true,
+    };
     const success = Array(LIMITS.transactionOperations).fill(range);
-    const compare = Array(LIMITS.transactionComparisons).fill({ key: 'a', target: 'value', result: 'less', value: '' });
-    expect(await client.request('kv.txn', { compare, success, failure: success })).toMatchObject({ succeeded: false });
+    const compare = Array(LIMITS.transactionComparisons).fill({
+      key: 'a',
+      target: 'value',
+      result: 'less',
+      value: '',
+    });
+    expect(await client.request('kv.txn', { compare, success, failure: success })).toMatchObject({
+      succeeded: false,
+    });
   });
 
   it('is refused if another kind of write has used its sequence', async () => {
@@ -35,7 +51,9 @@ describe('a transaction on the wire', () => {
     await client.request('session.open', {});
     const params = { key: 'a', session: 1, sequence: 1 };
     await client.request('kv.delete', params);
-    await expect(client.request('kv.put', { ...params, base64: BYTES })).rejects.toMatchObject({ kind: 'INVALID_PARAMS' });
+    await expect(client.request('kv.put', { ...params, base64: BYTES })).rejects.toMatchObject({
+      kind: 'INVALID_PARAMS',
+    });
   });
 
   it('carries out one of its lists, and answers for each operation', async () => {
@@ -45,14 +63,20 @@ describe('a transaction on the wire', () => {
       success: [{ type: 'put', key: 'lock', value: 'ann' }],
       failure: [{ type: 'range', key: 'lock' }],
     };
-    expect(await client.request('kv.txn', create)).toEqual({ succeeded: true, revision: 1, results: [{ type: 'put' }] });
+    expect(await client.request('kv.txn', create)).toEqual({
+      succeeded: true,
+      revision: 1,
+      results: [{ type: 'put' }],
+    });
     const kv = { key: 'lock', value: 'ann', createRevision: 1, modRevision: 1, version: 1 };
     expect(await client.request('kv.txn', create)).toEqual({
       succeeded: false,
       revision: 1,
       results: [{ type: 'range', kvs: [kv], count: 1, more: false }],
     });
-    await client.request('kv.txn', { success: ['a', 'ab', 'b'].map((key) => ({ type: 'put', key, value: '' })) });
+    await client.request('kv.txn', {
+      success: ['a', 'ab', 'b'].map((key) => ({ type: 'put', key, value: '' })),
+    });
     const clear = {
       success: [
         { type: 'delete', prefix: 'a' },
@@ -90,8 +114,19 @@ describe('a transaction on the wire', () => {
 
   it('takes and gives values of any bytes', async () => {
     const { client, node } = await startWithStore();
-    expect(await client.request('kv.put', { key: 'a', base64: BYTES })).toEqual({ revision: 1, index: 1, term: 1 });
-    const kv = { key: 'a', value: '', base64: BYTES, createRevision: 1, modRevision: 1, version: 1 };
+    expect(await client.request('kv.put', { key: 'a', base64: BYTES })).toEqual({
+      revision: 1,
+      index: 1,
+      term: 1,
+    });
+    const kv = {
+      key: 'a',
+      value: '',
+      base64: BYTES,
+      createRevision: 1,
+      modRevision: 1,
+      version: 1,
+    };
     expect(await client.request('kv.get', { key: 'a' })).toMatchObject({ kv });
     expect(await client.request('kv.range', {})).toMatchObject({ kvs: [kv] });
     expect(await client.request('kv.history', { key: 'a' })).toMatchObject({ versions: [{ kv }] });
@@ -102,7 +137,9 @@ describe('a transaction on the wire', () => {
       revision: 1,
     });
     const compare = [{ key: 'a', target: 'value', base64: BYTES }];
-    expect(await client.request('kv.txn', { compare, success: [{ type: 'range' }] })).toMatchObject({ results: [{ kvs: [kv] }] });
+    expect(await client.request('kv.txn', { compare, success: [{ type: 'range' }] })).toMatchObject(
+      { results: [{ kvs: [kv] }] },
+    );
     // Text needs no transaction, however it is written.
     await client.request('kv.put', { key: 'a', base64: Buffer.from('text').toString('base64') });
     expect(node.service.proposed.at(-1)).toMatchObject({ type: 'put', value: 'text' });
@@ -110,13 +147,27 @@ describe('a transaction on the wire', () => {
 
   it('says why it was refused', async () => {
     const { client } = await startWithStore();
-    const twice = { success: [1, 2].map((value) => ({ type: 'put', key: 'a', value: `${value}` })) };
-    await expect(client.request('kv.txn', twice)).rejects.toMatchObject({ kind: 'INVALID_PARAMS', outcome: 'definite' });
-    await expect(client.request('kv.put', { key: 'a', value: '', lease: 7 })).rejects.toMatchObject({ kind: 'LEASE_NOT_FOUND' });
-    await expect(client.request('kv.compact', { revision: 9 })).rejects.toMatchObject({ kind: 'INVALID_PARAMS' });
+    const twice = {
+      success: [1, 2].map((value) => ({ type: 'put', key: 'a', value: `${value}` })),
+    };
+    await expect(client.request('kv.txn', twice)).rejects.toMatchObject({
+      kind: 'INVALID_PARAMS',
+      outcome: 'definite',
+    });
+    await expect(client.request('kv.put', { key: 'a', value: '', lease: 7 })).rejects.toMatchObject(
+      { kind: 'LEASE_NOT_FOUND' },
+    );
+    await expect(client.request('kv.compact', { revision: 9 })).rejects.toMatchObject({
+      kind: 'INVALID_PARAMS',
+    });
     await client.request('kv.put', { key: 'a', value: '1' });
-    expect(await client.request('kv.compact', { revision: 1 })).toEqual({ compactedBelow: 1, revision: 1 });
-    await expect(client.request('kv.compact', { revision: 1 })).rejects.toMatchObject({ kind: 'COMPACTED' });
+    expect(await client.request('kv.compact', { revision: 1 })).toEqual({
+      compactedBelow: 1,
+      revision: 1,
+    });
+    await expect(client.request('kv.compact', { revision: 1 })).rejects.toMatchObject({
+      kind: 'COMPACTED',
+    });
   });
 });
 
@@ -130,15 +181,21 @@ describe('a leader of release c33900a', () => {
     nodes.push(leader, follower);
     follower.service.known = { id: asNodeId('n1'), url: leader.url };
     const client = await follower.client();
-    const message = 'n1 runs an older release, which does not understand transactions and leases: update it first.';
+    const message =
+      'n1 runs an older release, which does not understand transactions and leases: update it first.';
     for (const [method, params] of [
       ['kv.txn', {}],
       ['kv.put', { key: 'a', value: '1', lease: 7 }],
       ['lease.grant', { ttlMs: 1_000 }],
       ['lease.keepAlive', { leases: [7] }],
     ] as const) {
-      await expect(client.request(method, params)).rejects.toMatchObject({ kind: 'UPGRADE_NEEDED', message });
+      await expect(client.request(method, params)).rejects.toMatchObject({
+        kind: 'UPGRADE_NEEDED',
+        message,
+      });
     }
-    await expect(client.request('kv.put', { key: 'a', value: '1' })).rejects.toMatchObject({ kind: 'INVALID_PARAMS' });
+    await expect(client.request('kv.put', { key: 'a', value: '1' })).rejects.toMatchObject({
+      kind: 'INVALID_PARAMS',
+    });
   });
 });

@@ -21,7 +21,10 @@ class World {
   machine = new KvMachine();
   readonly made: KeyChange[] = [];
   readonly listeners = new Set<() => void>();
-  leads: { readonly id: ReturnType<typeof asNodeId>; readonly url: string } | null = { id: asNodeId('n1'), url: '' };
+  leads: { readonly id: ReturnType<typeof asNodeId>; readonly url: string } | null = {
+    id: asNodeId('n1'),
+    url: '',
+  };
   unfit: RpcError | null = null;
   #index = 0;
 
@@ -56,7 +59,10 @@ class World {
 
   apply(command: KvCommand): void {
     this.#index += 1;
-    this.made.push(...this.machine.apply(asLogIndex(this.#index), encodeKvCommand(command), asWallClockTime(0)).changes);
+    this.made.push(
+      ...this.machine.apply(asLogIndex(this.#index), encodeKvCommand(command), asWallClockTime(0))
+        .changes,
+    );
   }
 
   put(key: string, value = ''): void {
@@ -119,7 +125,14 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 8, arbitrary: write.map((command): Step => ({ type: 'write', command })) },
   { weight: 4, arbitrary: fc.constantFrom<Step>({ type: 'turn' }, { type: 'tick' }) },
   { weight: 1, arbitrary: fc.constant<Step>({ type: 'resume' }) },
-  { weight: 2, arbitrary: fc.record({ type: fc.constant('buffer' as const), full: fc.boolean(), takes: fc.boolean() }) },
+  {
+    weight: 2,
+    arbitrary: fc.record({
+      type: fc.constant('buffer' as const),
+      full: fc.boolean(),
+      takes: fc.boolean(),
+    }),
+  },
 );
 const wanted = fc.oneof(
   fewKeys.map((key) => ({ key })),
@@ -128,7 +141,12 @@ const wanted = fc.oneof(
 );
 
 function isWanted(
-  what: { readonly key?: string; readonly prefix?: string; readonly start?: string; readonly end?: string },
+  what: {
+    readonly key?: string;
+    readonly prefix?: string;
+    readonly start?: string;
+    readonly end?: string;
+  },
   key: string,
 ): boolean {
   if (what.key !== undefined) return key === what.key;
@@ -147,64 +165,74 @@ describe('a watch', () => {
   it('tells every change that is wanted once, in order, however it is interrupted and resumed', () => {
     vi.useFakeTimers();
     fc.assert(
-      fc.property(fc.array(step, { maxLength: 80 }), wanted, fc.boolean(), fc.nat({ max: 10 }), (steps, what, prevKv, before) => {
-        const world = new World();
-        for (let i = 0; i < before; i += 1) world.put('a', String(i));
-        const watches = new WatchRegistry(world, realClock);
-        let connection = new Connection();
-        const heard: Notice['events'] = [];
-        let upTo = Math.floor(before / 2);
-        const open = (): number => {
-          const params = { ...what, prevKv, fromRevision: upTo + 1 };
-          connection.sharesNotices = before % 2 === 1;
-          if (connection.sharesNotices) watches.open(connection, params);
-          return watches.open(connection, params).watch;
-        };
-        let id = open();
-        const collect = (): void => {
-          heard.push(...connection.events(id));
-          for (const notice of connection.notices)
-            for (const event of notice.events) expect(event.revision).toBeLessThanOrEqual(notice.revision);
-          upTo = connection.notices.at(-1)?.revision ?? upTo;
-          connection.close();
-        };
-        for (const each of steps) {
-          switch (each.type) {
-            case 'write':
-              world.apply(each.command);
-              break;
-            case 'turn':
-              world.turn();
-              break;
-            case 'tick':
-              vi.advanceTimersByTime(60);
-              break;
-            case 'buffer':
-              connection.bufferedBytes = each.full ? 2 ** 21 : 0;
-              connection.takes = each.takes;
-              break;
-            case 'resume':
-              collect();
-              connection = new Connection();
-              id = open();
+      fc.property(
+        fc.array(step, { maxLength: 80 }),
+        wanted,
+        fc.boolean(),
+        fc.nat({ max: 10 }),
+        (steps, what, prevKv, before) => {
+          const world = new World();
+          for (let i = 0; i < before; i += 1) world.put('a', String(i));
+          const watches = new WatchRegistry(world, realClock);
+          let connection = new Connection();
+          const heard: Notice['events'] = [];
+          let upTo = Math.floor(before / 2);
+          const open = (): number => {
+            const params = { ...what, prevKv, fromRevision: upTo + 1 };
+            connection.sharesNotices = before % 2 === 1;
+            if (connection.sharesNotices) watches.open(connection, params);
+            return watches.open(connection, params).watch;
+          };
+          let id = open();
+          const collect = (): void => {
+            heard.push(...connection.events(id));
+            for (const notice of connection.notices)
+              for (const event of notice.events)
+                expect(event.revision).toBeLessThanOrEqual(notice.revision);
+            upTo = connection.notices.at(-1)?.revision ?? upTo;
+            connection.close();
+          };
+          for (const each of steps) {
+            switch (each.type) {
+              case 'write':
+                world.apply(each.command);
+                break;
+              case 'turn':
+                world.turn();
+                break;
+              case 'tick':
+                vi.advanceTimersByTime(60);
+                break;
+              case 'buffer':
+                connection.bufferedBytes = each.full ? 2 ** 21 : 0;
+                connection.takes = each.takes;
+                break;
+              case 'resume':
+                collect();
+                connection = new Connection();
+                id = open();
+            }
           }
-        }
-        connection.bufferedBytes = 0;
-        connection.takes = true;
-        vi.advanceTimersByTime(200);
-        collect();
-        const expected = world.made.filter(
-          (change) => change.revision > Math.floor(before / 2) && isWanted(what, getChangedKey(change)),
-        );
-        expect(heard).toEqual(
-          expected.map((change) => ({
-            ...(change.type === 'put' ? { type: 'put', kv: change.kv } : { type: 'delete', key: change.key }),
-            revision: change.revision,
-            ...(prevKv ? { prevKv: change.previous } : {}),
-          })),
-        );
-        expect([watches.count, world.listeners.size, vi.getTimerCount()]).toEqual([0, 0, 0]);
-      }),
+          connection.bufferedBytes = 0;
+          connection.takes = true;
+          vi.advanceTimersByTime(200);
+          collect();
+          const expected = world.made.filter(
+            (change) =>
+              change.revision > Math.floor(before / 2) && isWanted(what, getChangedKey(change)),
+          );
+          expect(heard).toEqual(
+            expected.map((change) => ({
+              ...(change.type === 'put'
+                ? { type: 'put', kv: change.kv }
+                : { type: 'delete', key: change.key }),
+              revision: change.revision,
+              ...(prevKv ? { prevKv: change.previous } : {}),
+            })),
+          );
+          expect([watches.count, world.listeners.size, vi.getTimerCount()]).toEqual([0, 0, 0]);
+        },
+      ),
       { numRuns: 300 },
     );
   });
@@ -233,16 +261,22 @@ describe('a watch', () => {
     for (let i = 0; i < 20; i += 1) world.put('a');
     const watches = new WatchRegistry(world, realClock);
     const connection = new Connection();
-    const open = (fromRevision: number) => () => watches.open(connection, { key: 'a', fromRevision });
+    const open = (fromRevision: number) => () =>
+      watches.open(connection, { key: 'a', fromRevision });
     expect(open(10)).toThrow(
-      expect.objectContaining({ kind: 'COMPACTED', data: expect.objectContaining({ compactedBelow: 10 }) }),
+      expect.objectContaining({
+        kind: 'COMPACTED',
+        data: expect.objectContaining({ compactedBelow: 10 }),
+      }),
     );
     expect(open(11)()).toEqual({ watch: 1, revision: 20 });
     expect(open(23)()).toEqual({ watch: 2, revision: 20 });
     vi.advanceTimersByTime(1);
     for (let i = 0; i < 4; i += 1) world.put('a');
     world.turn();
-    expect(connection.events(1).map((event) => event.revision)).toEqual([11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24]);
+    expect(connection.events(1).map((event) => event.revision)).toEqual([
+      11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24,
+    ]);
     expect(connection.events(2).map((event) => event.revision)).toEqual([23, 24]);
   });
 
@@ -253,15 +287,22 @@ describe('a watch', () => {
     const connection = new Connection();
     new WatchRegistry(world, realClock).open(connection, { prefix: '', fromRevision: 1 });
     vi.advanceTimersByTime(200);
-    expect(connection.events(1).map((event) => event.revision)).toEqual(Array.from({ length: 6_000 }, (_, i) => i + 1));
-    expect(Math.max(...connection.notices.map(({ events }) => events.length))).toBe(LIMITS.watchEvents);
-    expect(Math.max(...connection.notices.map((notice) => JSON.stringify(notice).length))).toBeLessThan(1.2 * LIMITS.rangeBytes);
+    expect(connection.events(1).map((event) => event.revision)).toEqual(
+      Array.from({ length: 6_000 }, (_, i) => i + 1),
+    );
+    expect(Math.max(...connection.notices.map(({ events }) => events.length))).toBe(
+      LIMITS.watchEvents,
+    );
+    expect(
+      Math.max(...connection.notices.map((notice) => JSON.stringify(notice).length)),
+    ).toBeLessThan(1.2 * LIMITS.rangeBytes);
   });
 
   it('sends the changes of one revision together, and in parts only if they do not fit', () => {
     vi.useFakeTimers();
     const world = new World(10_000);
-    const keysOf = (count: number): string[] => Array.from({ length: count }, (_, i) => `k${String(i).padStart(4, '0')}`);
+    const keysOf = (count: number): string[] =>
+      Array.from({ length: count }, (_, i) => `k${String(i).padStart(4, '0')}`);
     world.apply(transaction(keysOf(200)));
     world.apply(transaction(keysOf(100)));
     world.apply(transaction(keysOf(LIMITS.watchEvents)));
@@ -271,7 +312,11 @@ describe('a watch', () => {
     new WatchRegistry(world, realClock).open(connection, { prefix: 'k', fromRevision: 1 });
     vi.advanceTimersByTime(200);
     const { watchEvents: most } = LIMITS;
-    const told = connection.notices.map(({ events, revision }) => [events.length, events[0]?.revision, revision]);
+    const told = connection.notices.map(({ events, revision }) => [
+      events.length,
+      events[0]?.revision,
+      revision,
+    ]);
     expect(told).toEqual([
       [200, 1, 1],
       [100, 2, 2],
@@ -325,13 +370,21 @@ describe('a watch', () => {
     expect(connection.events(3)).toHaveLength(8);
     expect(watches.count).toBe(2);
     // So the client learns that no node can help, and its program too.
-    expect(() => watches.open(connection, { watch: 2, end: 'c', fromRevision: 3 })).toThrow('read the keys again');
-    expect(watches.open(connection, { watch: 2, end: 'c', fromRevision: 4 })).toEqual({ watch: 2, revision: 5 });
+    expect(() => watches.open(connection, { watch: 2, end: 'c', fromRevision: 3 })).toThrow(
+      'read the keys again',
+    );
+    expect(watches.open(connection, { watch: 2, end: 'c', fromRevision: 4 })).toEqual({
+      watch: 2,
+      revision: 5,
+    });
     // The client goes on from there even if nothing before it was for this watch.
     watches.open(connection, { watch: 8, start: 'x', end: 'z', fromRevision: 1 });
     connection.notices.length = 0;
     vi.advanceTimersByTime(1);
-    expect(connection.notices.findLast(({ watch }) => watch === 8)).toMatchObject({ revision: 4, ended: { compactedBelow: 5 } });
+    expect(connection.notices.findLast(({ watch }) => watch === 8)).toMatchObject({
+      revision: 4,
+      ended: { compactedBelow: 5 },
+    });
   });
 
   it('ends before anything is told by a node whose data are found to be wrong, and none begins there', () => {
@@ -343,7 +396,12 @@ describe('a watch', () => {
     world.put('a', 'wrong');
     world.turn();
     expect(connection.notices).toEqual([
-      { watch: 1, events: [], revision: 0, ended: { kind: 'NO_QUORUM', detail: 'n1 does not serve' } },
+      {
+        watch: 1,
+        events: [],
+        revision: 0,
+        ended: { kind: 'NO_QUORUM', detail: 'n1 does not serve' },
+      },
     ]);
     expect(() => watches.open(connection, { prefix: '' })).toThrow('n1 does not serve');
     expect(watches.count).toBe(0);
@@ -356,10 +414,16 @@ describe('a watch', () => {
     world.put('a', huge);
     world.put('a', huge);
     const connection = new Connection();
-    new WatchRegistry(world, realClock).open(connection, { key: 'a', fromRevision: 1, prevKv: true });
+    new WatchRegistry(world, realClock).open(connection, {
+      key: 'a',
+      fromRevision: 1,
+      prevKv: true,
+    });
     vi.advanceTimersByTime(1);
     expect(connection.events(1).map((event) => 'prevKv' in event)).toEqual([true, false]);
-    expect(Math.max(...connection.notices.map((notice) => JSON.stringify(notice).length))).toBeLessThan(LIMITS.replyFrameBytes);
+    expect(
+      Math.max(...connection.notices.map((notice) => JSON.stringify(notice).length)),
+    ).toBeLessThan(LIMITS.replyFrameBytes);
   });
 
   it('is sent its progress each second and after a compaction, though nothing concerns it', () => {
@@ -374,7 +438,9 @@ describe('a watch', () => {
     }
     world.apply({ type: 'compact', revision: world.machine.revision, request });
     vi.advanceTimersByTime(50);
-    expect(connection.notices).toEqual([10, 20, 25].map((revision) => ({ watch: 1, events: [], revision })));
+    expect(connection.notices).toEqual(
+      [10, 20, 25].map((revision) => ({ watch: 1, events: [], revision })),
+    );
     connection.close();
   });
 
@@ -386,7 +452,8 @@ describe('a watch', () => {
     for (const connection of connections) watches.open(connection, { key: 'quiet' });
     for (let i = 0; i < 3; i += 1) world.put('noisy');
     world.turn();
-    const countServed = (): number => connections.filter(({ notices }) => notices.length === 1).length;
+    const countServed = (): number =>
+      connections.filter(({ notices }) => notices.length === 1).length;
     vi.advanceTimersByTime(1_000);
     expect(countServed()).toBe(32);
     world.apply({ type: 'compact', revision: world.machine.revision, request });
@@ -430,7 +497,13 @@ describe('a watch', () => {
     world.put('k');
     const same = { key: 'k' };
     for (const connection of [ours, older])
-      for (const params of [same, { key: 'k', prevKv: true }, { prefix: 'k' }, { key: 'k', fromRevision: 1 }, same])
+      for (const params of [
+        same,
+        { key: 'k', prevKv: true },
+        { prefix: 'k' },
+        { key: 'k', fromRevision: 1 },
+        same,
+      ])
         watches.open(connection, params);
     for (const value of ['a', 'b']) {
       world.put('k', value);
@@ -451,14 +524,17 @@ describe('a watch', () => {
     const watches = new WatchRegistry(world, realClock);
     const connection = new Connection();
     watches.open(connection, { prefix: 'k' });
-    for (let i = 0; i < 50; i += 1) watches.open(connection, i % 2 === 0 ? { key: `idle${i}` } : { prefix: `idle${i}` });
+    for (let i = 0; i < 50; i += 1)
+      watches.open(connection, i % 2 === 0 ? { key: `idle${i}` } : { prefix: `idle${i}` });
     vi.advanceTimersByTime(1);
     using select = vi.spyOn(world.changes(), 'select');
     world.put('k');
     world.apply(transaction(Array.from({ length: 200 }, (_, i) => `k${i}`)));
     world.put('k');
     world.turn();
-    expect([watches.count, connection.events(1).length, select.mock.calls.length]).toEqual([51, 202, 3]);
+    expect([watches.count, connection.events(1).length, select.mock.calls.length]).toEqual([
+      51, 202, 3,
+    ]);
     expect([world.changes().compactedBelow, world.changes().heldAfter]).toEqual([2, 2]);
   });
 
@@ -472,7 +548,9 @@ describe('a watch', () => {
     world.turn();
     connection.bufferedBytes = 0;
     vi.advanceTimersByTime(50);
-    expect(connection.events(1).map(({ revision }) => revision)).toEqual(Array.from({ length: 2_500 }, (_, i) => 2 * i + 2));
+    expect(connection.events(1).map(({ revision }) => revision)).toEqual(
+      Array.from({ length: 2_500 }, (_, i) => 2 * i + 2),
+    );
   });
 
   it.each([
@@ -496,7 +574,9 @@ describe('a watch', () => {
     new WatchRegistry(world, realClock).open(connection, { key: 'a' });
     happen(world);
     world.turn();
-    expect(connection.notices).toMatchObject([{ events: [], revision: 0, ended: { kind: 'COMPACTED' } }]);
+    expect(connection.notices).toMatchObject([
+      { events: [], revision: 0, ended: { kind: 'COMPACTED' } },
+    ]);
   });
 
   it('continues after a snapshot that has skipped revisions, if they have not changed its range', () => {
@@ -540,8 +620,11 @@ describe('a watch', () => {
     const connection = new Connection();
     expect(watches.open(connection, { key: 'a', watch: 2 }).watch).toBe(2);
     expect(() => watches.open(connection, { key: 'a', watch: 2 })).toThrow(RpcError);
-    for (let i = 1; i < LIMITS.watchesPerConnection; i += 1) expect(watches.open(connection, { key: 'a' }).watch).not.toBe(2);
-    expect(() => watches.open(connection, { key: 'a' })).toThrow(expect.objectContaining({ kind: 'OVERLOADED' }));
+    for (let i = 1; i < LIMITS.watchesPerConnection; i += 1)
+      expect(watches.open(connection, { key: 'a' }).watch).not.toBe(2);
+    expect(() => watches.open(connection, { key: 'a' })).toThrow(
+      expect.objectContaining({ kind: 'OVERLOADED' }),
+    );
     expect(watches.close(connection, 2)).toBe(true);
     expect(watches.close(connection, 2)).toBe(false);
     expect(watches.open(connection, { key: 'a' }).watch).toBe(2);
@@ -556,10 +639,18 @@ describe('a watch', () => {
     const connection = new Connection();
     const { watch } = watches.open(connection, { key: '7' });
     await new Promise(setImmediate);
-    world.apply({ type: 'transaction', compares: [], success: [{ type: 'delete', start: '', end: null }], failure: [], request });
+    world.apply({
+      type: 'transaction',
+      compares: [],
+      success: [{ type: 'delete', start: '', end: null }],
+      failure: [],
+      request,
+    });
     world.turn();
     expect(connection.events(watch)).toEqual([]);
-    await vi.waitFor(() => expect(connection.events(watch)).toMatchObject([{ type: 'delete', key: '7' }]));
+    await vi.waitFor(() =>
+      expect(connection.events(watch)).toMatchObject([{ type: 'delete', key: '7' }]),
+    );
     connection.close();
   });
 

@@ -16,13 +16,22 @@ function node(leases = new Set<string>()) {
   const faults = new ClientFilter(createSeededRandom(1));
   const table = new ClientTable(faults, (lease) => leases.has(lease), realClock);
   const set = (...effects: ClientFaultEffect[]): void =>
-    faults.set(effects.map((effect) => ({ id: '1', client: 'web', nodes: [], until: null, ...effect })));
+    faults.set(
+      effects.map((effect) => ({ id: '1', client: 'web', nodes: [], until: null, ...effect })),
+    );
   const connect = (name = 'web') => {
     const seen: (number | 'closed')[] = [];
     const closers: (() => void)[] = [];
     const terminate = (): void => void seen.push('closed');
-    const link = table.join({ name, port: 'etcd', isExempt: false, terminate, whenClosed: (run) => closers.push(run) });
-    const send = (message: number, bytes = 1): void => link.pass('replies', bytes, () => seen.push(message));
+    const link = table.join({
+      name,
+      port: 'etcd',
+      isExempt: false,
+      terminate,
+      whenClosed: (run) => closers.push(run),
+    });
+    const send = (message: number, bytes = 1): void =>
+      link.pass('replies', bytes, () => seen.push(message));
     return { link, seen, send, leave: () => closers[0]?.() };
   };
   return { table, set, connect };
@@ -113,8 +122,20 @@ describe('lost replies', () => {
     const { connect, set } = node();
     const { link } = connect();
     set({ effect: 'lose-reply', share: 1, count: 1, method: 'put', prefix: 'a/', nth: 2 });
-    const writes: ClientWrite[] = [{ method: 'put', keys: ['b/1'] }, PUT, { method: 'txn', keys: ['a/1'] }, PUT, PUT];
-    expect(writes.map((write) => link.loseReply(write) !== null)).toEqual([false, false, false, true, false]);
+    const writes: ClientWrite[] = [
+      { method: 'put', keys: ['b/1'] },
+      PUT,
+      { method: 'txn', keys: ['a/1'] },
+      PUT,
+      PUT,
+    ];
+    expect(writes.map((write) => link.loseReply(write) !== null)).toEqual([
+      false,
+      false,
+      false,
+      true,
+      false,
+    ]);
   });
 
   it('are the same for the same seed, also if the plan is sent again', () => {
@@ -134,7 +155,9 @@ describe('lost replies', () => {
     const { connect, set } = node();
     const { link } = connect();
     set({ effect: 'lose-reply', share: 0.3, count: null });
-    expect(Array.from({ length: 1_000 }, () => link.loseReply(PUT)).filter(Boolean).length / 1_000).toBeCloseTo(0.3, 1);
+    expect(
+      Array.from({ length: 1_000 }, () => link.loseReply(PUT)).filter(Boolean).length / 1_000,
+    ).toBeCloseTo(0.3, 1);
   });
 });
 

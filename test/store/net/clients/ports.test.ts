@@ -8,7 +8,10 @@ import { afterAll, afterEach, beforeEach, describe, expect, it, onTestFinished, 
 import { WebSocket } from 'ws';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { type ClientFaultEffect, LOST_REPLIES_FOLDER } from '../../../../src/store/fault/plan.ts';
-import { CLIENT_NAME_HEADER, OPERATOR_HEADER } from '../../../../src/store/net/clients/client-name.ts';
+import {
+  CLIENT_NAME_HEADER,
+  OPERATOR_HEADER,
+} from '../../../../src/store/net/clients/client-name.ts';
 import { connectRpcSocket, REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
 import { Replica } from '../../../../src/store/replica/replica.ts';
 import { bytes, EtcdNodes, tokenOf } from '../etcd-api/nodes.ts';
@@ -18,18 +21,29 @@ const WAIT = { timeout: 20_000 };
 let faults = 0;
 
 beforeEach(async () => {
-  if (nodes.endpoints.length === 0) await nodes.start(2, {}, { faults: { enabled: true, planFile: 'plan.json' } });
+  if (nodes.endpoints.length === 0)
+    await nodes.start(2, {}, { faults: { enabled: true, planFile: 'plan.json' } });
 });
 afterEach(() => inject(null));
 afterAll(() => nodes[Symbol.asyncDispose]());
 
 async function inject(client: string | null, ...effects: ClientFaultEffect[]): Promise<void> {
   faults += 1;
-  const clients = effects.map((effect) => ({ id: String(faults), client, nodes: ['n0', 'n1'], until: null, ...effect }));
+  const clients = effects.map((effect) => ({
+    id: String(faults),
+    client,
+    nodes: ['n0', 'n1'],
+    until: null,
+    ...effect,
+  }));
   for (const at of [0, 1]) await nodes.own(at, 'fault.set', { plan: { clients } });
 }
 
-async function connect(at: number, headers: Record<string, string>, onEvent: (params: unknown) => void = () => {}) {
+async function connect(
+  at: number,
+  headers: Record<string, string>,
+  onEvent: (params: unknown) => void = () => {},
+) {
   const handlers = new Map([['kv.event', onEvent]]);
   const socket = await connectRpcSocket(
     { url: nodes.urlOf(at), token: tokenOf('client'), headers },
@@ -40,11 +54,16 @@ async function connect(at: number, headers: Record<string, string>, onEvent: (pa
   return socket;
 }
 
-const grpc = (at: number, name: string) => nodes.client(at, { token: tokenOf('client'), [CLIENT_NAME_HEADER]: name });
+const grpc = (at: number, name: string) =>
+  nodes.client(at, { token: tokenOf('client'), [CLIENT_NAME_HEADER]: name });
 
 function post(at: number, name: string, path: string, body: object): Promise<Response> {
   const headers = { authorization: tokenOf('client'), [CLIENT_NAME_HEADER]: name };
-  return fetch(`http://${nodes.endpoints[at]}/v3/${path}`, { method: 'POST', headers, body: JSON.stringify(body) });
+  return fetch(`http://${nodes.endpoints[at]}/v3/${path}`, {
+    method: 'POST',
+    headers,
+    body: JSON.stringify(body),
+  });
 }
 
 type Put = (key: string) => Promise<unknown>;
@@ -68,10 +87,13 @@ const PORTS: Readonly<Record<string, (at: number, name: string) => Promise<Put>>
 /** The replies that the newest fault has lost. */
 function countLost(): number {
   const folder = join(nodes.folder, LOST_REPLIES_FOLDER);
-  return existsSync(folder) ? readdirSync(folder).filter((name) => name.startsWith(`${faults}.`)).length : 0;
+  return existsSync(folder)
+    ? readdirSync(folder).filter((name) => name.startsWith(`${faults}.`)).length
+    : 0;
 }
 
-const exists = async (key: string): Promise<boolean> => Object(await nodes.own(0, 'kv.get', { key })).kv !== null;
+const exists = async (key: string): Promise<boolean> =>
+  Object(await nodes.own(0, 'kv.get', { key })).kv !== null;
 
 function follow(call: Promise<unknown>): { state: string } {
   const outcome = { state: 'waiting' };
@@ -100,7 +122,14 @@ describe.each(Object.entries(PORTS))('%s', (port, open) => {
   it('loses the reply to the n-th write under a prefix, counted on all nodes together', async () => {
     const viaLeader = await open(0, 'web');
     const viaFollower = await open(1, 'web');
-    await inject('web', { effect: 'lose-reply', share: 1, count: 1, method: 'put', prefix: 'orders/', nth: 2 });
+    await inject('web', {
+      effect: 'lose-reply',
+      share: 1,
+      count: 1,
+      method: 'put',
+      prefix: 'orders/',
+      nth: 2,
+    });
     await viaLeader('orders/1');
     await viaLeader('stock/1');
     const lost = follow(viaFollower('orders/2'));
@@ -137,15 +166,23 @@ describe.each(Object.entries(PORTS))('%s', (port, open) => {
 });
 
 it('loses the whole response to a plain JSON-RPC batch', async () => {
-  const socket = new WebSocket(nodes.urlOf(0), { headers: { authorization: `Bearer ${tokenOf('client')}` } });
+  const socket = new WebSocket(nodes.urlOf(0), {
+    headers: { authorization: `Bearer ${tokenOf('client')}` },
+  });
   onTestFinished(() => socket.terminate());
   await once(socket, 'open');
   await inject('client', { effect: 'lose-reply', share: 1, count: 1 });
   const answer = once(socket, 'message');
-  socket.send(JSON.stringify([{ jsonrpc: '2.0', id: 1, method: 'kv.put', params: { key: 'batch', value: '' } }]));
+  socket.send(
+    JSON.stringify([
+      { jsonrpc: '2.0', id: 1, method: 'kv.put', params: { key: 'batch', value: '' } },
+    ]),
+  );
   await expect.poll(() => countLost(), WAIT).toBe(1);
   await inject(null);
-  expect(JSON.parse(String((await answer)[0]))).toMatchObject([{ id: 1, error: { data: { kind: 'UNKNOWN_OUTCOME' } } }]);
+  expect(JSON.parse(String((await answer)[0]))).toMatchObject([
+    { id: 1, error: { data: { kind: 'UNKNOWN_OUTCOME' } } },
+  ]);
 });
 
 it('tells two names apart on one HTTP connection', async () => {
@@ -153,7 +190,11 @@ it('tells two names apart on one HTTP connection', async () => {
   onTestFinished(() => agent.destroy());
   for (const name of ['first', 'second']) {
     const headers = { authorization: tokenOf('client'), [CLIENT_NAME_HEADER]: name };
-    const call = request(`http://${nodes.endpoints[0]}/v3/kv/range`, { agent, headers, method: 'POST' }).end('{"key":"aw=="}');
+    const call = request(`http://${nodes.endpoints[0]}/v3/kv/range`, {
+      agent,
+      headers,
+      method: 'POST',
+    }).end('{"key":"aw=="}');
     await once((await once(call, 'response'))[0].resume(), 'end');
   }
   const { clients } = Object(await nodes.own(0, 'node.clients', {}));
@@ -169,7 +210,9 @@ it('exempts a connection only if it shows the admin token', async () => {
   await inject(null, { effect: 'cut', direction: 'requests' });
   // The follower's own connection to the leader has the client token too.
   await operator.request('kv.put', { key: 'operator', value: '' });
-  await expect(pretender.request('node.status', {}, 200)).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
+  await expect(pretender.request('node.status', {}, 200)).rejects.toMatchObject({
+    kind: 'UNKNOWN_OUTCOME',
+  });
 });
 
 it('delays the events of watches in order, and ends a watch that has lost one', async () => {
@@ -180,7 +223,9 @@ it('delays the events of watches in order, and ends a watch that has lost one', 
   await socket.request('kv.watch', { prefix: 'w/' });
   await inject(
     null,
-    ...(['requests', 'replies'] as const).map((direction) => ({ effect: 'delay', direction, delayMs: [1, 80] }) as const),
+    ...(['requests', 'replies'] as const).map(
+      (direction) => ({ effect: 'delay', direction, delayMs: [1, 80] }) as const,
+    ),
   );
   const watch = grpc(1, 'web').stream('Watch');
   watch.send({ create_request: { key: bytes('w/'), range_end: bytes('w0') } });
@@ -188,7 +233,8 @@ it('delays the events of watches in order, and ends a watch that has lost one', 
   const written = ['w/1', 'w/2', 'w/3', 'w/4', 'w/5'];
   for (const key of written) await nodes.own(0, 'kv.put', { key, value: '' });
   const seen: string[] = [];
-  while (seen.length < written.length) seen.push(...(await watch.next()).events.map(({ kv }) => String(kv?.key)));
+  while (seen.length < written.length)
+    seen.push(...(await watch.next()).events.map(({ kv }) => String(kv?.key)));
   await expect.poll(() => [keys, seen], WAIT).toEqual([written, written]);
 
   await inject(null, { effect: 'cut', direction: 'replies' });
@@ -216,9 +262,19 @@ it('lists a client of both ports at the node that it calls, and names its writes
   await etcd.call('Put', { key: bytes('shop/a') });
   // It changes nothing, so the revision in its response is that of another writer.
   await grpc(1, 'idle').call('DeleteRange', { key: bytes('shop/none') });
-  const row = { name: 'shop', ports: ['json-rpc', 'etcd'], connections: 2, calls: 7, errors: 2, watches: 2, leases: 2 };
+  const row = {
+    name: 'shop',
+    ports: ['json-rpc', 'etcd'],
+    connections: 2,
+    calls: 7,
+    errors: 2,
+    watches: 2,
+    leases: 2,
+  };
   const named = async (at: number) =>
-    Object(await nodes.own(at, 'node.clients', {})).clients.filter(({ name }: typeof row) => name === 'shop');
+    Object(await nodes.own(at, 'node.clients', {})).clients.filter(
+      ({ name }: typeof row) => name === 'shop',
+    );
   await expect.poll(() => named(1), WAIT).toMatchObject([row]);
   expect(await named(0)).toEqual([]);
   expect(await nodes.own(1, 'kv.usage', { prefix: 'shop/' })).toMatchObject({
@@ -228,9 +284,13 @@ it('lists a client of both ports at the node that it calls, and names its writes
 
 it('does not count a redirect to the leader as an error', async () => {
   const socket = await connect(1, { [CLIENT_NAME_HEADER]: 'redirected' });
-  await expect(socket.request('kv.put', { key: 'k', value: 'v', forward: false })).rejects.toMatchObject({ kind: 'NOT_LEADER' });
+  await expect(
+    socket.request('kv.put', { key: 'k', value: 'v', forward: false }),
+  ).rejects.toMatchObject({ kind: 'NOT_LEADER' });
   const { clients } = Object(await nodes.own(1, 'node.clients', {}));
-  expect(clients).toContainEqual(expect.objectContaining({ name: 'redirected', calls: 1, errors: 0 }));
+  expect(clients).toContainEqual(
+    expect.objectContaining({ name: 'redirected', calls: 1, errors: 0 }),
+  );
 });
 
 it('counts a call of etcd that is refused before it runs as one call and one error', async () => {
@@ -240,10 +300,16 @@ it('counts a call of etcd that is refused before it runs as one call and one err
   await expect(etcd.call('Put', { key: bytes('k') })).rejects.toThrow();
   expect((await post(1, 'refused', 'kv/put', { key: btoa('k') })).status).toBe(503);
   refusal.mockRestore();
-  await expect(etcd.call('Put', { key: bytes('k'), value: Buffer.alloc(LIMITS.recordBytes) })).rejects.toThrow();
-  for (const path of ['kv/put', 'lease/keepalive']) await (await post(1, 'refused', path, { key: 1, ID: 'x' })).text();
+  await expect(
+    etcd.call('Put', { key: bytes('k'), value: Buffer.alloc(LIMITS.recordBytes) }),
+  ).rejects.toThrow();
+  for (const path of ['kv/put', 'lease/keepalive'])
+    await (await post(1, 'refused', path, { key: 1, ID: 'x' })).text();
   // This one fails after it has been counted.
   expect((await post(1, 'refused', 'lease/revoke', { ID: 78 })).ok).toBe(false);
   const { clients } = Object(await nodes.own(1, 'node.clients', {}));
-  expect(clients.find(({ name }: { name: string }) => name === 'refused')).toMatchObject({ calls: 6, errors: 6 });
+  expect(clients.find(({ name }: { name: string }) => name === 'refused')).toMatchObject({
+    calls: 6,
+    errors: 6,
+  });
 });

@@ -6,7 +6,10 @@ import { AccessCheck } from '../../../../src/store/net/etcd-api/access-check.ts'
 import type { Call } from '../../../../src/store/net/etcd-api/call.ts';
 import { FakeService } from '../../../support/fake-service.ts';
 
-const LIMITS = new TokenLimits({ name: 'monitor', rules: [{ right: 'write', prefix: 'monitor/' }] }, 'secret');
+const LIMITS = new TokenLimits(
+  { name: 'monitor', rules: [{ right: 'write', prefix: 'monitor/' }] },
+  'secret',
+);
 const key = Buffer.from('health');
 
 const mustNotRun = (): never => expect.fail('the call has run');
@@ -18,10 +21,14 @@ function outcomeOf(
   hasQuorum: boolean,
   respond: (request: object) => Promise<object> = mustNotRun,
 ): Promise<unknown> {
-  const confirm = (): Promise<void> => (hasQuorum ? Promise.resolve() : Promise.reject(new RpcError('NO_QUORUM')));
+  const confirm = (): Promise<void> =>
+    hasQuorum ? Promise.resolve() : Promise.reject(new RpcError('NO_QUORUM'));
   const { requestDeserialize, requestSerialize } = grpcMethod(method);
   const request = requestDeserialize(requestSerialize(init)) as never;
-  return new AccessCheck({ service: new FakeService(), log: () => {}, randomHex: () => '00' }, { confirm })
+  return new AccessCheck(
+    { service: new FakeService(), log: () => {}, randomHex: () => '00' },
+    { confirm },
+  )
     .run(LIMITS, { method, request, call: {} as Call }, respond)
     .catch((error: unknown) => error);
 }
@@ -59,7 +66,11 @@ it('never passes on the id of a missing lease, which another client could be gra
   const put = (lease: number | bigint) => ({ key: Buffer.from('monitor/1'), lease });
   const txn = (lease: number | bigint) => ({
     success: [{ request_put: put(lease) }],
-    failure: [{ request_txn: { success: [{ request_put: put(0) }], failure: [{ request_put: put(lease) }] } }],
+    failure: [
+      {
+        request_txn: { success: [{ request_put: put(0) }], failure: [{ request_put: put(lease) }] },
+      },
+    ],
   });
   const unused = BigInt(LIMITS.createLeaseId(() => '00'));
   expect(await outcomeOf('Put', put(5), true, async (passed) => passed)).toMatchObject(put(unused));

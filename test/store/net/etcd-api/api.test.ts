@@ -1,4 +1,7 @@
-/** What the comparison with etcd cannot show: followers, restarts, limits, and the two protocols together. */
+/**
+ * What the comparison with etcd cannot show: followers, restarts, limits, and the two protocols
+ * together.
+ */
 import { once } from 'node:events';
 import { rmSync } from 'node:fs';
 import { request } from 'node:http';
@@ -12,7 +15,9 @@ import type { MemberStatus } from '../../../../src/store/replica/status.ts';
 import { bytes, EtcdNodes, tokenOf } from './nodes.ts';
 
 const ALL = { key: Buffer.of(0), range_end: Buffer.of(0) };
-const put = (key: string, value = '') => ({ request_put: { key: bytes(key), value: bytes(value) } });
+const put = (key: string, value = '') => ({
+  request_put: { key: bytes(key), value: bytes(value) },
+});
 const puts = (group: number, count: number) => ({
   success: Array.from({ length: count }, (_, at) => put(`${group}/${at}`, `${at % 7}`)),
 });
@@ -26,7 +31,9 @@ describe('a new store', () => {
     const watch = etcd.stream('Watch');
     watch.send({ create_request: { ...ALL, start_revision: 1 } });
     expect(await watch.next()).toMatchObject({ created: true });
-    expect(await watch.next()).toMatchObject({ events: [{ kv: { key: bytes('a'), mod_revision: 2 } }] });
+    expect(await watch.next()).toMatchObject({
+      events: [{ kv: { key: bytes('a'), mod_revision: 2 } }],
+    });
     expect(await nodes.own(0, 'view.open', { revision: 0 })).toMatchObject({ count: 0 });
     expect(await nodes.own(0, 'kv.usage', {})).toMatchObject({ recentWrites: 1 });
   });
@@ -39,7 +46,9 @@ describe('a follower', () => {
     const { ID, header } = await etcd.call('LeaseGrant', { TTL: 60, ID: -(2n ** 63n) });
     for (const value of Array.from({ length: 20 }, (_, at) => bytes(String(at)))) {
       await etcd.call('Put', { key: bytes('k'), value, lease: ID });
-      expect((await etcd.call('Range', { key: bytes('k'), serializable: true })).kvs).toMatchObject([{ value, lease: ID }]);
+      expect((await etcd.call('Range', { key: bytes('k'), serializable: true })).kvs).toMatchObject(
+        [{ value, lease: ID }],
+      );
     }
     const renewals = etcd.stream('LeaseKeepAlive');
     renewals.send({ ID });
@@ -49,7 +58,9 @@ describe('a follower', () => {
       details: 'etcdserver: lease already exists',
     });
     const { members } = await etcd.call('MemberList', {});
-    expect(members.map(({ clientURLs }) => clientURLs)).toEqual(nodes.endpoints.map((endpoint) => [`http://${endpoint}`]));
+    expect(members.map(({ clientURLs }) => clientURLs)).toEqual(
+      nodes.endpoints.map((endpoint) => [`http://${endpoint}`]),
+    );
     expect(members[1]?.ID).toBe(header?.member_id);
 
     const move = { targetID: header?.member_id };
@@ -66,12 +77,17 @@ describe('a follower', () => {
     await strict.call('Range', ALL);
     const electedAt = performance.now() + 200;
     const { leader } = ReplicaService.prototype;
-    using _election = vi.spyOn(ReplicaService.prototype, 'leader').mockImplementation(function (this: ReplicaService) {
+    using _election = vi.spyOn(ReplicaService.prototype, 'leader').mockImplementation(function (
+      this: ReplicaService,
+    ) {
       return performance.now() < electedAt ? null : leader.call(this);
     });
     const watch = strict.stream('Watch');
     watch.send({ create_request: ALL });
-    expect(await Promise.all([watch.next(), strict.call('Range', ALL)])).toMatchObject([{ created: true }, { count: 1 }]);
+    expect(await Promise.all([watch.next(), strict.call('Range', ALL)])).toMatchObject([
+      { created: true },
+      { count: 1 },
+    ]);
   });
 
   it('without a leader serves serializable reads, and ends only the streams that need one', async () => {
@@ -83,8 +99,13 @@ describe('a follower', () => {
     for (const watch of watches) watch.send({ create_request: ALL });
     for (const watch of watches) await watch.next();
     await nodes.stopNode(0);
-    await expect(watches[1].next()).rejects.toMatchObject({ code: 14, details: 'etcdserver: no leader' });
-    await expect(strict.call('Put', { key: bytes('k') })).rejects.toMatchObject({ details: 'etcdserver: no leader' });
+    await expect(watches[1].next()).rejects.toMatchObject({
+      code: 14,
+      details: 'etcdserver: no leader',
+    });
+    await expect(strict.call('Put', { key: bytes('k') })).rejects.toMatchObject({
+      details: 'etcdserver: no leader',
+    });
     expect((await plain.call('Range', { ...ALL, serializable: true })).count).toBe(1);
     await nodes.startNode(0);
     await expect.poll(() => plain.call('Put', { key: bytes('later') })).toBeDefined();
@@ -106,8 +127,15 @@ describe('a range', () => {
       true,
       2_500,
     ]);
-    const byValue = await etcd.call('Range', { ...ALL, sort_target: 'VALUE', limit: 400, keys_only: true });
-    expect(keysOf(byValue.kvs)).toEqual(keysOf(all.toSorted((a, b) => a.value.compare(b.value))).slice(0, 400));
+    const byValue = await etcd.call('Range', {
+      ...ALL,
+      sort_target: 'VALUE',
+      limit: 400,
+      keys_only: true,
+    });
+    expect(keysOf(byValue.kvs)).toEqual(
+      keysOf(all.toSorted((a, b) => a.value.compare(b.value))).slice(0, 400),
+    );
     expect([byValue.more, byValue.kvs[0]?.value.length]).toEqual([true, 0]);
     const body = JSON.stringify(messageToJson('RangeRequest', ALL));
     const sent = request(`http://${nodes.endpoints[0]}/v3/kv/range`, {
@@ -115,10 +143,16 @@ describe('a range', () => {
       headers: { authorization: tokenOf('client') },
       agent: false,
     });
-    const viaGateway = messageFromJson('RangeResponse', await json((await once(sent.end(body), 'response'))[0]));
+    const viaGateway = messageFromJson(
+      'RangeResponse',
+      await json((await once(sent.end(body), 'response'))[0]),
+    );
     expect([keysOf(viaGateway.kvs), viaGateway.count]).toEqual([keysOf(all), 2_500]);
     const tooMany = { success: Array.from({ length: 9 }, () => ({ request_range: ALL })) };
-    await expect(etcd.call('Txn', tooMany)).rejects.toMatchObject({ code: 8, details: expect.stringContaining('set a limit') });
+    await expect(etcd.call('Txn', tooMany)).rejects.toMatchObject({
+      code: 8,
+      details: expect.stringContaining('set a limit'),
+    });
   });
 });
 
@@ -169,12 +203,25 @@ describe('a watch', () => {
       if (at === 2) rmSync(join(nodes.folder, 'n2'), { recursive: true });
       await nodes.startNode(at);
       const etcd = nodes.client(at);
-      await expect.poll(() => etcd.call('Range', { key: bytes('quiet'), revision: 2 })).toMatchObject({ kvs: [{ lease: ID }] });
+      await expect
+        .poll(() => etcd.call('Range', { key: bytes('quiet'), revision: 2 }))
+        .toMatchObject({ kvs: [{ lease: ID }] });
       const watch = etcd.stream('Watch');
-      watch.send({ create_request: { key: bytes('quiet'), start_revision: 1, prev_kv: true, filters: ['NOPUT'] } });
+      watch.send({
+        create_request: {
+          key: bytes('quiet'),
+          start_revision: 1,
+          prev_kv: true,
+          filters: ['NOPUT'],
+        },
+      });
       await watch.next();
-      expect(await watch.next()).toMatchObject({ events: [{ type: 'DELETE', prev_kv: { lease: ID } }] });
-      expect(await nodes.own(at, 'kv.watch', { key: 'quiet', fromRevision: 1 })).toMatchObject({ watch: 1 });
+      expect(await watch.next()).toMatchObject({
+        events: [{ type: 'DELETE', prev_kv: { lease: ID } }],
+      });
+      expect(await nodes.own(at, 'kv.watch', { key: 'quiet', fromRevision: 1 })).toMatchObject({
+        watch: 1,
+      });
     }
   });
 });
@@ -185,26 +232,52 @@ describe('what is not served', () => {
     const etcd = nodes.client();
     const key = bytes('k');
     const garbage = new Promise((_, reject) =>
-      etcd.client.makeUnaryRequest('/etcdserverpb.Auth/Authenticate', (it: Buffer) => it, String, Buffer.of(10, 200), reject),
+      etcd.client.makeUnaryRequest(
+        '/etcdserverpb.Auth/Authenticate',
+        (it: Buffer) => it,
+        String,
+        Buffer.of(10, 200),
+        reject,
+      ),
     );
     const refusals: readonly (readonly [Promise<unknown>, number, string])[] = [
       [garbage, 3, 'is malformed'],
       [etcd.call('Put', { key: Buffer.alloc(1_025, 'k') }), 3, 'at most 1024 bytes'],
-      [etcd.call('Put', { key, value: Buffer.alloc(LIMITS.etcdValueBytes + 1) }), 3, 'etcdserver: request is too large'],
+      [
+        etcd.call('Put', { key, value: Buffer.alloc(LIMITS.etcdValueBytes + 1) }),
+        3,
+        'etcdserver: request is too large',
+      ],
       [etcd.call('Put', { key, value: Buffer.alloc(3_000_000) }), 8, 'larger than max'],
       [etcd.call('Txn', puts(0, 129)), 3, 'too many operations'],
-      [etcd.call('Txn', { success: [{ request_txn: { success: [put('k'), put('k')] } }, put('')] }), 3, 'key is not provided'],
-      [etcd.call('Txn', { failure: [{ request_txn: { success: [put('k'), put('k')] } }] }), 3, 'duplicate key'],
+      [
+        etcd.call('Txn', {
+          success: [{ request_txn: { success: [put('k'), put('k')] } }, put('')],
+        }),
+        3,
+        'key is not provided',
+      ],
+      [
+        etcd.call('Txn', { failure: [{ request_txn: { success: [put('k'), put('k')] } }] }),
+        3,
+        'duplicate key',
+      ],
       [etcd.call('Txn', { success: [{}] }), 3, 'exactly one request'],
       [etcd.call('Range', { key, sort_order: 9 }), 3, 'sort_order has the unknown value 9'],
-      [etcd.call('Txn', { success: [put('k'), { request_range: { key, revision: 1 } }] }), 12, 'cannot read at a revision'],
+      [
+        etcd.call('Txn', { success: [put('k'), { request_range: { key, revision: 1 } }] }),
+        12,
+        'cannot read at a revision',
+      ],
       [etcd.call('MemberAdd', {}), 12, 'raftkv-tui member add'],
       [etcd.call('UserList', {}), 12, 'raftkv-tui certificate'],
       [etcd.call('Snapshot', {}), 12, 'raftkv-tui backup'],
       [etcd.call('Alarm', { action: 'ACTIVATE' }), 12, 'raftkv-tui doctor'],
     ];
     await Promise.all(
-      refusals.map(([call, code, text]) => expect(call).rejects.toMatchObject({ code, details: expect.stringContaining(text) })),
+      refusals.map(([call, code, text]) =>
+        expect(call).rejects.toMatchObject({ code, details: expect.stringContaining(text) }),
+      ),
     );
     expect((await etcd.call('Range', ALL)).count).toBe(0);
   });
@@ -227,7 +300,8 @@ describe('what is not served', () => {
 it('resumes a watch from before the history if no event is lost, until a user compacts', async () => {
   await using nodes = await new EtcdNodes().start(1, {}, { historyChanges: 100 });
   const etcd = nodes.client();
-  for (const key of ['quiet', 'brief']) await etcd.call('Put', { key: bytes(key), value: bytes('1') });
+  for (const key of ['quiet', 'brief'])
+    await etcd.call('Put', { key: bytes(key), value: bytes('1') });
   await etcd.call('DeleteRange', { key: bytes('brief') });
   for (const group of [1, 2]) await etcd.call('Txn', puts(group, 90));
   await etcd.call('DeleteRange', { key: bytes('quiet') });
@@ -237,8 +311,12 @@ it('resumes a watch from before the history if no event is lost, until a user co
     await watch.next();
     return watch.next().finally(watch.cancel);
   };
-  expect(await resume('quiet', 3)).toMatchObject({ events: [{ type: 'DELETE', kv: { mod_revision: 7 } }] });
-  expect(await resume('quiet', 2)).toMatchObject({ events: [{ kv: { mod_revision: 2, value: bytes('1') } }] });
+  expect(await resume('quiet', 3)).toMatchObject({
+    events: [{ type: 'DELETE', kv: { mod_revision: 7 } }],
+  });
+  expect(await resume('quiet', 2)).toMatchObject({
+    events: [{ kv: { mod_revision: 2, value: bytes('1') } }],
+  });
   expect(await resume('brief', 3)).toMatchObject({ canceled: true, compact_revision: 6 });
   await etcd.call('Compact', { revision: 4 });
   expect(await resume('quiet', 3)).toMatchObject({ canceled: true });

@@ -9,7 +9,12 @@ it('has the URL of a member that is slow to reach in its first list of members',
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const etcdApi = { url: 'https://n2:2379', connections: 0, watches: 0, calls: {} };
-  const call = async (_member: unknown, _method: string, _params: object, timeoutMs: number): Promise<unknown> => {
+  const call = async (
+    _member: unknown,
+    _method: string,
+    _params: object,
+    timeoutMs: number,
+  ): Promise<unknown> => {
     await pause(Math.min(timeoutMs, 900));
     if (timeoutMs < 900) throw new Error('timed out');
     return { ...fakeClusterStatus(1).nodes[0]?.status, etcdApi };

@@ -8,7 +8,10 @@ import { ClientFilter } from '../../../../src/store/fault/client-filter.ts';
 import { ClientTable } from '../../../../src/store/net/clients/client-table.ts';
 import { ConnectionTable } from '../../../../src/store/net/connection-table.ts';
 import { EtcdConnection } from '../../../../src/store/net/etcd-api/connection.ts';
-import { CallAdmission, DEFAULT_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
+import {
+  CallAdmission,
+  DEFAULT_ADMISSION_LIMITS,
+} from '../../../../src/store/net/rpc/call-admission.ts';
 
 const clients = new ClientTable(new ClientFilter(createSeededRandom(1)), () => false, realClock);
 
@@ -20,8 +23,15 @@ function connectToBusyNode() {
     const timer = setTimeout(run, ms);
     return () => clearTimeout(timer);
   };
-  const clock = { now: () => asMillis(performance.now()), soon: (run: () => void) => void after(1, run), after };
-  const admission = new CallAdmission({ ...DEFAULT_ADMISSION_LIMITS, calls: [1, 1], reservedCalls: 0 }, clock);
+  const clock = {
+    now: () => asMillis(performance.now()),
+    soon: (run: () => void) => void after(1, run),
+    after,
+  };
+  const admission = new CallAdmission(
+    { ...DEFAULT_ADMISSION_LIMITS, calls: [1, 1], reservedCalls: 0 },
+    clock,
+  );
   const rules = {
     clients,
     clock: realClock,
@@ -36,7 +46,9 @@ function connectToBusyNode() {
 it('lets calls wait in their order for as long as the queue advances', async () => {
   const { connection } = connectToBusyNode();
   const order: number[] = [];
-  const calls = Array.from({ length: 30 }, (_, at) => connection.admit(0, () => pause(700).then(() => order.push(at))));
+  const calls = Array.from({ length: 30 }, (_, at) =>
+    connection.admit(0, () => pause(700).then(() => order.push(at))),
+  );
   await Promise.all([...calls, vi.advanceTimersByTimeAsync(25_000)]);
   expect(order).toEqual([...calls.keys()]);
 });
@@ -45,7 +57,8 @@ it('lets calls wait for a busy node: a single one for a while, a message of a st
   const { admission, connection } = connectToBusyNode();
   const slow = Promise.withResolvers<void>();
   const outcomes: string[] = [];
-  const note = (call: Promise<string>) => call.catch(({ message }) => message).then((text) => outcomes.push(text));
+  const note = (call: Promise<string>) =>
+    call.catch(({ message }) => message).then((text) => outcomes.push(text));
   void connection.admit(0, () => slow.promise);
   void note(connection.admit(0, async () => 'early'));
   void note(connection.admitMessage(async () => 'message'));

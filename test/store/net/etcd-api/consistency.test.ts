@@ -1,4 +1,7 @@
-/** What the comparison with a healthy etcd cannot show: which calls wait for a majority, or for this node to catch up. */
+/**
+ * What the comparison with a healthy etcd cannot show: which calls wait for a majority, or for this
+ * node to catch up.
+ */
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
 import { NO_ACTIVE_FAULT_RULES } from '../../../../src/store/fault/plan.ts';
@@ -10,7 +13,11 @@ const FAULTS = { faults: { enabled: true, planFile: null } };
 const range = (serializable: boolean) => ({ request_range: { ...KEY, serializable } });
 
 /** Sets a fault on the messages from the leader, n0, to one follower. */
-function disturb(nodes: EtcdNodes, to: string, effect: Parameters<typeof createLinkFault>[2]): Promise<unknown> {
+function disturb(
+  nodes: EtcdNodes,
+  to: string,
+  effect: Parameters<typeof createLinkFault>[2],
+): Promise<unknown> {
   const links = [createLinkFault(asNodeId('n0'), asNodeId(to), effect)];
   return nodes.own(0, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, links } });
 }
@@ -27,7 +34,11 @@ describe('a leader that no majority confirms', () => {
     const calls = {
       range: etcd.call('Range', KEY, deadlineMs),
       mixedTransaction: etcd.call('Txn', { success: [range(true), range(false)] }, deadlineMs),
-      comparison: etcd.call('Txn', { compare: [{ ...KEY, target: 'VERSION', result: 'EQUAL', version: 1 }] }, deadlineMs),
+      comparison: etcd.call(
+        'Txn',
+        { compare: [{ ...KEY, target: 'VERSION', result: 'EQUAL', version: 1 }] },
+        deadlineMs,
+      ),
       members: etcd.call('MemberList', { linearizable: true }, deadlineMs),
       leases: etcd.call('LeaseLeases', {}, deadlineMs),
       unknownLease: etcd.call('LeaseTimeToLive', { ID: 7 }, deadlineMs),
@@ -47,7 +58,9 @@ describe('a follower that gets its entries late', () => {
     await leader.call('Put', { ...KEY, value: bytes('1') });
     expect((await follower.call('Range', KEY)).kvs).toMatchObject([{ value: bytes('1') }]);
     await follower.call('Put', { ...KEY, value: bytes('2') });
-    expect((await follower.call('Range', { ...KEY, serializable: true })).kvs).toMatchObject([{ value: bytes('2') }]);
+    expect((await follower.call('Range', { ...KEY, serializable: true })).kvs).toMatchObject([
+      { value: bytes('2') },
+    ]);
   });
 });
 
@@ -58,18 +71,28 @@ describe('a follower whose link from the leader is cut', () => {
     const follower = nodes.client(2);
     await follower.call('Put', KEY);
     const links = [createLinkFault(asNodeId('n0'), asNodeId('n2'), { drop: 1 })];
-    for (const at of [0, 2]) await nodes.own(at, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, links } });
+    for (const at of [0, 2])
+      await nodes.own(at, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, links } });
     const deadlineMs = 1_000;
     const outcomes = await Promise.allSettled([
       follower.call('Put', { key: bytes('k1') }, deadlineMs),
       follower.call('LeaseRevoke', { ID: 7 }, deadlineMs),
       nodes.own(2, 'kv.put', { key: 'k2', value: '', deadlineMs }),
-      nodes.own(2, 'kv.put', { key: 'k3', value: '', session: 999, sequence: 1, acknowledged: 0, deadlineMs }),
+      nodes.own(2, 'kv.put', {
+        key: 'k3',
+        value: '',
+        session: 999,
+        sequence: 1,
+        acknowledged: 0,
+        deadlineMs,
+      }),
     ]);
     const timedOut = { reason: { details: expect.stringMatching(/timed out|deadline/i) } };
     const unknown = { reason: { kind: 'UNKNOWN_OUTCOME' } };
     expect(outcomes).toMatchObject([timedOut, timedOut, unknown, unknown]);
-    await expect.poll(() => leader.call('Range', { ...KEY, range_end: bytes('l') })).toMatchObject({ count: 3 });
+    await expect
+      .poll(() => leader.call('Range', { ...KEY, range_end: bytes('l') }))
+      .toMatchObject({ count: 3 });
   });
 });
 
@@ -86,7 +109,9 @@ describe('a node that starts', () => {
       return stream.next();
     };
     const starting = { code: 14, details: expect.stringContaining('this node is starting') };
-    await expect(Promise.any([watch(), etcd.stream('LeaseKeepAlive').next()])).rejects.toMatchObject({
+    await expect(
+      Promise.any([watch(), etcd.stream('LeaseKeepAlive').next()]),
+    ).rejects.toMatchObject({
       errors: [starting, starting],
     });
     await nodes.startNode(0);
@@ -95,7 +120,10 @@ describe('a node that starts', () => {
         expect(error).toMatchObject(starting);
         return retried();
       });
-    expect(await retried()).toMatchObject({ created: true, header: { revision: header?.revision } });
+    expect(await retried()).toMatchObject({
+      created: true,
+      header: { revision: header?.revision },
+    });
   });
 });
 
@@ -105,9 +133,16 @@ describe('a lease that does not exist', () => {
     const etcd = nodes.client();
     const { ID } = await etcd.call('LeaseGrant', { TTL: 60 });
     await etcd.call('Put', { ...KEY, lease: ID });
-    expect(await etcd.call('LeaseTimeToLive', { ID, keys: true })).toMatchObject({ grantedTTL: 60, keys: [KEY.key] });
-    const revocations = await Promise.allSettled([1, 2].map(() => etcd.call('LeaseRevoke', { ID })));
-    expect(revocations.filter(({ status }) => status === 'rejected')).toMatchObject([{ reason: { code: 5 } }]);
+    expect(await etcd.call('LeaseTimeToLive', { ID, keys: true })).toMatchObject({
+      grantedTTL: 60,
+      keys: [KEY.key],
+    });
+    const revocations = await Promise.allSettled(
+      [1, 2].map(() => etcd.call('LeaseRevoke', { ID })),
+    );
+    expect(revocations.filter(({ status }) => status === 'rejected')).toMatchObject([
+      { reason: { code: 5 } },
+    ]);
     expect(await etcd.call('LeaseTimeToLive', { ID })).toMatchObject({ TTL: -1 });
   });
 });

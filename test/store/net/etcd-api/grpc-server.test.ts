@@ -13,13 +13,21 @@ const FAULTS = { faults: { enabled: true, planFile: null } };
 const PUT = grpcMethod('Put');
 
 function openSession(nodes: EtcdNodes): ClientHttp2Session {
-  const session = connect(`http://${nodes.endpoints[0]}`, { maxSessionMemory: 1_000 }).on('error', () => {});
+  const session = connect(`http://${nodes.endpoints[0]}`, { maxSessionMemory: 1_000 }).on(
+    'error',
+    () => {},
+  );
   onTestFinished(() => void session.destroy());
   return session;
 }
 
 function request(session: ClientHttp2Session, path: string, more: object = {}) {
-  const headers = { ':method': 'POST', ':path': path, 'content-type': 'application/grpc', token: tokenOf('client') };
+  const headers = {
+    ':method': 'POST',
+    ':path': path,
+    'content-type': 'application/grpc',
+    token: tokenOf('client'),
+  };
   return session.request({ ...headers, ...more });
 }
 
@@ -29,8 +37,15 @@ function frame(message: Buffer, flag = 0): Buffer {
   return Buffer.concat([prefix, message]);
 }
 
-/** Sends each part in a frame of its own, and resolves with the status once the server has freed the stream. */
-async function statusOf(stream: ReturnType<typeof request>, parts: readonly Buffer[], ends = true): Promise<number> {
+/**
+ * Sends each part in a frame of its own, and resolves with the status once the server has freed the
+ * stream.
+ */
+async function statusOf(
+  stream: ReturnType<typeof request>,
+  parts: readonly Buffer[],
+  ends = true,
+): Promise<number> {
   let status = Number.NaN;
   const note = (headers: Record<string, unknown>): void => {
     status = Number(headers['grpc-status']);
@@ -49,12 +64,15 @@ describe('one gRPC connection', () => {
     const etcd = nodes.client();
     const streams = Array.from({ length: 1_100 }, () => etcd.stream('Watch'));
     for (const stream of streams) stream.send({ create_request: KEY });
-    for (const stream of streams) expect(await stream.next()).toMatchObject({ created: true, canceled: false });
+    for (const stream of streams)
+      expect(await stream.next()).toMatchObject({ created: true, canceled: false });
     await etcd.call('Put', KEY);
     expect((await streams.at(-1)?.next())?.events).toHaveLength(1);
     etcd.close();
     for (const stream of streams) stream.cancel();
-    await expect.poll(() => nodes.own(0, 'node.status', {})).toMatchObject({ watches: { used: 0 }, etcdApi: { watches: 0 } });
+    await expect
+      .poll(() => nodes.own(0, 'node.status', {}))
+      .toMatchObject({ watches: { used: 0 }, etcdApi: { watches: 0 } });
   });
 
   it('survives thousands of cancelled streams', async () => {
@@ -81,12 +99,17 @@ describe('one gRPC connection', () => {
     };
     const link = new Duplex({ write, read: () => {} });
     socket.on('data', (chunk) => link.push(chunk)).on('error', () => {});
-    const session = connect(`http://${nodes.endpoints[0]}`, { createConnection: () => link }).on('error', () => {});
+    const session = connect(`http://${nodes.endpoints[0]}`, { createConnection: () => link }).on(
+      'error',
+      () => {},
+    );
     onTestFinished(() => void [session.destroy(), socket.destroy()]);
     const put = frame(PUT.requestSerialize(KEY));
     expect(await statusOf(request(session, PUT.path), [put])).toBe(0);
     const send = async (): Promise<ReturnType<typeof request>[]> => {
-      const streams = Array.from({ length: 700 }, () => request(session, PUT.path).on('error', () => {}));
+      const streams = Array.from({ length: 700 }, () =>
+        request(session, PUT.path).on('error', () => {}),
+      );
       await Promise.all(streams.map((stream) => once(stream.end(put), 'finish')));
       return streams;
     };
@@ -101,7 +124,10 @@ describe('one gRPC connection', () => {
 
   it.each([true, false])('answers AuthStatus with noLogin set to %s', async (noLogin) => {
     await using nodes = await new EtcdNodes().start(1, { noLogin });
-    expect(await nodes.client().call('AuthStatus', {})).toMatchObject({ enabled: !noLogin, authRevision: 1 });
+    expect(await nodes.client().call('AuthStatus', {})).toMatchObject({
+      enabled: !noLogin,
+      authRevision: 1,
+    });
   });
 
   it('lists no roles, since clients test their connection with that call', async () => {
@@ -113,7 +139,8 @@ describe('one gRPC connection', () => {
     await using nodes = await new EtcdNodes().start(1);
     const session = openSession(nodes);
     const message = PUT.requestSerialize(KEY);
-    const put = (parts: readonly Buffer[], headers = {}) => statusOf(request(session, PUT.path, headers), parts);
+    const put = (parts: readonly Buffer[], headers = {}) =>
+      statusOf(request(session, PUT.path, headers), parts);
     const gzip = { 'grpc-encoding': 'gzip' };
     expect({
       inPieces: await put([...frame(message)].map((byte) => Buffer.of(byte))),
@@ -149,14 +176,23 @@ describe('one gRPC connection', () => {
     await using nodes = await new EtcdNodes().start(1);
     const stream = request(openSession(nodes), PUT.path, { 'grpc-encoding': 'snappy' });
     const [headers] = await once(stream.end(frame(Buffer.of(1), 1)), 'response');
-    expect(headers).toMatchObject({ 'grpc-status': '12', 'grpc-accept-encoding': 'identity,deflate,gzip' });
+    expect(headers).toMatchObject({
+      'grpc-status': '12',
+      'grpc-accept-encoding': 'identity,deflate,gzip',
+    });
   });
 
   it('drops a call whose deadline has passed, and ends a stream at its deadline', async () => {
     await using nodes = await new EtcdNodes().start(1);
     const session = openSession(nodes);
     const late = request(session, PUT.path, { 'grpc-timeout': '20m' });
-    expect(await statusOf(request(session, grpcMethod('Watch').path, { 'grpc-timeout': '50m' }), [], false)).toBe(4);
+    expect(
+      await statusOf(
+        request(session, grpcMethod('Watch').path, { 'grpc-timeout': '50m' }),
+        [],
+        false,
+      ),
+    ).toBe(4);
     expect(await statusOf(late, [frame(PUT.requestSerialize(KEY))])).toBe(4);
     expect((await nodes.client().call('Range', KEY)).count).toBe(0);
   });
@@ -180,7 +216,9 @@ describe('one gRPC connection', () => {
     await new Promise<void>((resolve) => stream.end(frame(PUT.requestSerialize(KEY)), resolve));
     await new Promise((resolve) => session.ping(resolve));
     session.destroy();
-    await expect.poll(() => nodes.own(0, 'kv.get', { key: 'k' })).toMatchObject({ kv: { key: 'k' } });
+    await expect
+      .poll(() => nodes.own(0, 'kv.get', { key: 'k' }))
+      .toMatchObject({ kv: { key: 'k' } });
   });
 
   it('leaves a lock with its owner when a repeated call for it ends early', async () => {
@@ -192,12 +230,15 @@ describe('one gRPC connection', () => {
     await nodes.own(0, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, disks: [hang] } });
     const cancel = new AbortController();
     const repeated = etcd.call('Lock', lock, undefined, cancel.signal);
-    await expect.poll(() => nodes.own(0, 'node.status', {})).toMatchObject({ etcdApi: { calls: { Lock: 2 } } });
+    await expect
+      .poll(() => nodes.own(0, 'node.status', {}))
+      .toMatchObject({ etcdApi: { calls: { Lock: 2 } } });
     cancel.abort();
     await expect(repeated).rejects.toMatchObject({ code: 1 });
     await etcd.call('Status', {});
     await nodes.own(0, 'fault.set', { plan: NO_ACTIVE_FAULT_RULES });
-    // The first write follows the repeated call in the log, and the second whatever that call did afterwards.
+    // The first write follows the repeated call in the log, and the second whatever that call did
+    // afterwards.
     for (const _ of [1, 2]) await etcd.call('Put', KEY);
     expect((await etcd.call('Range', held)).count).toBe(1);
   });
@@ -225,7 +266,9 @@ describe('one gRPC connection', () => {
     const streams = Array.from({ length: 150 }, () => request(session, path));
     for (const stream of streams) stream.write(large.subarray(0, 100));
     await expect.poll(windowOf).toBe(2 ** 18);
-    const statuses = await Promise.all(streams.map((stream) => statusOf(stream, [large.subarray(100)])));
+    const statuses = await Promise.all(
+      streams.map((stream) => statusOf(stream, [large.subarray(100)])),
+    );
     expect(new Set(statuses)).toEqual(new Set([0]));
     await expect.poll(windowOf).toBe(2 ** 20);
   });
@@ -234,11 +277,17 @@ describe('one gRPC connection', () => {
     await using nodes = await new EtcdNodes().start(1, {}, FAULTS);
     await nodes.client().call('Range', KEY);
     const effect = { slowMs: [0, 0], hang: true, full: false, fail: null };
-    await nodes.own(0, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, disks: [{ node: 'n0', until: null, ...effect }] } });
+    await nodes.own(0, 'fault.set', {
+      plan: { ...NO_ACTIVE_FAULT_RULES, disks: [{ node: 'n0', until: null, ...effect }] },
+    });
     const large = frame(PUT.requestSerialize({ ...KEY, value: Buffer.alloc(1_000_000, 'a') }));
     const sessions = Array.from({ length: 5 }, () => openSession(nodes));
-    const puts = sessions.flatMap((session) => [1, 2, 3, 4].map(() => statusOf(request(session, PUT.path), [large])));
-    await expect.poll(() => nodes.own(0, 'node.status', {})).toMatchObject({ etcdApi: { calls: { Put: puts.length } } });
+    const puts = sessions.flatMap((session) =>
+      [1, 2, 3, 4].map(() => statusOf(request(session, PUT.path), [large])),
+    );
+    await expect
+      .poll(() => nodes.own(0, 'node.status', {}))
+      .toMatchObject({ etcdApi: { calls: { Put: puts.length } } });
     await nodes.own(0, 'fault.set', { plan: NO_ACTIVE_FAULT_RULES });
     expect(new Set(await Promise.all(puts))).toEqual(new Set([0]));
   });
@@ -259,7 +308,9 @@ describe('at a limit of node.json', () => {
     const second = nodes.client();
     const admin = nodes.client(0, { token: tokenOf('admin') });
     await expect.poll(() => first.call('Put', KEY)).toHaveProperty('header');
-    await expect(second.call('Put', KEY)).rejects.toMatchObject(refusal('limit of 1 connection (maxConnections'));
+    await expect(second.call('Put', KEY)).rejects.toMatchObject(
+      refusal('limit of 1 connection (maxConnections'),
+    );
     await admin.call('Put', KEY);
     for (const client of [first, admin]) client.close();
     await expect.poll(() => second.call('Put', KEY)).toHaveProperty('header');

@@ -20,20 +20,37 @@ const CHARACTERS = [
   '\u{10000}',
   '\u{10ffff}',
 ];
-const BYTES = [0, 0x80, 0x90, 0xa0, 0xbd, 0xbf, 0xc0, 0xc2, 0xe0, 0xed, 0xef, 0xf0, 0xf4, 0xf5, 0xff];
-const key = fc.array(fc.constantFrom(...CHARACTERS), { minLength: 1, maxLength: 2 }).map((parts) => parts.join(''));
-const part = fc.constantFrom(...CHARACTERS.map((it) => Buffer.from(it)), ...BYTES.map((it) => Buffer.of(it)));
-const bound = (minLength: number) => fc.array(part, { minLength, maxLength: 3 }).map((parts) => Buffer.concat(parts));
+const BYTES = [
+  0, 0x80, 0x90, 0xa0, 0xbd, 0xbf, 0xc0, 0xc2, 0xe0, 0xed, 0xef, 0xf0, 0xf4, 0xf5, 0xff,
+];
+const key = fc
+  .array(fc.constantFrom(...CHARACTERS), { minLength: 1, maxLength: 2 })
+  .map((parts) => parts.join(''));
+const part = fc.constantFrom(
+  ...CHARACTERS.map((it) => Buffer.from(it)),
+  ...BYTES.map((it) => Buffer.of(it)),
+);
+const bound = (minLength: number) =>
+  fc.array(part, { minLength, maxLength: 3 }).map((parts) => Buffer.concat(parts));
 
 it('selects the same text keys when its bounds are rounded to text', () => {
   fc.assert(
-    fc.property(fc.array(key, { minLength: 20, maxLength: 20 }), bound(1), bound(0), (keys, start, end) => {
-      const bounds = roundRange(boundsOf(start, end));
-      const isWithin = (it: Buffer): boolean =>
-        end.length === 0 ? it.equals(start) : it.compare(start) >= 0 && (end.equals(Buffer.of(0)) || it.compare(end) < 0);
-      expect(keys.filter((it) => isInRange(it, bounds))).toEqual(keys.filter((it) => isWithin(Buffer.from(it))));
-      expect(`${bounds.start} ${bounds.end}`.isWellFormed()).toBe(true);
-    }),
+    fc.property(
+      fc.array(key, { minLength: 20, maxLength: 20 }),
+      bound(1),
+      bound(0),
+      (keys, start, end) => {
+        const bounds = roundRange(boundsOf(start, end));
+        const isWithin = (it: Buffer): boolean =>
+          end.length === 0
+            ? it.equals(start)
+            : it.compare(start) >= 0 && (end.equals(Buffer.of(0)) || it.compare(end) < 0);
+        expect(keys.filter((it) => isInRange(it, bounds))).toEqual(
+          keys.filter((it) => isWithin(Buffer.from(it))),
+        );
+        expect(`${bounds.start} ${bounds.end}`.isWellFormed()).toBe(true);
+      },
+    ),
     { numRuns: 2_000 },
   );
 });

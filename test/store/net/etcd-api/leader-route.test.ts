@@ -20,8 +20,17 @@ it('answers a forwarded write once the follower has applied it, although a read 
     service,
     forwarder: { call: async () => ({ code: 0, response }) },
   });
-  const call = { clock: realClock, expiresAt: Number.POSITIVE_INFINITY, isCancelled: () => false } as unknown as Call;
-  await route.call('Put', requestDeserialize(requestSerialize({ key: Buffer.from('k') })), 'write', call);
+  const call = {
+    clock: realClock,
+    expiresAt: Number.POSITIVE_INFINITY,
+    isCancelled: () => false,
+  } as unknown as Call;
+  await route.call(
+    'Put',
+    requestDeserialize(requestSerialize({ key: Buffer.from('k') })),
+    'write',
+    call,
+  );
   expect(service.peek().revision).toBe(2);
 });
 
@@ -31,7 +40,12 @@ it('lets the large writes of a connection share their turns at a follower, but n
   service.known = { id: asNodeId('n1'), url: 'ws://n1' };
   const { requestDeserialize, requestSerialize } = grpcMethod('Put');
   const forward = vi.fn().mockResolvedValue({ code: 0, response: '' });
-  const route = new LeaderRoute({ clock: realClock, self: service.id, service, forwarder: { call: forward } });
+  const route = new LeaderRoute({
+    clock: realClock,
+    self: service.id,
+    service,
+    forwarder: { call: forward },
+  });
   const call = {
     clock: realClock,
     connection: {},

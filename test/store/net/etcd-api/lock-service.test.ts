@@ -1,6 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ClusterClient } from '../../../../src/client/cluster-client.ts';
-import { fetchClusterLeases, readHeldLocksAndElections } from '../../../../src/ops/commands/keys/read-leases.ts';
+import {
+  fetchClusterLeases,
+  readHeldLocksAndElections,
+} from '../../../../src/ops/commands/keys/read-leases.ts';
 import type { Int64 } from '../../../../src/store/etcd-proto/generated/messages.ts';
 import { toInt64 } from '../../../../src/store/etcd-proto/schema.ts';
 import type { EtcdGrpc } from '../../../support/etcd-grpc.ts';
@@ -22,9 +25,11 @@ afterAll(async () => {
   await nodes[Symbol.asyncDispose]();
 });
 
-const grant = async (id = 0n): Promise<Int64> => (await etcd.call('LeaseGrant', { ID: toInt64(id), TTL: 600 })).ID;
+const grant = async (id = 0n): Promise<Int64> =>
+  (await etcd.call('LeaseGrant', { ID: toInt64(id), TTL: 600 })).ID;
 const queueOf = (name: string) => ({ key: bytes(`${name}/`), range_end: bytes(`${name}0`) });
-const watches = async () => ((await nodes.own(0, 'node.status', {})) as { watches: { used: number } }).watches.used;
+const watches = async () =>
+  ((await nodes.own(0, 'node.status', {})) as { watches: { used: number } }).watches.used;
 const SOON = { interval: 2 };
 
 /** The steps of Go's `concurrency` package, which `etcdctl lock` and `etcdctl elect` use. */
@@ -32,12 +37,18 @@ async function takeAsGoDoes(name: string, lease: Int64): Promise<void> {
   const key = bytes(`${name}/${lease.toString(16)}`);
   const compare = [{ key, target: 'CREATE', result: 'EQUAL', create_revision: 0 }] as const;
   await etcd.call('Txn', { compare, success: [{ request_put: { key, lease } }] });
-  const oldest = { ...queueOf(name), sort_target: 'CREATE', sort_order: 'ASCEND', limit: 1 } as const;
+  const oldest = {
+    ...queueOf(name),
+    sort_target: 'CREATE',
+    sort_order: 'ASCEND',
+    limit: 1,
+  } as const;
   await expect.poll(async () => (await etcd.call('Range', oldest)).kvs[0]?.key, SOON).toEqual(key);
 }
 
 const SERVICES = {
-  Lock: (name: string, lease: Int64, signal?: AbortSignal) => etcd.call('Lock', { name: bytes(name), lease }, undefined, signal),
+  Lock: (name: string, lease: Int64, signal?: AbortSignal) =>
+    etcd.call('Lock', { name: bytes(name), lease }, undefined, signal),
   Campaign: (name: string, lease: Int64, signal?: AbortSignal) =>
     etcd.call('Campaign', { name: bytes(name), lease }, undefined, signal),
 };
@@ -79,16 +90,21 @@ describe.each(Object.entries(SERVICES))('an abandoned call of %s', (name, take) 
 it.each([
   ['Lock', 'mutex: session is expired'],
   ['Campaign', 'election: not leader'],
-] as const)('refuses a call of %s whose lease was revoked while it waited', async (method, message) => {
-  const name = `revoked${method}`;
-  const holder = await grant();
-  const lease = await grant();
-  await SERVICES[method](name, holder);
-  const outcome = SERVICES[method](name, lease).then(() => 'granted', String);
-  await expect.poll(async () => (await etcd.call('Range', queueOf(name))).kvs, SOON).toHaveLength(2);
-  for (const ID of [lease, holder]) await etcd.call('LeaseRevoke', { ID });
-  expect(await outcome).toContain(message);
-});
+] as const)(
+  'refuses a call of %s whose lease was revoked while it waited',
+  async (method, message) => {
+    const name = `revoked${method}`;
+    const holder = await grant();
+    const lease = await grant();
+    await SERVICES[method](name, holder);
+    const outcome = SERVICES[method](name, lease).then(() => 'granted', String);
+    await expect
+      .poll(async () => (await etcd.call('Range', queueOf(name))).kvs, SOON)
+      .toHaveLength(2);
+    for (const ID of [lease, holder]) await etcd.call('LeaseRevoke', { ID });
+    expect(await outcome).toContain(message);
+  },
+);
 
 it('keeps the claim of lock() away from the key of a lease whose chosen id is the next number', async () => {
   const lease = await grant(BigInt(await grant()) + 2n);
@@ -99,9 +115,15 @@ it('keeps the claim of lock() away from the key of a lease whose chosen id is th
 it('lists and observes a holder whose lease has a chosen id', async () => {
   const observed = kv.election('listed').observe()[Symbol.asyncIterator]();
   expect((await observed.next()).value).toBeNull();
-  await etcd.call('Campaign', { name: bytes('listed'), lease: await grant(0xabcdefn), value: bytes('me') });
+  await etcd.call('Campaign', {
+    name: bytes('listed'),
+    lease: await grant(0xabcdefn),
+    value: bytes('me'),
+  });
   const held = await readHeldLocksAndElections(kv, await fetchClusterLeases(kv, 50, {}));
-  expect(held.find(({ name }) => name === 'listed')).toMatchObject({ claims: [{ key: 'listed/abcdef' }] });
+  expect(held.find(({ name }) => name === 'listed')).toMatchObject({
+    claims: [{ key: 'listed/abcdef' }],
+  });
   expect((await observed.next()).value).toMatchObject({ value: 'me' });
   await observed.return?.(undefined);
 });

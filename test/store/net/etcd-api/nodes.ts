@@ -11,14 +11,19 @@ export { tokenOf };
 export const bytes = (text: string): Buffer => Buffer.from(text);
 
 export class EtcdNodes {
-  readonly #group = new ConfiguredNodes({ config: (id) => `${id}.json`, token: (role) => `${role}.token` });
+  readonly #group = new ConfiguredNodes({
+    config: (id) => `${id}.json`,
+    token: (role) => `${role}.token`,
+  });
   readonly folder = this.#group.folder;
   readonly endpoints: string[] = [];
   readonly #closers: (() => void)[] = [];
 
   async start(count: number, etcdApi: object = {}, settings: object = {}): Promise<this> {
     const ports = await findFreePorts(2 * count);
-    const members = ports.slice(0, count).map((port, at) => ({ id: `n${at}`, url: `ws://127.0.0.1:${port}/` }));
+    const members = ports
+      .slice(0, count)
+      .map((port, at) => ({ id: `n${at}`, url: `ws://127.0.0.1:${port}/` }));
     for (const [at, { id }] of members.entries()) {
       this.endpoints.push(`127.0.0.1:${ports[count + at]}`);
       this.#group.configure(id, ports[at], {
@@ -32,7 +37,11 @@ export class EtcdNodes {
     }
     await Promise.all(members.map((_, at) => this.startNode(at, true)));
     for (const at of members.keys())
-      await vi.waitFor(async () => expect(await this.own(at, 'node.status', {})).not.toMatchObject({ leader: null }), 20_000);
+      await vi.waitFor(
+        async () =>
+          expect(await this.own(at, 'node.status', {})).not.toMatchObject({ leader: null }),
+        20_000,
+      );
     return this;
   }
 
@@ -60,7 +69,11 @@ export class EtcdNodes {
     return this.#group.stopNode(`n${at}`);
   }
 
-  client(at = 0, metadata: Record<string, string> = { token: tokenOf('client') }, tls?: ChannelCredentials): EtcdGrpc {
+  client(
+    at = 0,
+    metadata: Record<string, string> = { token: tokenOf('client') },
+    tls?: ChannelCredentials,
+  ): EtcdGrpc {
     const client = new EtcdGrpc(this.endpoints[at] ?? '', metadata, tls);
     this.#closers.push(() => client.close());
     return client;

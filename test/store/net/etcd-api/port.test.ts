@@ -22,7 +22,11 @@ async function open(
   body: string | null,
   headers: Record<string, string>,
 ): Promise<IncomingMessage> {
-  const sent = request(`http://${nodes.endpoints[0]}${path}`, { method: body === null ? 'GET' : 'POST', headers, agent: false });
+  const sent = request(`http://${nodes.endpoints[0]}${path}`, {
+    method: body === null ? 'GET' : 'POST',
+    headers,
+    agent: false,
+  });
   return (await once(sent.on('error', () => {}).end(body ?? ''), 'response'))[0];
 }
 
@@ -46,9 +50,16 @@ describe('the login', () => {
         details: expect.stringContaining('a login is needed'),
       });
     await expect(stranger.stream('Watch').next()).rejects.toMatchObject({ code: 16 });
-    await expect(stranger.call('Authenticate', { password: tokenOf('peer') })).rejects.toMatchObject({ code: 3 });
-    await expect(nodes.client(0, { token: tokenOf('peer') }).call('Range', KEY)).rejects.toMatchObject({ code: 16 });
-    const { token } = await stranger.call('Authenticate', { name: 'any', password: tokenOf('client') });
+    await expect(
+      stranger.call('Authenticate', { password: tokenOf('peer') }),
+    ).rejects.toMatchObject({ code: 3 });
+    await expect(
+      nodes.client(0, { token: tokenOf('peer') }).call('Range', KEY),
+    ).rejects.toMatchObject({ code: 16 });
+    const { token } = await stranger.call('Authenticate', {
+      name: 'any',
+      password: tokenOf('client'),
+    });
     await expect(stranger.call('Range', KEY)).rejects.toMatchObject({ code: 16 });
     const watch = nodes.client(0, { token }).stream('Watch');
     watch.send({ create_request: KEY });
@@ -66,7 +77,11 @@ describe('the login', () => {
     const foreign = await createCertificateAuthority('test');
     const node = await issueNodeCertificate(authority, 'n0', '127.0.0.1');
     await using nodes = new EtcdNodes();
-    for (const [name, pem] of Object.entries({ ca: authority.certificate, crt: node.certificate, key: node.key }))
+    for (const [name, pem] of Object.entries({
+      ca: authority.certificate,
+      crt: node.certificate,
+      key: node.key,
+    }))
       nodes.write(name, pem);
     await nodes.start(1, { tls: { caFile: 'ca', certFile: 'crt', keyFile: 'key' } });
     nodes.endpoints[0] = nodes.endpoints[0]?.replace('127.0.0.1', 'localhost') ?? '';
@@ -74,21 +89,38 @@ describe('the login', () => {
       nodes.client(
         0,
         {},
-        credentials.createSsl(bytes(authority.certificate), own && bytes(own.key), own && bytes(own.certificate)),
+        credentials.createSsl(
+          bytes(authority.certificate),
+          own && bytes(own.key),
+          own && bytes(own.certificate),
+        ),
       );
     const client = as(await issueClientCertificate(authority, 'app', false));
     const targetID = (await client.call('Put', KEY)).header?.member_id;
     await expect(client.call('MoveLeader', { targetID })).rejects.toMatchObject({ code: 7 });
-    await as(await issueClientCertificate(authority, 'root', true)).call('MoveLeader', { targetID });
-    await expect(as(await issueClientCertificate(foreign, 'root', true)).call('Range', KEY)).rejects.toMatchObject({ code: 16 });
+    await as(await issueClientCertificate(authority, 'root', true)).call('MoveLeader', {
+      targetID,
+    });
+    await expect(
+      as(await issueClientCertificate(foreign, 'root', true)).call('Range', KEY),
+    ).rejects.toMatchObject({ code: 16 });
     await expect(as(null).call('Range', KEY)).rejects.toMatchObject({ code: 16 });
   });
 
   it('can be turned off for programs, but not for web pages', async () => {
     await using nodes = await new EtcdNodes().start(1, { noLogin: true });
-    expect(await post(nodes, '/v3/kv/put', '{"key":"aw=="}', {})).toMatchObject({ status: 200, header: { revision: '2' } });
-    for (const headers of [{ origin: 'http://pages.test' }, { 'sec-fetch-site': 'cross-site' }, { host: 'rebound.test' }])
-      expect(await post(nodes, '/v3/kv/deleterange', '{"key":"aw=="}', headers)).toMatchObject({ status: 403 });
+    expect(await post(nodes, '/v3/kv/put', '{"key":"aw=="}', {})).toMatchObject({
+      status: 200,
+      header: { revision: '2' },
+    });
+    for (const headers of [
+      { origin: 'http://pages.test' },
+      { 'sec-fetch-site': 'cross-site' },
+      { host: 'rebound.test' },
+    ])
+      expect(await post(nodes, '/v3/kv/deleterange', '{"key":"aw=="}', headers)).toMatchObject({
+        status: 403,
+      });
     expect((await nodes.client(0, {}).call('Range', KEY)).count).toBe(1);
   });
 });
@@ -102,9 +134,16 @@ describe('the gateway', () => {
       etcdcluster: '3.6.0',
       storage: '3.6.0',
     });
-    expect(await post(nodes, '/health', null, {})).toEqual({ status: 200, health: 'true', reason: '' });
+    expect(await post(nodes, '/health', null, {})).toEqual({
+      status: 200,
+      health: 'true',
+      reason: '',
+    });
     const members = [{ clientURLs: [`http://${nodes.endpoints[0]}`] }];
-    expect(await post(nodes, '/v3/cluster/member/list', '{}', {})).toEqual({ status: 200, members });
+    expect(await post(nodes, '/v3/cluster/member/list', '{}', {})).toEqual({
+      status: 200,
+      members,
+    });
     for (const path of ['kv/range', 'watch', 'maintenance/status'])
       expect(await post(nodes, `/v3/${path}`, '{}', {})).toMatchObject({ status: 401 });
   });
@@ -114,7 +153,12 @@ describe('the gateway', () => {
     for (const [path, body, status, message] of [
       ['/v3/kv/put', '{"key":"hello"}', 400, 'key must be base64'],
       ['/v3/kv/put', '{"key"', 400, 'not JSON'],
-      ['/v3/kv/txn', `${'{"success":[{"request_txn":'.repeat(5_000)}{}${'}]}'.repeat(5_000)}`, 400, 'nested more than'],
+      [
+        '/v3/kv/txn',
+        `${'{"success":[{"request_txn":'.repeat(5_000)}{}${'}]}'.repeat(5_000)}`,
+        400,
+        'nested more than',
+      ],
       ['/v3/kv/put', `{"value":"${'A'.repeat(2_400_000)}"}`, 400, 'request is too large'],
       ['/v3/watch', '[]', 400, 'not a series of JSON objects'],
       ['/v3beta/kv/put', '{"key":"aw==","lease":7}', 404, 'etcdserver: requested lease not found'],
@@ -140,8 +184,12 @@ describe('the gateway', () => {
       '{"key":"aw==","note":"\\\\"}}',
       ' {"key":"aw=="}{"key":"bb=="}',
     ])
-      expect(await post(nodes, '/v3/kv/range', body), body).toMatchObject({ status: 200, kvs: [{ key: 'aw==' }] });
-    for (const body of ['null', ' \n']) expect(await post(nodes, '/v3/maintenance/status', body)).toMatchObject({ status: 200 });
+      expect(await post(nodes, '/v3/kv/range', body), body).toMatchObject({
+        status: 200,
+        kvs: [{ key: 'aw==' }],
+      });
+    for (const body of ['null', ' \n'])
+      expect(await post(nodes, '/v3/maintenance/status', body)).toMatchObject({ status: 200 });
     expect(await post(nodes, '/v3/kv/range', '{"key":[256]}')).toMatchObject({ status: 400 });
   });
 
@@ -149,7 +197,11 @@ describe('the gateway', () => {
     await using nodes = await new EtcdNodes().start(1);
     const etcd = nodes.client();
     for (const ID of [1, 2]) await etcd.call('LeaseGrant', { ID, TTL: 600 });
-    const won = await post(nodes, '/v3/election/campaign', '{"name":"aw==","lease":1,"value":"YQ=="}');
+    const won = await post(
+      nodes,
+      '/v3/election/campaign',
+      '{"name":"aw==","lease":1,"value":"YQ=="}',
+    );
     expect(won).toMatchObject({ status: 200, leader: { key: btoa('k/1'), lease: '1' } });
     const observer = await open(nodes, '/v3/election/observe', '{"name":"aw=="}', LOGIN);
     const [line] = await once(
@@ -158,7 +210,11 @@ describe('the gateway', () => {
     );
     expect(JSON.parse(line)).toMatchObject({ result: { kv: { value: 'YQ==' } } });
     observer.destroy();
-    const waiter = request(`http://${nodes.endpoints[0]}/v3/election/campaign`, { method: 'POST', headers: LOGIN, agent: false });
+    const waiter = request(`http://${nodes.endpoints[0]}/v3/election/campaign`, {
+      method: 'POST',
+      headers: LOGIN,
+      agent: false,
+    });
     waiter.on('error', () => {}).end('{"name":"aw==","lease":2}');
     const count = async () => (await etcd.call('Range', { key: bytes('k/2') })).count;
     await expect.poll(count).toBe(1);
@@ -170,14 +226,23 @@ describe('the gateway', () => {
     await using nodes = await new EtcdNodes().start(1);
     const create = '{"create_request":{"key":"aw==","note":"}\\"{"}}';
     const response = await open(nodes, '/v3/watch', `${create}\n${create}}`, LOGIN);
-    const lines = createInterface({ input: response.on('error', () => {}) })[Symbol.asyncIterator]();
+    const lines = createInterface({ input: response.on('error', () => {}) })[
+      Symbol.asyncIterator
+    ]();
     const next = async () => JSON.parse((await lines.next()).value ?? '').result;
-    expect([await next(), await next()]).toMatchObject([{ created: true }, { created: true, watch_id: '1' }]);
+    expect([await next(), await next()]).toMatchObject([
+      { created: true },
+      { created: true, watch_id: '1' },
+    ]);
     await nodes.client().call('Put', KEY);
     expect(await next()).toMatchObject({ events: [{ kv: { key: 'aw==', version: '1' } }] });
-    expect(await nodes.own(0, 'node.status', {})).toMatchObject({ etcdApi: { watches: 2, calls: { Watch: 2, Put: 1 } } });
+    expect(await nodes.own(0, 'node.status', {})).toMatchObject({
+      etcdApi: { watches: 2, calls: { Watch: 2, Put: 1 } },
+    });
     await lines.return?.();
     response.destroy();
-    await expect.poll(() => nodes.own(0, 'node.status', {})).toMatchObject({ etcdApi: { watches: 0 } });
+    await expect
+      .poll(() => nodes.own(0, 'node.status', {}))
+      .toMatchObject({ etcdApi: { watches: 0 } });
   });
 });

@@ -1,18 +1,28 @@
 import { expect, it, vi } from 'vitest';
-import { BUDGET_BYTES, RequestBudget, type Reservation } from '../../../../src/store/net/etcd-api/request-budget.ts';
+import {
+  BUDGET_BYTES,
+  RequestBudget,
+  type Reservation,
+} from '../../../../src/store/net/etcd-api/request-budget.ts';
 
 const MIB = 2 ** 20;
 const newSender = () => ({ socket: { bytesRead: 0, destroy: vi.fn() } });
 
-/** Five connections want 20 MiB each, which is more than one of them, and than all together, may hold. */
+/**
+ * Five connections want 20 MiB each, which is more than one of them, and than all together, may
+ * hold.
+ */
 async function flood(budget: RequestBudget) {
   const senders = Array.from({ length: 5 }, newSender);
-  const reservations = senders.map((sender) => Array.from({ length: 20 }, () => budget.reserve(sender, MIB, () => {})));
+  const reservations = senders.map((sender) =>
+    Array.from({ length: 20 }, () => budget.reserve(sender, MIB, () => {})),
+  );
   await Promise.resolve();
   return { senders, reservations: reservations.flat() };
 }
 
-const granted = (reservations: readonly Reservation[]) => reservations.filter(({ isGranted, bytes }) => isGranted && bytes > 0);
+const granted = (reservations: readonly Reservation[]) =>
+  reservations.filter(({ isGranted, bytes }) => isGranted && bytes > 0);
 
 it('grants every request in the end, and never more than the budget at once', async () => {
   const budget = new RequestBudget(() => {});
@@ -46,5 +56,7 @@ it('closes a connection that stalls within a request, but only while others wait
     for (const { socket } of senders) socket.bytesRead += 1;
     budget.closeStalled(now);
   }
-  expect([stalled, ...senders].filter(({ socket }) => socket.destroy.mock.calls.length > 0)).toEqual([stalled]);
+  expect(
+    [stalled, ...senders].filter(({ socket }) => socket.destroy.mock.calls.length > 0),
+  ).toEqual([stalled]);
 });

@@ -14,12 +14,19 @@ const STOPPED = { code: 14, details: 'etcdserver: server stopped' };
 async function startHangingPuts(nodes: EtcdNodes) {
   await nodes.client().call('Put', KEY);
   const hang = { node: 'n0', slowMs: [0, 0], hang: true, full: false, fail: null };
-  await nodes.own(0, 'fault.set', { plan: { ...NO_ACTIVE_FAULT_RULES, disks: [{ ...hang, until: Date.now() + 1_000 }] } });
+  await nodes.own(0, 'fault.set', {
+    plan: { ...NO_ACTIVE_FAULT_RULES, disks: [{ ...hang, until: Date.now() + 1_000 }] },
+  });
   const headers = { authorization: tokenOf('client'), connection: 'keep-alive' };
-  const posted = request(`http://${nodes.endpoints[0]}/v3/kv/put`, { method: 'POST', headers, agent: false }).end(
-    '{"key":"aw=="}',
-  );
-  const gateway = once(posted, 'response').then(([response]) => [response.resume().statusCode, response.headers.connection]);
+  const posted = request(`http://${nodes.endpoints[0]}/v3/kv/put`, {
+    method: 'POST',
+    headers,
+    agent: false,
+  }).end('{"key":"aw=="}');
+  const gateway = once(posted, 'response').then(([response]) => [
+    response.resume().statusCode,
+    response.headers.connection,
+  ]);
   const grpc = nodes
     .client()
     .call('Put', KEY)
@@ -27,7 +34,9 @@ async function startHangingPuts(nodes: EtcdNodes) {
       () => 'ok',
       ({ details }) => details,
     );
-  await expect.poll(() => nodes.own(0, 'node.status', {})).toMatchObject({ etcdApi: { calls: { Put: 3 } } });
+  await expect
+    .poll(() => nodes.own(0, 'node.status', {}))
+    .toMatchObject({ etcdApi: { calls: { Put: 3 } } });
   return { outcomes: Promise.all([grpc, gateway]) };
 }
 
@@ -45,7 +54,11 @@ describe('a node that stops', () => {
     await using nodes = await new EtcdNodes().start(1, { noLogin: true });
     const session = connect(`http://${nodes.endpoints[0]}`).on('error', () => {});
     const put = (key: string) => {
-      const stream = session.request({ ':method': 'POST', ':path': PUT.path, 'content-type': 'application/grpc' });
+      const stream = session.request({
+        ':method': 'POST',
+        ':path': PUT.path,
+        'content-type': 'application/grpc',
+      });
       const message = PUT.requestSerialize({ key: bytes(key) });
       stream
         .on('error', () => {})
@@ -78,9 +91,13 @@ describe('a node that stops', () => {
     for (const ID of [1, 2, 3]) await other.call('LeaseGrant', { ID, TTL: 600 });
     const held = await other.call('Lock', { name, lease: 1 });
     const waiter = stopping.call('Lock', { name, lease: 2 }).catch((error) => error);
-    await expect.poll(() => nodes.own(0, 'node.status', {})).toMatchObject({ watches: { used: 1 } });
+    await expect
+      .poll(() => nodes.own(0, 'node.status', {}))
+      .toMatchObject({ watches: { used: 1 } });
     const last = other.call('Lock', { name, lease: 3 });
-    await expect.poll(() => nodes.own(1, 'node.status', {})).toMatchObject({ watches: { used: 1 } });
+    await expect
+      .poll(() => nodes.own(1, 'node.status', {}))
+      .toMatchObject({ watches: { used: 1 } });
     const watch = stopping.stream('Watch');
     watch.send({ create_request: KEY });
     await watch.next();

@@ -4,19 +4,28 @@ import { WatchStream } from '../../../../src/store/net/etcd-api/watch-stream.ts'
 
 const { requestDeserialize, requestSerialize } = grpcMethod('Watch');
 
-/** Opens a watch on a store at revision 5. Returns the progress that is reported at revisions 5, 6 and 7. */
+/**
+ * Opens a watch on a store at revision 5. Returns the progress that is reported at revisions 5, 6
+ * and 7.
+ */
 function progressFrom(start_revision: number): readonly string[] {
   const store = { revision: 5, history: { compactedBelow: 0 } };
   const reported: string[] = [];
   const stream = new WatchStream(
     { peek: () => store as never },
-    { follow: (_, { from }) => ({ sentUpTo: () => Math.max(from - 1, store.revision), close: () => {} }) },
+    {
+      follow: (_, { from }) => ({
+        sentUpTo: () => Math.max(from - 1, store.revision),
+        close: () => {},
+      }),
+    },
     {
       bufferedBytes: 0,
       whenClosed: () => {},
       fail: () => {},
       send: (revision, { created, watch_id }) => {
-        if (created !== true) reported.push(`${watch_id === -1 ? 'requested' : 'periodic'} ${revision}`);
+        if (created !== true)
+          reported.push(`${watch_id === -1 ? 'requested' : 'periodic'} ${revision}`);
       },
     },
   );

@@ -1,6 +1,10 @@
 import { createDiskClaim, type DiskFacts } from '../../../../src/store/net/peers/disk-claim.ts';
 import type { Applicant } from '../../../../src/store/net/peers/disk-judge.ts';
-import type { DiskClaim, DiskHistory, DiskPosition } from '../../../../src/store/net/peers/disk-messages.ts';
+import type {
+  DiskClaim,
+  DiskHistory,
+  DiskPosition,
+} from '../../../../src/store/net/peers/disk-messages.ts';
 
 export const HERE = 'ws://127.0.0.1:7003/';
 export const THERE = 'ws://127.0.0.1:7004/';
@@ -12,15 +16,26 @@ export const run = (number: number, term: number, index: number): DiskClaim['run
   index,
 });
 
-export type Facts = Partial<Omit<DiskFacts, 'history' | 'lastEntry' | 'servesWith'> & DiskHistory> & {
+export type Facts = Partial<
+  Omit<DiskFacts, 'history' | 'lastEntry' | 'servesWith'> & DiskHistory
+> & {
   readonly isServing?: boolean;
   /** Default: an entry at `last`. Null if it is compacted. */
   readonly lastEntry?: (DiskPosition & { readonly time?: number; readonly data?: string }) | null;
 };
 
-/** The claim that `DiskGuard` sends for these facts. By default, the node is a voter that has not met a leader since its start. */
+/**
+ * The claim that `DiskGuard` sends for these facts. By default, the node is a voter that has not
+ * met a leader since its start.
+ */
 export function claimOf(facts: Facts = {}): DiskClaim {
-  const { disk = 'A', beganEmpty = true, runs = [run(1, 0, 0), run(2, 3, 10)], isServing, ...others } = facts;
+  const {
+    disk = 'A',
+    beganEmpty = true,
+    runs = [run(1, 0, 0), run(2, 3, 10)],
+    isServing,
+    ...others
+  } = facts;
   const { last = { term: 3, index: 20 }, lastEntry = last.index === 0 ? null : last } = facts;
   return createDiskClaim({
     process: 'first',
@@ -38,8 +53,22 @@ export function claimOf(facts: Facts = {}): DiskClaim {
 }
 
 /** What release 0.4.0 sends instead. */
-export function asRelease040({ disk, beganEmpty, runs, process, url, state, last, committed, halt }: DiskClaim): DiskClaim {
+export function asRelease040({
+  disk,
+  beganEmpty,
+  runs,
+  process,
+  url,
+  state,
+  last,
+  committed,
+  halt,
+}: DiskClaim): DiskClaim {
   return { disk, beganEmpty, runs, process, url, state, last, committed, halt };
 }
 
-export const applicantOf = (claim: DiskClaim, ip = '127.0.0.1'): Applicant => ({ claim, url: claim.url, ip });
+export const applicantOf = (claim: DiskClaim, ip = '127.0.0.1'): Applicant => ({
+  claim,
+  url: claim.url,
+  ip,
+});

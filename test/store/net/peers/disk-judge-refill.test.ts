@@ -11,7 +11,12 @@ const NOW = { term: 5, index: 50 };
 const EARLIER = { term: 4, index: 40 };
 
 const LEADER = {
-  log: { compactedIndex: 0, commitIndex: NOW.index, termAt: () => NOW.term, entries: () => [{ ...NOW, time: 1, data: 'real' }] },
+  log: {
+    compactedIndex: 0,
+    commitIndex: NOW.index,
+    termAt: () => NOW.term,
+    entries: () => [{ ...NOW, time: 1, data: 'real' }],
+  },
   status: {
     id: 'n1',
     role: 'leader',
@@ -22,9 +27,19 @@ const LEADER = {
 } as unknown as Guarantor;
 
 const imageOf = (run: string, last: typeof NOW, facts: Facts = {}): DiskClaim =>
-  claimOf({ disk: run, runs: [{ number: 1, id: run, term: 0, index: 0 }], process: run, last, committed: last, ...facts });
+  claimOf({
+    disk: run,
+    runs: [{ number: 1, id: run, term: 0, index: 0 }],
+    process: run,
+    last,
+    committed: last,
+    ...facts,
+  });
 
-/** Asks the leader about a claim of n3, which has left. `ofN2` is the last report of n2, or null if it has left too. */
+/**
+ * Asks the leader about a claim of n3, which has left. `ofN2` is the last report of n2, or null if
+ * it has left too.
+ */
 function allows(claim: DiskClaim, ofN2: Partial<DiskReport> | null = {}): boolean {
   const peers = new PeerDisks({
     known: new Map(),
@@ -39,7 +54,11 @@ function allows(claim: DiskClaim, ofN2: Partial<DiskReport> | null = {}): boolea
     peers.reported(id, admitted, { ...NOW, state: 'whole', room: 'free', ...(id === N2 && ofN2) });
     if (id === N3 || ofN2 === null) peers.closed(id, admitted);
   }
-  return maySetAside({ ...LEADER, holderOf: (id) => peers.holderOf(id) }, peers.evidenceOn(N3), claim);
+  return maySetAside(
+    { ...LEADER, holderOf: (id) => peers.holderOf(id) },
+    peers.evidenceOn(N3),
+    claim,
+  );
 }
 
 describe('the leader of three nodes', () => {
@@ -47,10 +66,13 @@ describe('the leader of three nodes', () => {
     ['has left', null],
     ['is being repaired', { state: 'repairing' }],
     ['is in a later term', { term: 6 }],
-  ] as const)('allows the refill of an earlier image, but not if its other follower %s', (_, ofN2) => {
-    expect(allows(imageOf(N3, EARLIER))).toBe(true);
-    expect(allows(imageOf(N3, EARLIER), ofN2)).toBe(false);
-  });
+  ] as const)(
+    'allows the refill of an earlier image, but not if its other follower %s',
+    (_, ofN2) => {
+      expect(allows(imageOf(N3, EARLIER))).toBe(true);
+      expect(allows(imageOf(N3, EARLIER), ofN2)).toBe(false);
+    },
+  );
 
   it('allows no refill of a disk with another history', () => {
     expect(allows({ ...imageOf(N3, EARLIER), lineage: [[4, 30, 40, 2]] })).toBe(false);
@@ -70,7 +92,8 @@ describe('the leader of three nodes', () => {
   });
 
   it('tells a rehearsal from its own log although the last entries have the same index, term and time', () => {
-    const endingIn = (data: string) => imageOf('unknown', NOW, { halt: 'older-disk', lastEntry: { ...NOW, time: 1, data } });
+    const endingIn = (data: string) =>
+      imageOf('unknown', NOW, { halt: 'older-disk', lastEntry: { ...NOW, time: 1, data } });
     expect(allows(endingIn('real'))).toBe(true);
     expect(allows(endingIn('rehearsed'))).toBe(false);
     expect(allows({ ...endingIn('real'), committed: EARLIER })).toBe(false);

@@ -16,7 +16,10 @@ import { MAX_RUNS } from '../../../../src/store/net/peers/disk-messages.ts';
 import { applicantOf, asRelease040, claimOf, type Facts, HERE, run, THERE } from './claims.ts';
 
 /** Disk A in its second run, which has acknowledged entry 20 in term 3. It has replaced disk Z. */
-const KNOWN: KnownDisk = { ...adoptDisk(undefined, applicantOf(claimOf()), { term: 3, index: 20 }), formerDisks: ['Z'] };
+const KNOWN: KnownDisk = {
+  ...adoptDisk(undefined, applicantOf(claimOf()), { term: 3, index: 20 }),
+  formerDisks: ['Z'],
+};
 const FIRST = run(1, 0, 0);
 const SECOND = run(2, 3, 10);
 const HALF_FILLED: Facts = { disk: 'B', runs: [FIRST], last: { term: 3, index: 2 } };
@@ -29,10 +32,18 @@ it.each<[string, Facts, string]>([
   ['an empty disk', { disk: 'B', state: 'empty', last: { term: 0, index: 0 } }, 'current'],
   ['a new disk that is being filled', { ...HALF_FILLED, state: 'repairing' }, 'current'],
   ["a learner's new disk that is being filled", { ...HALF_FILLED, isVoter: false }, 'current'],
-  ['an image of that disk, started again', { ...HALF_FILLED, isVoter: false, runs: [FIRST, run(2, 3, 2)] }, 'older'],
+  [
+    'an image of that disk, started again',
+    { ...HALF_FILLED, isVoter: false, runs: [FIRST, run(2, 3, 2)] },
+    'older',
+  ],
   ["a voter's unknown disk that is whole without the known entries", HALF_FILLED, 'older'],
   ['a new disk that was filled', { disk: 'B' }, 'current'],
-  ['a new disk that was filled by a snapshot', { disk: 'B', lastEntry: null, committed: { term: 3, index: 20 } }, 'current'],
+  [
+    'a new disk that was filled by a snapshot',
+    { disk: 'B', lastEntry: null, committed: { term: 3, index: 20 } },
+    'current',
+  ],
   [
     'a former disk that this node never saw',
     { disk: 'Y', last: { term: 9, index: 10 }, lastEntry: { term: 3, index: 10 } },
@@ -44,18 +55,42 @@ it.each<[string, Facts, string]>([
     { runs: [FIRST], committed: { term: 4, index: 30 }, isServing: true },
     'current',
   ],
-  ['a folder of a rehearsal with later terms', { runs: [FIRST], committed: { term: 4, index: 30 }, isServing: false }, 'older'],
-  ['an image of the first start', { state: 'empty', isFirstStart: true, last: { term: 0, index: 0 } }, 'older'],
-  ['a machine that still believes to serve', { last: { term: 3, index: 19 }, isServing: true }, 'older'],
+  [
+    'a folder of a rehearsal with later terms',
+    { runs: [FIRST], committed: { term: 4, index: 30 }, isServing: false },
+    'older',
+  ],
+  [
+    'an image of the first start',
+    { state: 'empty', isFirstStart: true, last: { term: 0, index: 0 } },
+    'older',
+  ],
+  [
+    'a machine that still believes to serve',
+    { last: { term: 3, index: 19 }, isServing: true },
+    'older',
+  ],
   ['a machine restored with its memory', { last: { term: 3, index: 19 } }, 'older'],
   ['a disk restored to the middle of the run', { runs: [FIRST, SECOND, run(3, 3, 19)] }, 'older'],
-  ['such a disk in a later term', { runs: [FIRST, SECOND, run(3, 3, 19)], last: { term: 9, index: 19 } }, 'older'],
+  [
+    'such a disk in a later term',
+    { runs: [FIRST, SECOND, run(3, 3, 19)], last: { term: 9, index: 19 } },
+    'older',
+  ],
   ['a copy from before the run', { runs: [FIRST, { ...SECOND, id: 'other' }] }, 'older'],
-  ['that copy after restarts', { runs: [FIRST, { ...SECOND, id: 'other' }, run(3, 3, 20)] }, 'older'],
+  [
+    'that copy after restarts',
+    { runs: [FIRST, { ...SECOND, id: 'other' }, run(3, 3, 20)] },
+    'older',
+  ],
   ['an earlier run', { runs: [FIRST] }, 'older'],
   ['a disk that was replaced', { disk: 'Z' }, 'older'],
   ['an unknown disk of an earlier term', { disk: 'Y', last: { term: 2, index: 50 } }, 'older'],
-  ['a disk restored to before the upgrade', { disk: 'B', beganEmpty: false, last: { term: 3, index: 19 } }, 'older'],
+  [
+    'a disk restored to before the upgrade',
+    { disk: 'B', beganEmpty: false, last: { term: 3, index: 19 } },
+    'older',
+  ],
 ])('judges %s', (_, claim, verdict) => {
   expect(judgeDisk(KNOWN, applicantOf(claimOf(claim)), HERE)).toBe(verdict);
 });
@@ -84,11 +119,19 @@ it.each<[string, Facts, boolean]>([
 
 it('refuses an older release only at an address that its member has left', () => {
   const moved = adoptDisk(KNOWN, applicantOf(claimOf({ url: THERE })), KNOWN);
-  const judge = (url: string, memberUrl: string) => judgeDisk(moved, { claim: null, url, ip: '' }, memberUrl);
-  expect([judge(HERE, THERE), judge(THERE, THERE), judge(HERE, HERE)]).toEqual(['older', 'current', 'current']);
+  const judge = (url: string, memberUrl: string) =>
+    judgeDisk(moved, { claim: null, url, ip: '' }, memberUrl);
+  expect([judge(HERE, THERE), judge(THERE, THERE), judge(HERE, HERE)]).toEqual([
+    'older',
+    'current',
+    'current',
+  ]);
 });
 
-/** A member beside the log of its leader. It follows the rules of Raft, and those for empty disks in docs/decisions/0005-repair.md. */
+/**
+ * A member beside the log of its leader. It follows the rules of Raft, and those for empty disks in
+ * docs/decisions/0005-repair.md.
+ */
 class Member {
   #disk = 'A';
   #runs = [FIRST];
@@ -139,10 +182,16 @@ class Member {
     if (this.#commit >= this.#filledAt) this.#state = 'whole';
   }
 
-  /** A learner that starts again on a half-filled disk looks like an image of that disk, which is refused on purpose. */
+  /**
+   * A learner that starts again on a half-filled disk looks like an image of that disk, which is
+   * refused on purpose.
+   */
   restart(): void {
     if (this.#state === 'empty' || (!this.#isVoter && this.#commit < this.#filledAt)) return;
-    this.#runs = [...this.#runs, run((this.#runs.at(-1)?.number ?? 0) + 1, this.#term, this.#index)].slice(-MAX_RUNS);
+    this.#runs = [
+      ...this.#runs,
+      run((this.#runs.at(-1)?.number ?? 0) + 1, this.#term, this.#index),
+    ].slice(-MAX_RUNS);
   }
 
   wipe(): void {
@@ -172,31 +221,53 @@ it.each([
   ['a voter', true, false],
   ['a learner', false, false],
   ['a voter of release 0.4.0, which can go back to a release without claims', true, true],
-])('never refuses a disk that only went forward, whichever of its steps the judge has seen: %s', (_, isVoter, isOld) => {
-  const does = fc.constantFrom('write', 'commit', 'elect', 'receive', 'receive', 'restart', 'wipe');
-  const step = fc.record({ does, isSeen: fc.boolean(), isDowngraded: fc.boolean() });
-  fc.assert(
-    fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
-      const member = new Member(isVoter);
-      let known: KnownDisk | undefined;
-      for (const { does, isSeen, isDowngraded } of steps) {
-        if (isOld && isDowngraded && does === 'restart' && member.claim.state !== 'empty')
-          known = adoptDisk(known, { claim: null, url: HERE, ip: '' }, member.claim.last);
-        member[does]();
-        const claim = isOld ? asRelease040(member.claim) : member.claim;
-        expect(judgeDisk(known, applicantOf(claim), HERE)).toBe('current');
-        if (isSeen && claim.state !== 'empty') known = adoptDisk(known, applicantOf(claim), claim.last);
-      }
-    }),
-  );
-});
+])(
+  'never refuses a disk that only went forward, whichever of its steps the judge has seen: %s',
+  (_, isVoter, isOld) => {
+    const does = fc.constantFrom(
+      'write',
+      'commit',
+      'elect',
+      'receive',
+      'receive',
+      'restart',
+      'wipe',
+    );
+    const step = fc.record({ does, isSeen: fc.boolean(), isDowngraded: fc.boolean() });
+    fc.assert(
+      fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
+        const member = new Member(isVoter);
+        let known: KnownDisk | undefined;
+        for (const { does, isSeen, isDowngraded } of steps) {
+          if (isOld && isDowngraded && does === 'restart' && member.claim.state !== 'empty')
+            known = adoptDisk(known, { claim: null, url: HERE, ip: '' }, member.claim.last);
+          member[does]();
+          const claim = isOld ? asRelease040(member.claim) : member.claim;
+          expect(judgeDisk(known, applicantOf(claim), HERE)).toBe('current');
+          if (isSeen && claim.state !== 'empty')
+            known = adoptDisk(known, applicantOf(claim), claim.last);
+        }
+      }),
+    );
+  },
+);
 
-const EVIDENCE: Evidence = { peer: asNodeId('n3'), known: undefined, memberUrl: HERE, holder: null, lineage: [[3, 5, 20, 1]] };
+const EVIDENCE: Evidence = {
+  peer: asNodeId('n3'),
+  known: undefined,
+  memberUrl: HERE,
+  holder: null,
+  lineage: [[3, 5, 20, 1]],
+};
 const REHEARSED = claimOf({ lineage: [[3, 5, 60, 2]] });
 
 it('refuses another history without having seen the member, and gives way only if that history serves', () => {
-  expect(judgeApplicant(EVIDENCE, applicantOf(REHEARSED), false)?.hint).toContain('another history');
-  expect([false, true].map((isServing) => isLeftBehind(EVIDENCE, { ...REHEARSED, isServing }))).toEqual([false, true]);
+  expect(judgeApplicant(EVIDENCE, applicantOf(REHEARSED), false)?.hint).toContain(
+    'another history',
+  );
+  expect(
+    [false, true].map((isServing) => isLeftBehind(EVIDENCE, { ...REHEARSED, isServing })),
+  ).toEqual([false, true]);
 });
 
 it.each([
@@ -205,11 +276,21 @@ it.each([
   ['a second copy that is also older', { cause: 'second-copy', isOlder: true }, false, true],
   ['a node that serves', { cause: 'older-disk' }, true, false],
   ['a node that another history refuses', { cause: 'older-disk', by: REHEARSED }, false, false],
-] as const)('decides whether %s takes its disk for outdated', (_, refusal, isServing, isOutdated) => {
-  expect(weighRefusal(EVIDENCE, { by: claimOf(), ...refusal }, isServing)).toMatchObject({ isOutdated });
-});
+] as const)(
+  'decides whether %s takes its disk for outdated',
+  (_, refusal, isServing, isOutdated) => {
+    expect(weighRefusal(EVIDENCE, { by: claimOf(), ...refusal }, isServing)).toMatchObject({
+      isOutdated,
+    });
+  },
+);
 
 it('takes a snapshot only from an older release, or from a sender that has reported the entries which it replaces', () => {
   const senders = [undefined, [[3, 5, 20, 1]], [[3, 5, 19, 1]], REHEARSED.lineage] as const;
-  expect(senders.map((lineage) => mayInstall(EVIDENCE.lineage, lineage, 50))).toEqual([true, true, false, false]);
+  expect(senders.map((lineage) => mayInstall(EVIDENCE.lineage, lineage, 50))).toEqual([
+    true,
+    true,
+    false,
+    false,
+  ]);
 });

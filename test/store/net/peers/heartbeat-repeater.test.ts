@@ -1,7 +1,20 @@
 import { expect, it } from 'vitest';
-import { asLogIndex, asMillis, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
-import { HeartbeatRepeater, type HeartbeatRepeaterOptions } from '../../../../src/store/net/peers/heartbeat-repeater.ts';
-import type { AppendReply, AppendRequest, RaftMessage } from '../../../../src/store/raft/messages.ts';
+import {
+  asLogIndex,
+  asMillis,
+  asNodeId,
+  asTerm,
+  asWallClockTime,
+} from '../../../../src/base/brand.ts';
+import {
+  HeartbeatRepeater,
+  type HeartbeatRepeaterOptions,
+} from '../../../../src/store/net/peers/heartbeat-repeater.ts';
+import type {
+  AppendReply,
+  AppendRequest,
+  RaftMessage,
+} from '../../../../src/store/raft/messages.ts';
 
 type Status = ReturnType<HeartbeatRepeaterOptions['status']>;
 
@@ -9,14 +22,39 @@ const from = asNodeId('n1');
 const to = asNodeId('n2');
 const term = asTerm(2);
 const previous = { index: asLogIndex(7), term };
-const entries = [{ index: asLogIndex(8), term, time: asWallClockTime(0), kind: 'command', data: 'o' }] as const;
-const REQUEST: AppendRequest = { type: 'append-request', from, to, term, previous, entries, commit: asLogIndex(7), readRound: 3 };
-const REPLY: AppendReply = { type: 'append-reply', from, to, term, matched: previous.index, hint: previous, readRound: 3 };
+const entries = [
+  { index: asLogIndex(8), term, time: asWallClockTime(0), kind: 'command', data: 'o' },
+] as const;
+const REQUEST: AppendRequest = {
+  type: 'append-request',
+  from,
+  to,
+  term,
+  previous,
+  entries,
+  commit: asLogIndex(7),
+  readRound: 3,
+};
+const REPLY: AppendReply = {
+  type: 'append-reply',
+  from,
+  to,
+  term,
+  matched: previous.index,
+  hint: previous,
+  readRound: 3,
+};
 const LEADER: Status = { role: 'leader', term, leader: from };
 const FOLLOWER: Status = { role: 'follower', term, leader: to };
 
-/** Sends `message` at time 0. Returns a function that tells what is repeated at `time`, in a turn that has lasted `busyMs`. */
-function afterSending(message: RaftMessage, status: Status): (time: number, busyMs?: number) => readonly RaftMessage[] {
+/**
+ * Sends `message` at time 0. Returns a function that tells what is repeated at `time`, in a turn
+ * that has lasted `busyMs`.
+ */
+function afterSending(
+  message: RaftMessage,
+  status: Status,
+): (time: number, busyMs?: number) => readonly RaftMessage[] {
   const queued: RaftMessage[] = [];
   const flushed: RaftMessage[] = [];
   let now = 0;
@@ -38,7 +76,13 @@ it.each([
   ['a follower repeats its reply', REPLY, FOLLOWER, REPLY],
 ])('%s, once in each heartbeat interval of a long turn', (_, message, status, repeated) => {
   const at = afterSending(message, status);
-  expect([at(49), at(50), at(99), at(100), at(400, 10)]).toEqual([[], [repeated], [], [repeated], []]);
+  expect([at(49), at(50), at(99), at(100), at(400, 10)]).toEqual([
+    [],
+    [repeated],
+    [],
+    [repeated],
+    [],
+  ]);
 });
 
 it.each<[string, RaftMessage, Status]>([

@@ -1,7 +1,13 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { asLogIndex, asTerm } from '../../../../src/base/brand.ts';
-import { areInConflict, type CommittedLog, cutAfter, extend, MAX_SPANS } from '../../../../src/store/net/peers/lineage.ts';
+import {
+  areInConflict,
+  type CommittedLog,
+  cutAfter,
+  extend,
+  MAX_SPANS,
+} from '../../../../src/store/net/peers/lineage.ts';
 import { LineageKeeper } from '../../../../src/store/net/peers/lineage-keeper.ts';
 import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 
@@ -10,7 +16,10 @@ const logOf = (terms: readonly number[], compacted = 0, time = 0): CommittedLog 
   compactedIndex: asLogIndex(compacted),
   commitIndex: asLogIndex(terms.length),
   termAt: (index) => (index < compacted ? null : asTerm(terms[index - 1] ?? 0)),
-  entries: (index) => (index > compacted ? [{ index, time, data: '' } as LogEntry] : expect.fail('the entry is compacted')),
+  entries: (index) =>
+    index > compacted
+      ? [{ index, time, data: '' } as LogEntry]
+      : expect.fail('the entry is compacted'),
 });
 
 it.each([
@@ -41,9 +50,11 @@ it('stays bounded and true to its history, whatever is compacted, skipped or los
       let compacted = 0;
       let keeper = new LineageKeeper([], () => {});
       for (const does of steps) {
-        if (does === 'write' || does === 'elect') terms.push((terms.at(-1) ?? 0) + Number(does === 'elect'));
+        if (does === 'write' || does === 'elect')
+          terms.push((terms.at(-1) ?? 0) + Number(does === 'elect'));
         if (does === 'compact') compacted = terms.length;
-        if (does === 'crash') keeper = new LineageKeeper(cutAfter(keeper.current, terms.length - 3), () => {});
+        if (does === 'crash')
+          keeper = new LineageKeeper(cutAfter(keeper.current, terms.length - 3), () => {});
         if (does !== 'follow') continue;
         keeper.follow(logOf(terms, compacted));
         expect(areInConflict(keeper.current, extend([], logOf(terms)))).toBe(false);

@@ -3,12 +3,18 @@ import { asLogIndex, asNodeId, type NodeId } from '../../../../src/base/brand.ts
 import { createSeededRandom } from '../../../../src/base/random.ts';
 import { REAL_DIAL_HOST } from '../../../../src/store/net/connect.ts';
 import { onClientWork } from '../../../../src/store/net/long-turn.ts';
-import { decodeMemberListHttpHeader, encodeMemberListHttpHeader } from '../../../../src/store/net/peers/member-list-header.ts';
+import {
+  decodeMemberListHttpHeader,
+  encodeMemberListHttpHeader,
+} from '../../../../src/store/net/peers/member-list-header.ts';
 import { PeerTransport } from '../../../../src/store/net/peers/peer-transport.ts';
 import type { VoterList } from '../../../../src/store/raft/member-list.ts';
 import { CLUSTER, FakeNode, TOKENS } from '../../../support/fake-node.ts';
 
-const list = (voters: string, since = 0): VoterList => ({ since: asLogIndex(since), voters: voters.split(' ').map(asNodeId) });
+const list = (voters: string, since = 0): VoterList => ({
+  since: asLogIndex(since),
+  voters: voters.split(' ').map(asNodeId),
+});
 const n1 = asNodeId('n1');
 const n2 = asNodeId('n2');
 const stops: (() => unknown)[] = [];
@@ -17,7 +23,10 @@ afterEach(async () => {
   for (const stop of stops.splice(0).reverse()) await stop();
 });
 
-/** A link from `id`, which goes by `own`, to n1, which goes by `others`: whatever is told first about it. */
+/**
+ * A link from `id`, which goes by `own`, to n1, which goes by `others`: whatever is told first
+ * about it.
+ */
 async function meet(id: NodeId, own: VoterList | null, others: VoterList | null) {
   const told: [NodeId, VoterList | null][] = [];
   const logged: unknown[] = [];
@@ -83,7 +92,10 @@ describe('the member list in a handshake', () => {
     expect(same.link).not.toHaveProperty('refusal');
     expect(await meet(n2, list('n1 n2', 9), list('n1 n2 n3'))).toMatchObject({ outcome: 'open' });
     expect(await meet(n2, list('n1 n2'), list('n1 n2 n3', 9))).toMatchObject({ outcome: 'open' });
-    expect(await meet(n2, null, list('n1 n2 n3'))).toMatchObject({ outcome: 'open', told: [[n2, null]] });
+    expect(await meet(n2, null, list('n1 n2 n3'))).toMatchObject({
+      outcome: 'open',
+      told: [[n2, null]],
+    });
     expect(await meet(n2, list('n1 n2'), null)).toMatchObject({ outcome: 'open' });
   });
 
@@ -100,12 +112,23 @@ describe('the member list in a handshake', () => {
       heard: [[n1, others]],
       warnings: [reason],
     });
-    expect(link).toMatchObject({ connected: false, refusal: reason, refusalKind: 'members', failureKind: 'refused' });
+    expect(link).toMatchObject({
+      connected: false,
+      refusal: reason,
+      refusalKind: 'members',
+      failureKind: 'refused',
+    });
   });
 
   it('is named to a node that is not in it', async () => {
-    const { outcome, heard, warnings } = await meet(asNodeId('n4'), list('n1 n4'), list('n1 n2 n3'));
+    const { outcome, heard, warnings } = await meet(
+      asNodeId('n4'),
+      list('n1 n4'),
+      list('n1 n2 n3'),
+    );
     expect({ outcome, heard }).toEqual({ outcome: 'refused', heard: [[n1, list('n1 n2 n3')]] });
-    expect(warnings).toEqual(['n4 is not a member: n1 has n1, n2, n3 as members; raftkv-tui member add adds a node']);
+    expect(warnings).toEqual([
+      'n4 is not a member: n1 has n1, n2, n3 as members; raftkv-tui member add adds a node',
+    ]);
   });
 });

@@ -52,20 +52,30 @@ it('does not blame a restarted process when this node was paused and then reads 
 it.each([
   ['a clone', { ...NEXT, ip: '127.0.0.9' }, 'second-copy'],
   ['a clone with the same memory', applicantOf(claimOf(), '127.0.0.9'), 'second-copy'],
-  ['an empty disk', applicantOf(claimOf({ process: 'new', disk: 'B', state: 'empty' }), '127.0.0.9'), undefined],
-])('names %s once both processes were heard for two seconds, and forgets it when it stops', (_, second, cause) => {
-  const { disks, hearAt } = connected();
-  for (const now of [0, 700, 1_400]) {
-    hearAt(now);
-    expect(disks.judge(N3, second)?.cause).toBeUndefined();
-  }
-  hearAt(2_100);
-  expect(disks.judge(N3, second)).toEqual({ hint: expect.any(String), ...(cause && { cause, url: HERE }) });
-  const [copy, member] = ['127.0.0.9', '127.0.0.1'].map((ip) => ({ url: HERE, ip }));
-  expect(disks.status(N3)).toEqual({ refusedCopy: { kind: 'second', copy, member } });
-  hearAt(12_200);
-  expect(disks.status(N3)).toEqual({});
-});
+  [
+    'an empty disk',
+    applicantOf(claimOf({ process: 'new', disk: 'B', state: 'empty' }), '127.0.0.9'),
+    undefined,
+  ],
+])(
+  'names %s once both processes were heard for two seconds, and forgets it when it stops',
+  (_, second, cause) => {
+    const { disks, hearAt } = connected();
+    for (const now of [0, 700, 1_400]) {
+      hearAt(now);
+      expect(disks.judge(N3, second)?.cause).toBeUndefined();
+    }
+    hearAt(2_100);
+    expect(disks.judge(N3, second)).toEqual({
+      hint: expect.any(String),
+      ...(cause && { cause, url: HERE }),
+    });
+    const [copy, member] = ['127.0.0.9', '127.0.0.1'].map((ip) => ({ url: HERE, ip }));
+    expect(disks.status(N3)).toEqual({ refusedCopy: { kind: 'second', copy, member } });
+    hearAt(12_200);
+    expect(disks.status(N3)).toEqual({});
+  },
+);
 
 it('refuses a second process of an older release', () => {
   expect(connected().disks.judge(N3, { claim: null, url: THERE, ip: '127.0.0.1' })).not.toBeNull();
@@ -78,7 +88,9 @@ it('gives the name to no process that has not shown that it hears this node', ()
 
 it('does not blame the member for a handshake that arrives late', () => {
   const late = applicantOf(claimOf({ last: { term: 3, index: 15 } }));
-  expect(connected().disks.judge(N3, late)).toEqual({ hint: expect.stringContaining('out of date') });
+  expect(connected().disks.judge(N3, late)).toEqual({
+    hint: expect.stringContaining('out of date'),
+  });
 });
 
 it('remembers each acknowledgement, also when a new connection reports less', () => {
@@ -103,8 +115,12 @@ it('remembers each acknowledgement, also when a new connection reports less', ()
 it('judges a halted node by its disk, so that a verdict ends when its reason does', () => {
   const { disks, admitted } = connected();
   disks.closed(N3, admitted);
-  const causeFor = (index: number) => disks.judge(N3, applicantOf(claimOf({ halt: 'older-disk', last: { term: 3, index } })));
-  expect([causeFor(19)?.cause, causeFor(20)]).toEqual(['older-disk', { hint: 'n3 has stopped serving' }]);
+  const causeFor = (index: number) =>
+    disks.judge(N3, applicantOf(claimOf({ halt: 'older-disk', last: { term: 3, index } })));
+  expect([causeFor(19)?.cause, causeFor(20)]).toEqual([
+    'older-disk',
+    { hint: 'n3 has stopped serving' },
+  ]);
 });
 
 it('counts a disk as full until its peer says otherwise or leaves', () => {

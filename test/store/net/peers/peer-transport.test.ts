@@ -50,7 +50,10 @@ async function nowhere(): Promise<string> {
   return door.url;
 }
 
-/** The listening half of a member; what comes back makes the other half, which needs to know where the peers listen. */
+/**
+ * The listening half of a member; what comes back makes the other half, which needs to know where
+ * the peers listen.
+ */
 async function member(
   id: NodeId,
   peers: () => readonly { id: NodeId; url: string }[],
@@ -60,7 +63,10 @@ async function member(
   const told = new Happenings();
   const messages: RaftMessage[] = [];
   let transport: PeerTransport | null = null;
-  const node = await FakeNode.start({ id, onPeer: (from, socket) => transport?.accept(from, socket) });
+  const node = await FakeNode.start({
+    id,
+    onPeer: (from, socket) => transport?.accept(from, socket),
+  });
   urls.set(id, node.url);
   stops.push(() => node.stop());
   return (disks) => {
@@ -106,7 +112,12 @@ async function pair(): Promise<{ a: Member; b: Member; restart: () => Member }> 
   return { a, b, restart: makeB };
 }
 
-const timeoutNow = (from: NodeId, to: NodeId): RaftMessage => ({ type: 'timeout-now', from, to, term: asTerm(3) });
+const timeoutNow = (from: NodeId, to: NodeId): RaftMessage => ({
+  type: 'timeout-now',
+  from,
+  to,
+  term: asTerm(3),
+});
 
 describe('two members', () => {
   it('exchange messages both ways, each over its own connection', async () => {
@@ -117,7 +128,9 @@ describe('two members', () => {
     await Promise.all(arrivals);
     expect(b.messages).toEqual([timeoutNow(n1, n2)]);
     expect(a.messages).toEqual([timeoutNow(n2, n1)]);
-    expect(a.transport.links()).toMatchObject([{ peer: n2, connected: true, queuedBytes: expect.any(Number) }]);
+    expect(a.transport.links()).toMatchObject([
+      { peer: n2, connected: true, queuedBytes: expect.any(Number) },
+    ]);
   });
 
   it('hold votes back until the first handshake with each peer has ended', async () => {
@@ -133,7 +146,15 @@ describe('two members', () => {
     await a.told.next('open n2');
 
     const last = { index: asLogIndex(1), term: asTerm(1) };
-    a.transport.send({ type: 'vote-request', from: n1, to: n2, term: asTerm(3), last, preVote: false, transfer: false });
+    a.transport.send({
+      type: 'vote-request',
+      from: n1,
+      to: n2,
+      term: asTerm(3),
+      last,
+      preVote: false,
+      transfer: false,
+    });
     a.transport.send(timeoutNow(n1, n2));
     await b.told.next('message');
     expect(b.messages.map(({ type }) => type)).toEqual(['timeout-now']);
@@ -145,7 +166,9 @@ describe('two members', () => {
 
   it('know that they are heard once both connections are open', async () => {
     const urls = new Map<NodeId, string>();
-    const address = (id: NodeId): { id: NodeId; url: string }[] => [{ id, url: urls.get(id) ?? '' }];
+    const address = (id: NodeId): { id: NodeId; url: string }[] => [
+      { id, url: urls.get(id) ?? '' },
+    ];
     const makeA = await member(n1, () => address(n2), urls);
     const makeB = await member(n2, () => address(n1), urls);
     const a = makeA();
@@ -160,7 +183,13 @@ describe('two members', () => {
     const { a, b } = await pair();
     const sent = Array.from(
       { length: 50 },
-      (_, i): RaftMessage => ({ type: 'read-index-request', from: n1, to: n2, term: asTerm(1), read: i }),
+      (_, i): RaftMessage => ({
+        type: 'read-index-request',
+        from: n1,
+        to: n2,
+        term: asTerm(1),
+        read: i,
+      }),
     );
     for (const message of sent) a.transport.send(message);
     while (b.messages.length < sent.length) await b.told.next('message');
@@ -171,11 +200,25 @@ describe('two members', () => {
     const { a, b } = await pair();
     const reply = (matched: number | null, readRound: number, term = 1): RaftMessage => ({
       type: 'append-reply',
-      ...{ from: n1, to: n2, term: asTerm(term), readRound, hint: { index: asLogIndex(9), term: asTerm(1) } },
+      ...{
+        from: n1,
+        to: n2,
+        term: asTerm(term),
+        readRound,
+        hint: { index: asLogIndex(9), term: asTerm(1) },
+      },
       matched: matched === null ? null : asLogIndex(matched),
     });
     const last = timeoutNow(n1, n2);
-    const kept = [reply(3, 2), reply(2, 2), reply(4, 1), reply(null, 2), reply(5, 2), reply(5, 2, 2), last];
+    const kept = [
+      reply(3, 2),
+      reply(2, 2),
+      reply(4, 1),
+      reply(null, 2),
+      reply(5, 2),
+      reply(5, 2, 2),
+      last,
+    ];
     for (const message of [reply(1, 1), reply(2, 1), ...kept]) a.transport.send(message);
     while (!b.messages.some(({ type }) => type === 'timeout-now')) await b.told.next('message');
     expect(b.messages).toEqual(kept);
@@ -217,7 +260,11 @@ describe('two members', () => {
   it('dial a peer at once that has dialled them, however long they meant to wait', async () => {
     const urls = new Map<NodeId, string>();
     // Draws that make every wait between attempts longer than any test.
-    const patient: RandomSource = { ...createSeededRandom(1), next: () => 1e6, fork: () => patient };
+    const patient: RandomSource = {
+      ...createSeededRandom(1),
+      next: () => 1e6,
+      fork: () => patient,
+    };
     const peers = [{ id: n2, url: await nowhere() }];
     const makeA = await member(n1, () => peers, urls, patient);
     const makeB = await member(n2, () => [{ id: n1, url: urls.get(n1) ?? '' }], urls);
@@ -237,7 +284,9 @@ describe('two members', () => {
     const alone = make();
     alone.transport.start();
     alone.transport.send(timeoutNow(n1, n2));
-    expect(alone.transport.links()).toMatchObject([{ peer: n2, connected: false, rttMs: null, queuedBytes: 0 }]);
+    expect(alone.transport.links()).toMatchObject([
+      { peer: n2, connected: false, rttMs: null, queuedBytes: 0 },
+    ]);
   });
 
   it('go on without a member that their log names and their node.json does not', async () => {
@@ -262,7 +311,8 @@ describe('two members', () => {
 });
 
 describe('members that change', () => {
-  const membersAt = (...urls: readonly [NodeId, string][]): ReadonlyMap<NodeId, string> => new Map(urls);
+  const membersAt = (...urls: readonly [NodeId, string][]): ReadonlyMap<NodeId, string> =>
+    new Map(urls);
 
   it('connect a node when it joins', async () => {
     const makeA = await member(n1, () => []);
@@ -348,7 +398,15 @@ describe('a bad peer', () => {
     return { a, socket, closed: closed.promise };
   }
 
-  const vote = { from: 'n2', to: 'n1', term: 2, lastLogIndex: 1, lastLogTerm: 1, preVote: false, transfer: false };
+  const vote = {
+    from: 'n2',
+    to: 'n1',
+    term: 2,
+    lastLogIndex: 1,
+    lastLogTerm: 1,
+    preVote: false,
+    transfer: false,
+  };
   const append = {
     from: 'n2',
     to: 'n1',
@@ -391,13 +449,33 @@ describe('a bad peer', () => {
       },
     ],
     ['an entry ahead of the term', 'raft.appendEntries', { ...append, entries: [[3, 5, 'x']] }],
-    ['an entry that is no tuple', 'raft.appendEntries', { ...append, entries: [{ index: 9, term: 2 }] }],
-    ['too many entries', 'raft.appendEntries', { ...append, entries: Array.from({ length: 1_025 }, () => [2, 5]) }],
-    ['an entry that is no Unicode', 'raft.appendEntries', { ...append, entries: [[2, 5, '\ud800']] }],
-    ['an index at the end of numbers', 'raft.appendEntries', { ...append, prevLogIndex: Number.MAX_SAFE_INTEGER }],
+    [
+      'an entry that is no tuple',
+      'raft.appendEntries',
+      { ...append, entries: [{ index: 9, term: 2 }] },
+    ],
+    [
+      'too many entries',
+      'raft.appendEntries',
+      { ...append, entries: Array.from({ length: 1_025 }, () => [2, 5]) },
+    ],
+    [
+      'an entry that is no Unicode',
+      'raft.appendEntries',
+      { ...append, entries: [[2, 5, '\ud800']] },
+    ],
+    [
+      'an index at the end of numbers',
+      'raft.appendEntries',
+      { ...append, prevLogIndex: Number.MAX_SAFE_INTEGER },
+    ],
     ['a snapshot of a terabyte', 'raft.installSnapshot', { ...piece, sizeBytes: 2 ** 40 }],
     ['a piece beyond its snapshot', 'raft.installSnapshot', { ...piece, offset: 100 }],
-    ['a piece over its size', 'raft.installSnapshot', { ...piece, sizeBytes: 1e6, data: 'A'.repeat(90_000) }],
+    [
+      'a piece over its size',
+      'raft.installSnapshot',
+      { ...piece, sizeBytes: 1e6, data: 'A'.repeat(90_000) },
+    ],
     ['a piece that is no base64', 'raft.installSnapshot', { ...piece, data: 'no base64!' }],
   ])('loses its connection over %s', async (_, method, params) => {
     const { a, socket, closed } = await intruder();

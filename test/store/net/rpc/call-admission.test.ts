@@ -2,12 +2,23 @@ import { describe, expect, it } from 'vitest';
 import type { WebSocket } from 'ws';
 import { asMillis } from '../../../../src/base/brand.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
-import { CallAdmission, type CallAdmissionLimits } from '../../../../src/store/net/rpc/call-admission.ts';
+import {
+  CallAdmission,
+  type CallAdmissionLimits,
+} from '../../../../src/store/net/rpc/call-admission.ts';
 import type { ConnectionQueue } from '../../../../src/store/net/rpc/connection-queue.ts';
 import { FrameAdmission } from '../../../../src/store/net/rpc/frame-admission.ts';
 
 const BOUNDS: CallAdmissionLimits = {
-  ...{ calls: [20, 100], targetMs: 100, reservedCalls: 2, turnFrames: 10, turnMs: 10, maxWaitMs: 50, refusalShare: 0.1 },
+  ...{
+    calls: [20, 100],
+    targetMs: 100,
+    reservedCalls: 2,
+    turnFrames: 10,
+    turnMs: 10,
+    maxWaitMs: 50,
+    refusalShare: 0.1,
+  },
 };
 
 /** A node whose clock and turns are moved by hand. */
@@ -91,15 +102,20 @@ class Connection {
   }
 }
 
-// The bug: only calls of one connection were bounded, not those of all. Under ten times its load a cluster did 8 % of its peak and lost
-// its leader.
+// The bug: only calls of one connection were bounded, not those of all. Under ten times its load a
+// cluster did 8 % of its peak and lost its leader.
 describe('the admission of calls', () => {
   it('admits calls up to its limit, leaves the rest unread, and continues in order', () => {
     const world = new World({ turnFrames: 1_000, maxWaitMs: 1e9 });
     const one = new Connection(world);
     one.send(0, 50);
     world.turn();
-    expect([one.served.length, world.controller.calls, world.controller.waitingFrames, one.paused]).toEqual([20, 20, 30, true]);
+    expect([
+      one.served.length,
+      world.controller.calls,
+      world.controller.waitingFrames,
+      one.paused,
+    ]).toEqual([20, 20, 30, true]);
     one.queue.ended(15);
     world.turn();
     expect([one.served.length, one.paused]).toEqual([35, true]);
@@ -236,7 +252,10 @@ describe('refusals', () => {
       hasRoom: () => true,
       serve: () => expect.fail('no call is admitted'),
       refuse: (frame) => refused.push(`parsed ${frame}`),
-      bulk: { accepts: (frame) => `${frame}` !== 'c', refuse: (frames) => refused.push(frames.join('')) },
+      bulk: {
+        accepts: (frame) => `${frame}` !== 'c',
+        refuse: (frames) => refused.push(frames.join('')),
+      },
       pause: () => {},
       resume: () => {},
     });

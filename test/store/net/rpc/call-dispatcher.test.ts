@@ -17,9 +17,17 @@ it('the response to a batch fits into one frame, with an error for each large re
     log: () => {},
     onUnwritable: () => {},
   });
-  const calls = ['large', 'large', 'small'].map((method, id) => ({ jsonrpc: '2.0' as const, id, method }));
+  const calls = ['large', 'large', 'small'].map((method, id) => ({
+    jsonrpc: '2.0' as const,
+    id,
+    method,
+  }));
   dispatcher.dispatch({ type: 'calls', batch: true, calls }, () => {});
   const text = await promise;
   expect(text.length).toBeLessThan(LIMITS.replyFrameBytes);
-  expect(JSON.parse(text)).toMatchObject([{ result: expect.any(String) }, { id: 1, error: { code: -32003 } }, { result: 'ok' }]);
+  expect(JSON.parse(text)).toMatchObject([
+    { result: expect.any(String) },
+    { id: 1, error: { code: -32003 } },
+    { result: 'ok' },
+  ]);
 });

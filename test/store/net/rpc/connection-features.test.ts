@@ -29,7 +29,9 @@ describe('the size of a frame', () => {
     for (const headers of [{}, { 'x-raftkv-frame-bytes': '-1' }]) {
       const socket = connectionWith(headers);
       expect(findFrameSizeProblem(socket, LIMITS.assumedFrameBytes)).toBe(null);
-      expect(findFrameSizeProblem(socket, LIMITS.assumedFrameBytes + 1)).toContain('runs an older release');
+      expect(findFrameSizeProblem(socket, LIMITS.assumedFrameBytes + 1)).toContain(
+        'runs an older release',
+      );
     }
   });
 });
@@ -46,12 +48,19 @@ describe('a program of release c33900a', () => {
 
 it('shares progress only with a client that asks for it', () => {
   const all = [CLIENT_FEATURE_HEADERS, { 'x-raftkv-batch-calls': '32' }];
-  expect(all.map((headers) => connectionFeatures(connectionWith(headers)).sharesNotices)).toEqual([true, false]);
+  expect(all.map((headers) => connectionFeatures(connectionWith(headers)).sharesNotices)).toEqual([
+    true,
+    false,
+  ]);
 });
 
 describe('batches', () => {
   it('are sent only where they are accepted, and never exceed the limit of this program', () => {
-    for (const headers of [SERVER_FEATURE_HEADERS, CLIENT_FEATURE_HEADERS, { 'x-raftkv-batch-calls': '1000' }])
+    for (const headers of [
+      SERVER_FEATURE_HEADERS,
+      CLIENT_FEATURE_HEADERS,
+      { 'x-raftkv-batch-calls': '1000' },
+    ])
       expect(connectionFeatures(connectionWith(headers)).batchCalls).toBe(LIMITS.batchCalls);
     for (const headers of [{}, { 'x-raftkv-batch-calls': 'many' }, { 'x-raftkv-batch-calls': '0' }])
       expect(connectionFeatures(connectionWith(headers)).batchCalls).toBe(1);

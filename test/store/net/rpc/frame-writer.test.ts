@@ -2,11 +2,19 @@ import { expect, it } from 'vitest';
 import type { WebSocket } from 'ws';
 import { realClock } from '../../../../src/base/clock.ts';
 import { onClientWork } from '../../../../src/store/net/long-turn.ts';
-import { FrameWriter, flushQueuedWebSocketFrames } from '../../../../src/store/net/rpc/frame-writer.ts';
+import {
+  FrameWriter,
+  flushQueuedWebSocketFrames,
+} from '../../../../src/store/net/rpc/frame-writer.ts';
 
 it('sends frames beyond the size of a turn in later turns, in order, and counts them as buffered', async () => {
   const sent: string[] = [];
-  const socket = { readyState: 1, OPEN: 1, bufferedAmount: 0, send: (text: string) => void sent.push(text) } as WebSocket;
+  const socket = {
+    readyState: 1,
+    OPEN: 1,
+    bufferedAmount: 0,
+    send: (text: string) => void sent.push(text),
+  } as WebSocket;
   const writer = new FrameWriter(socket, realClock, 4);
   for (const text of ['aa', 'bbb', 'ccccc', 'd']) writer.write(text);
   flushQueuedWebSocketFrames();
@@ -20,7 +28,12 @@ it('sends frames beyond the size of a turn in later turns, in order, and counts 
 
 it('sends to peers first, also in the middle of sending to many clients', () => {
   const sent: string[] = [];
-  const socket = { readyState: 1, OPEN: 1, bufferedAmount: 0, send: (text: string) => void sent.push(text) } as WebSocket;
+  const socket = {
+    readyState: 1,
+    OPEN: 1,
+    bufferedAmount: 0,
+    send: (text: string) => void sent.push(text),
+  } as WebSocket;
   const peer = new FrameWriter(socket, realClock, Number.POSITIVE_INFINITY, true);
   for (const text of ['a', 'b', 'c']) new FrameWriter(socket, realClock).write(text);
   peer.write('append');

@@ -22,7 +22,15 @@ function watched(measures: boolean, leastMs?: () => number) {
   rememberConnectionFeatures(socket as unknown as WebSocket, stream, {});
   const onDead = vi.fn();
   const onPart = vi.fn();
-  const options = { clock: realClock, everyMs: EVERY_MS, leastMs, measures, paused: () => false, onDead, onPart };
+  const options = {
+    clock: realClock,
+    everyMs: EVERY_MS,
+    leastMs,
+    measures,
+    paused: () => false,
+    onDead,
+    onPart,
+  };
   const liveness = new LivenessMonitor(socket as unknown as WebSocket, options);
   const round = (): number => {
     vi.advanceTimersByTime(EVERY_MS);
@@ -45,7 +53,9 @@ describe('a marker', () => {
 
   it('is not sent so often that the other end sees a flood of pings', () => {
     const { liveness, round } = watched(false);
-    expect(Array.from({ length: 300 }, () => liveness.sendMarker(() => {})).filter(Boolean)).toHaveLength(64);
+    expect(
+      Array.from({ length: 300 }, () => liveness.sendMarker(() => {})).filter(Boolean),
+    ).toHaveLength(64);
     round();
     expect(liveness.sendMarker(() => {})).toBe(true);
     liveness.stop();
@@ -91,7 +101,8 @@ describe('a sign of life', () => {
 
 it('measures a round trip that is longer than the interval, and ignores the pongs of other pings', () => {
   const { liveness, socket } = watched(true);
-  const answerLater = (): void => void setTimeout(() => socket.emit('pong', Buffer.alloc(0)), 2.4 * EVERY_MS);
+  const answerLater = (): void =>
+    void setTimeout(() => socket.emit('pong', Buffer.alloc(0)), 2.4 * EVERY_MS);
   answerLater();
   socket.ping.mockImplementation(answerLater);
   for (let rounds = 0; rounds < 30; rounds += 1) {

@@ -27,7 +27,8 @@ class Connection {
   }
 
   answer(count: number): void {
-    for (const id of this.unread.splice(0, count)) this.calls.settle({ jsonrpc: '2.0', id, result: 'done' });
+    for (const id of this.unread.splice(0, count))
+      this.calls.settle({ jsonrpc: '2.0', id, result: 'done' });
   }
 }
 
@@ -45,19 +46,24 @@ it('sends a window of a burst, and the rest in order as responses arrive', async
   expect([connection.outcomes, connection.calls.size]).toEqual([{ done: WINDOW + 3 }, 0]);
 });
 
-it.each([20, 5_000])('leaves one window to a node under tenfold load, with deadlines of %i ms', async (deadlineMs) => {
-  const connection = new Connection();
-  let mostUnread = 0;
-  for (let step = 0; step < 100; step += 1) {
-    connection.ask(100, deadlineMs);
-    connection.answer(10);
-    mostUnread = Math.max(mostUnread, connection.unread.length);
-    await vi.advanceTimersByTimeAsync(10);
-  }
-  expect(mostUnread).toBe(WINDOW);
-  // Only the calls of the last moments still wait for the window.
-  expect(connection.calls.size).toBeLessThanOrEqual(WINDOW + 100 * (LIMITS.maxCallWaitMs / 10 + 1));
-});
+it.each([20, 5_000])(
+  'leaves one window to a node under tenfold load, with deadlines of %i ms',
+  async (deadlineMs) => {
+    const connection = new Connection();
+    let mostUnread = 0;
+    for (let step = 0; step < 100; step += 1) {
+      connection.ask(100, deadlineMs);
+      connection.answer(10);
+      mostUnread = Math.max(mostUnread, connection.unread.length);
+      await vi.advanceTimersByTimeAsync(10);
+    }
+    expect(mostUnread).toBe(WINDOW);
+    // Only the calls of the last moments still wait for the window.
+    expect(connection.calls.size).toBeLessThanOrEqual(
+      WINDOW + 100 * (LIMITS.maxCallWaitMs / 10 + 1),
+    );
+  },
+);
 
 it('refuses what has waited too long only once the node answers', async () => {
   const connection = new Connection();
@@ -67,18 +73,27 @@ it('refuses what has waited too long only once the node answers', async () => {
   connection.ask(1);
   connection.answer(1);
   await vi.advanceTimersByTimeAsync(0);
-  expect([connection.outcomes, connection.unread.at(-1)]).toEqual([{ done: 1, OVERLOADED: 2 }, WINDOW + 3]);
+  expect([connection.outcomes, connection.unread.at(-1)]).toEqual([
+    { done: 1, OVERLOADED: 2 },
+    WINDOW + 3,
+  ]);
 });
 
-it.each(['deadline', 'close'])('ends sent calls unknown at the %s, and others definite and unsent', async (end) => {
-  const connection = new Connection();
-  connection.ask(WINDOW + 2, 50);
-  if (end === 'close') connection.calls.close();
-  await vi.advanceTimersByTimeAsync(end === 'close' ? 0 : 50);
-  expect([connection.outcomes, connection.clock.timers]).toEqual([{ UNKNOWN_OUTCOME: WINDOW, NO_QUORUM: 2 }, 0]);
-  connection.answer(WINDOW);
-  expect(connection.unread).toEqual([]);
-});
+it.each(['deadline', 'close'])(
+  'ends sent calls unknown at the %s, and others definite and unsent',
+  async (end) => {
+    const connection = new Connection();
+    connection.ask(WINDOW + 2, 50);
+    if (end === 'close') connection.calls.close();
+    await vi.advanceTimersByTimeAsync(end === 'close' ? 0 : 50);
+    expect([connection.outcomes, connection.clock.timers]).toEqual([
+      { UNKNOWN_OUTCOME: WINDOW, NO_QUORUM: 2 },
+      0,
+    ]);
+    connection.answer(WINDOW);
+    expect(connection.unread).toEqual([]);
+  },
+);
 
 it('ends each call at its own deadline, with one timer for all', async () => {
   const connection = new Connection();

@@ -3,7 +3,10 @@ import { realClock } from '../../../../src/base/clock.ts';
 import { RpcError } from '../../../../src/base/errors.ts';
 import { LIMITS } from '../../../../src/base/limits.ts';
 import { dialWebSocket } from '../../../../src/store/net/connect.ts';
-import { CallAdmission, DEFAULT_ADMISSION_LIMITS } from '../../../../src/store/net/rpc/call-admission.ts';
+import {
+  CallAdmission,
+  DEFAULT_ADMISSION_LIMITS,
+} from '../../../../src/store/net/rpc/call-admission.ts';
 import { connectionFeatures } from '../../../../src/store/net/rpc/connection-features.ts';
 import type { RpcHandler } from '../../../../src/store/net/rpc/rpc-handler.ts';
 import { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
@@ -19,7 +22,11 @@ async function serve(
   rpcLimits: FakeNodeOptions['rpcLimits'] = {},
   options: Pick<FakeNodeOptions, 'admission'> = {},
 ): Promise<FakeNode> {
-  const node = await FakeNode.start({ handlers: new Map(Object.entries(handlers)), rpcLimits, ...options });
+  const node = await FakeNode.start({
+    handlers: new Map(Object.entries(handlers)),
+    rpcLimits,
+    ...options,
+  });
   nodes.push(node);
   return node;
 }
@@ -29,7 +36,11 @@ afterEach(async () => {
 });
 
 /** A handler that answers when it is told to. */
-function held(): { readonly handler: RpcHandler; readonly release: () => void; readonly called: () => number } {
+function held(): {
+  readonly handler: RpcHandler;
+  readonly release: () => void;
+  readonly called: () => number;
+} {
   const gate = Promise.withResolvers<void>();
   let calls = 0;
   const handler: RpcHandler = async () => {
@@ -40,7 +51,8 @@ function held(): { readonly handler: RpcHandler; readonly release: () => void; r
   return { handler, release: gate.resolve, called: () => calls };
 }
 
-const closed = (node: FakeNode): Promise<void> => new Promise((resolve) => node.accepted[0]?.whenClosed(resolve));
+const closed = (node: FakeNode): Promise<void> =>
+  new Promise((resolve) => node.accepted[0]?.whenClosed(resolve));
 
 describe('a request', () => {
   const method = 'slow';
@@ -58,7 +70,9 @@ describe('a request', () => {
 
   it('has an unknown outcome when the connection closes after sending', async () => {
     const node = await serve({ [method]: (_params, { connection }) => connection.terminate() });
-    await expect((await node.client()).request(method, {})).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
+    await expect((await node.client()).request(method, {})).rejects.toMatchObject({
+      kind: 'UNKNOWN_OUTCOME',
+    });
   });
 
   it('fails definitely when the connection was already closed', async () => {
@@ -67,14 +81,19 @@ describe('a request', () => {
     const gone = new Promise<void>((resolve) => client.whenClosed(resolve));
     client.terminate();
     await gone;
-    await expect(client.request(method, {})).rejects.toMatchObject({ kind: 'NO_QUORUM', outcome: 'definite' });
+    await expect(client.request(method, {})).rejects.toMatchObject({
+      kind: 'NO_QUORUM',
+      outcome: 'definite',
+    });
   });
 
   it('is refused, definite, above the bound of waiting requests', async () => {
     const { handler, release } = held();
     const node = await serve({ [method]: handler });
     const client = await node.client();
-    const waiting = Array.from({ length: LIMITS.pendingRequests }, () => client.request(method, {}));
+    const waiting = Array.from({ length: LIMITS.pendingRequests }, () =>
+      client.request(method, {}),
+    );
     for (const one of waiting) one.catch(() => {});
     await expect(client.request(method, {})).rejects.toMatchObject({ kind: 'OVERLOADED' });
     release();
@@ -128,7 +147,10 @@ describe('a handler', () => {
         },
       })
     ).client();
-    await expect(client.request(method, {})).rejects.toMatchObject({ kind: 'OVERLOADED', data: { retryAfterMs: 30 } });
+    await expect(client.request(method, {})).rejects.toMatchObject({
+      kind: 'OVERLOADED',
+      data: { retryAfterMs: 30 },
+    });
   });
 });
 
@@ -137,8 +159,15 @@ it('a call is answered under the id it came with, and not at all without one', a
   const seen: unknown[] = [];
   const node = await serve({ [method]: (params) => void seen.push(params) });
   const raw = await RawClient.upgraded(node.server.port);
-  const call = (members: object): Buffer => frame({ payload: JSON.stringify({ jsonrpc: '2.0', method, ...members }) });
-  raw.write(Buffer.concat([call({ params: { n: 0 } }), call({ id: 'a"\u{1F600}', params: { n: 1 } }), call({ id: -7 })]));
+  const call = (members: object): Buffer =>
+    frame({ payload: JSON.stringify({ jsonrpc: '2.0', method, ...members }) });
+  raw.write(
+    Buffer.concat([
+      call({ params: { n: 0 } }),
+      call({ id: 'a"\u{1F600}', params: { n: 1 } }),
+      call({ id: -7 }),
+    ]),
+  );
   await raw.until('"id":-7');
   expect(seen).toEqual([{ n: 0 }, { n: 1 }, undefined]);
   const answers = [
@@ -162,9 +191,16 @@ describe('a batch', () => {
     await raw.until('"id":1');
     expect(raw.text).toContain('[{"jsonrpc":"2.0","id":1,"result":{"n":1}}]');
     expect(raw.text).not.toContain('"n":0');
-    raw.write(frame({ payload: '[{"jsonrpc":"2.0","id":2,"method":"echo"},{"jsonrpc":"2.0","id":3,"method":"none"}]' }));
+    raw.write(
+      frame({
+        payload:
+          '[{"jsonrpc":"2.0","id":2,"method":"echo"},{"jsonrpc":"2.0","id":3,"method":"none"}]',
+      }),
+    );
     await raw.until('"id":3');
-    expect(raw.text).toMatch(/\[\{"jsonrpc":"2.0","id":2,"result":null\},\{"jsonrpc":"2.0","id":3,"error":\{"code":-32601/);
+    expect(raw.text).toMatch(
+      /\[\{"jsonrpc":"2.0","id":2,"result":null\},\{"jsonrpc":"2.0","id":3,"error":\{"code":-32601/,
+    );
     raw.destroy();
   });
 });
@@ -175,7 +211,9 @@ describe('the calls of one turn', () => {
     const node = await serve({ slow: handler, echo: (params) => params });
     const client = await node.client();
     const slow = client.request('slow', {});
-    const quick = Array.from({ length: 2 * LIMITS.batchCalls }, (_, n) => client.request('echo', { n }));
+    const quick = Array.from({ length: 2 * LIMITS.batchCalls }, (_, n) =>
+      client.request('echo', { n }),
+    );
     expect(await Promise.all(quick)).toEqual(quick.map((_, n) => ({ n })));
     expect(client.pendingRequests).toBe(1);
     release();
@@ -191,7 +229,10 @@ describe('the calls of one turn', () => {
       },
     });
     const told: unknown[] = [];
-    const client = await node.client('client', new Map([['told', (params: unknown) => void told.push(params)]]));
+    const client = await node.client(
+      'client',
+      new Map([['told', (params: unknown) => void told.push(params)]]),
+    );
     const calls = ['echo', 'event', 'echo'].map((method, n) => client.request(method, { n }));
     expect(await Promise.all(calls)).toEqual([{ n: 0 }, { n: 1 }, { n: 2 }]);
     expect(told).toEqual([{ n: 1 }]);
@@ -200,7 +241,9 @@ describe('the calls of one turn', () => {
   it('are answered in few frames if the client accepts that, and otherwise one by one', async () => {
     const node = await serve({ echo: (params) => params });
     const calls = Buffer.concat(
-      [1, 2, 3].map((id) => frame({ payload: JSON.stringify({ jsonrpc: '2.0', id, method: 'echo', params: { id } }) })),
+      [1, 2, 3].map((id) =>
+        frame({ payload: JSON.stringify({ jsonrpc: '2.0', id, method: 'echo', params: { id } }) }),
+      ),
     );
     const answer = (id: number): string => `{"jsonrpc":"2.0","id":${id},"result":{"id":${id}}}`;
     const ours = await RawClient.upgraded(node.server.port, { 'X-Raftkv-Batch-Calls': '2' });
@@ -253,7 +296,12 @@ describe('overload', () => {
     const node = await serve({ slow: handler }, { inflightBytes: 1_000 });
     const raw = await RawClient.upgraded(node.server.port);
     const call = frame({
-      payload: JSON.stringify({ jsonrpc: '2.0', id: 1, method: 'slow', params: { text: 'x'.repeat(2_000) } }),
+      payload: JSON.stringify({
+        jsonrpc: '2.0',
+        id: 1,
+        method: 'slow',
+        params: { text: 'x'.repeat(2_000) },
+      }),
     });
     raw.write(Buffer.concat([call, call]));
     await expect.poll(() => raw.closeCode).toBe(1013);
@@ -277,7 +325,10 @@ describe('overload', () => {
     const refused = Array.from({ length: 6 }, () => flood.request('slow', {}));
     expect(await quiet.request('echo', { asked: true })).toEqual({ asked: true });
     for (const answer of await Promise.allSettled(refused)) {
-      expect(answer).toMatchObject({ status: 'rejected', reason: { kind: 'OVERLOADED', data: { retryAfterMs: 50 } } });
+      expect(answer).toMatchObject({
+        status: 'rejected',
+        reason: { kind: 'OVERLOADED', data: { retryAfterMs: 50 } },
+      });
     }
     expect([called(), admission.calls]).toEqual([4, 4]);
     release();
@@ -287,20 +338,34 @@ describe('overload', () => {
   });
 
   it('refuses a call in the same words, however it is spelled, and no notification', async () => {
-    const limits = { ...DEFAULT_ADMISSION_LIMITS, calls: [0, 0], reservedCalls: 0, maxWaitMs: 0 } as const;
+    const limits = {
+      ...DEFAULT_ADMISSION_LIMITS,
+      calls: [0, 0],
+      reservedCalls: 0,
+      maxWaitMs: 0,
+    } as const;
     const node = await serve({}, {}, { admission: new CallAdmission(limits, systemClock) });
     const raw = await RawClient.upgraded(node.server.port);
     const ids = [0, 999_999_999_999_999, Number.MAX_SAFE_INTEGER, -1];
-    const others = ['{"jsonrpc":"2.0","method":"slow"}', '{"method":"slow","id":7,"jsonrpc":"2.0"}'];
+    const others = [
+      '{"jsonrpc":"2.0","method":"slow"}',
+      '{"method":"slow","id":7,"jsonrpc":"2.0"}',
+    ];
     raw.write(Buffer.concat([...ids.map(call), ...others].map((payload) => frame({ payload }))));
-    const refusal = (id: number): string => JSON.stringify(buildRpcErrorResponse(id, 'OVERLOADED', { retryAfterMs: 50 }));
+    const refusal = (id: number): string =>
+      JSON.stringify(buildRpcErrorResponse(id, 'OVERLOADED', { retryAfterMs: 50 }));
     await raw.until(refusal(7));
     expect(raw.text.match(/\{"jsonrpc".*?\}\}\}/g)).toEqual([...ids, 7].map(refusal));
     raw.destroy();
   });
 
   it('refuses each call of a long run once and in order, also around one that must be parsed', async () => {
-    const limits = { ...DEFAULT_ADMISSION_LIMITS, calls: [0, 0], reservedCalls: 0, maxWaitMs: 0 } as const;
+    const limits = {
+      ...DEFAULT_ADMISSION_LIMITS,
+      calls: [0, 0],
+      reservedCalls: 0,
+      maxWaitMs: 0,
+    } as const;
     const admission = new CallAdmission(limits, systemClock);
     const node = await serve({}, {}, { admission });
     const raw = await RawClient.upgraded(node.server.port);
@@ -365,10 +430,18 @@ describe('pings', () => {
 it('counts a response as progress, unless its call has timed out', async () => {
   const { handler, release } = held();
   const node = await serve({ slow: handler });
-  const { client, socket } = await dialWebSocket({ url: node.url, token: TOKENS.client }, (opened) => ({
-    client: new RpcSocket(opened, { role: 'server', clock: realClock, handlers: new Map(), log: () => {} }),
-    socket: opened,
-  }));
+  const { client, socket } = await dialWebSocket(
+    { url: node.url, token: TOKENS.client },
+    (opened) => ({
+      client: new RpcSocket(opened, {
+        role: 'server',
+        clock: realClock,
+        handlers: new Map(),
+        log: () => {},
+      }),
+      socket: opened,
+    }),
+  );
   await expect(client.request('slow', {}, 1)).rejects.toMatchObject({ kind: 'UNKNOWN_OUTCOME' });
   release();
   await new Promise((resolve) => socket.on('message', resolve));
@@ -380,10 +453,18 @@ it('counts a response as progress, unless its call has timed out', async () => {
 
 it('tells a client that its call is still arriving', async () => {
   const node = await serve({});
-  const { client, stream } = await dialWebSocket({ url: node.url, token: TOKENS.client }, (socket) => {
-    const rpc = new RpcSocket(socket, { role: 'server', clock: realClock, handlers: new Map(), log: () => {} });
-    return { client: rpc, stream: connectionFeatures(socket).stream };
-  });
+  const { client, stream } = await dialWebSocket(
+    { url: node.url, token: TOKENS.client },
+    (socket) => {
+      const rpc = new RpcSocket(socket, {
+        role: 'server',
+        clock: realClock,
+        handlers: new Map(),
+        log: () => {},
+      });
+      return { client: rpc, stream: connectionFeatures(socket).stream };
+    },
+  );
   expect(client.stalledMs).toBe(Number.POSITIVE_INFINITY);
   stream?.write(frame({ opcode: OPCODE.text, payload: 'x'.repeat(10_000) }).subarray(0, 100));
   const sendMore = (): number => {

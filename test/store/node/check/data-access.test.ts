@@ -13,6 +13,9 @@ it('advises creating a data folder that does not exist yet, if the node may not 
     import { checkAccess } from '${new URL('../../../../src/store/node/check/data-access.ts', import.meta.url)}';
     if (process.getuid() === 0) process.setuid(4321);
     console.log((await checkAccess({ dataDir: 'data' }, '.'))[0].remedy);`;
-  const remedy = execFileSync(process.execPath, ['--input-type=module', '-e', program], { cwd: volume, encoding: 'utf8' });
+  const remedy = execFileSync(process.execPath, ['--input-type=module', '-e', program], {
+    cwd: volume,
+    encoding: 'utf8',
+  });
   expect(remedy).toContain(`install -d -m 700 -o ${process.getuid?.() || 4321} data)`);
 });

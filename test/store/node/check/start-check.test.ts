@@ -30,7 +30,10 @@ import { ConnectionGate } from '../../../../src/store/net/connection-gate.ts';
 import { RpcSocket } from '../../../../src/store/net/rpc/rpc-socket.ts';
 import { reportFailedStart } from '../../../../src/store/node/check/failed-start.ts';
 import { checkNextStart } from '../../../../src/store/node/check/start-check.ts';
-import { type LoadedNodeConfig, loadNodeConfig } from '../../../../src/store/node/config/load-config.ts';
+import {
+  type LoadedNodeConfig,
+  loadNodeConfig,
+} from '../../../../src/store/node/config/load-config.ts';
 import type { RunningNode } from '../../../../src/store/node/start-node.ts';
 import { startEmbeddedNode } from '../../../support/node-group.ts';
 import { needsRoot } from '../../../support/programs.ts';
@@ -59,7 +62,9 @@ async function start(id: string): Promise<LoadedNodeConfig> {
 /** Leaves out what depends on the file system of the temporary folder. */
 async function check(running?: LoadedNodeConfig): Promise<string> {
   const { problems } = await checkNextStart(at('n1/node.json'), running);
-  return problems.flatMap(({ level, text }) => (/tmpfs|overlay/.test(text) ? [] : `${level}: ${text}`)).join('\n');
+  return problems
+    .flatMap(({ level, text }) => (/tmpfs|overlay/.test(text) ? [] : `${level}: ${text}`))
+    .join('\n');
 }
 
 beforeEach(async () => {
@@ -88,10 +93,18 @@ it('passes a new node without changing a file, and passes it while it runs', asy
 
 it.each<readonly [string, () => unknown, RegExp]>([
   ['a bad limited token', () => write('n1/limited.token', 'x'), /limited\.token line 1/],
-  ["another node's key", () => copyFileSync(at('n2/node.key'), at('n1/node.key')), /is not the key of/],
+  [
+    "another node's key",
+    () => copyFileSync(at('n2/node.key'), at('n1/node.key')),
+    /is not the key of/,
+  ],
   ['a file in place of a folder', () => write('n1/data/wal', ''), /wal is not a folder/],
   ['data of a newer release', () => write('n1/data/format.json', '{"format":99}'), /format 99/],
-  ['a link to a missing volume', () => [symlinkSync(at('none'), at('n1/link')), configure({ dataDir: 'link' })], /leads nowhere/],
+  [
+    'a link to a missing volume',
+    () => [symlinkSync(at('none'), at('n1/link')), configure({ dataDir: 'link' })],
+    /leads nowhere/,
+  ],
   [
     "another node's data",
     async () => {
@@ -117,7 +130,11 @@ it.each<readonly [string, () => unknown, RegExp]>([
 });
 
 it.each<readonly [string, () => Promise<CertificateWithKey>, RegExp]>([
-  ['is only for clients', () => issueClientCertificate(authority(), 'n1', false), /server \(INVALID_PURPOSE\)/],
+  [
+    'is only for clients',
+    () => issueClientCertificate(authority(), 'n1', false),
+    /server \(INVALID_PURPOSE\)/,
+  ],
   ['names another node', () => issueNodeCertificate(authority(), 'n2'), /lacks the name DNS:n1/],
   [
     'has another issuer',
@@ -149,9 +166,18 @@ it('tells a peer why a start has failed, also if the configuration is the reason
     { topic: 'room', level: 'error', text: 'it is full', remedy: 'free space' },
   ]);
   const access = { url: `wss://127.0.0.1:${ports[1]}/`, token: tokens.client, tls };
-  const socket = await connectRpcSocket(access, { handlers: new Map(), log: () => {} }, REAL_DIAL_HOST);
+  const socket = await connectRpcSocket(
+    access,
+    { handlers: new Map(), log: () => {} },
+    REAL_DIAL_HOST,
+  );
   expect(await socket.request('node.status', {}, 5_000)).toMatchObject({
-    links: [{ peer: 'n1', failedStart: { text: 'a typo. Its check found that it is full. To fix that, free space.' } }],
+    links: [
+      {
+        peer: 'n1',
+        failedStart: { text: 'a typo. Its check found that it is full. To fix that, free space.' },
+      },
+    ],
   });
 });
 
@@ -169,7 +195,9 @@ it.each([
   [0, /^error: .* has no free inodes/],
   [1, /^warning: .* almost no free inodes/],
 ])('judges a disk with %i free inodes', async (ffree, text) => {
-  const statfs = vi.spyOn(fs, 'statfs').mockResolvedValue({ ...statfsSync(root), files: 100, ffree });
+  const statfs = vi
+    .spyOn(fs, 'statfs')
+    .mockResolvedValue({ ...statfsSync(root), files: 100, ffree });
   syncBuiltinESMExports();
   onTestFinished(() => {
     statfs.mockRestore();

@@ -1,4 +1,13 @@
-import { appendFileSync, copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
@@ -24,9 +33,20 @@ async function poll(times: number): Promise<readonly string[]> {
 
 beforeEach(async () => {
   root = mkdtempSync(join(tmpdir(), 'raftkv-watch-'));
-  await createMachineFolders({ out: root, machines: ['n1', 'n2'].map((id) => ({ id, host: id, port: 7000 })) });
-  const node = { replaceCredentials: () => outcomes.push('loaded'), noteReloadFailure: () => outcomes.push('refused') };
-  watch = new CredentialWatch(at('n1/node.json'), await loadNodeConfig(at('n1/node.json')), node, () => {});
+  await createMachineFolders({
+    out: root,
+    machines: ['n1', 'n2'].map((id) => ({ id, host: id, port: 7000 })),
+  });
+  const node = {
+    replaceCredentials: () => outcomes.push('loaded'),
+    noteReloadFailure: () => outcomes.push('refused'),
+  };
+  watch = new CredentialWatch(
+    at('n1/node.json'),
+    await loadNodeConfig(at('n1/node.json')),
+    node,
+    () => {},
+  );
   watch.start({
     every: (_, run) => {
       tick = run;
@@ -38,7 +58,10 @@ afterEach(() => rmSync(root, { recursive: true }));
 
 it('waits until a certificate and its key have both been copied, and loads them once', async () => {
   expect(await poll(3)).toEqual([]);
-  const authority = { certificate: readFileSync(at('ca.crt'), 'utf8'), key: readFileSync(at('ca.key'), 'utf8') };
+  const authority = {
+    certificate: readFileSync(at('ca.crt'), 'utf8'),
+    key: readFileSync(at('ca.key'), 'utf8'),
+  };
   const { certificate, key } = await issueNodeCertificate(authority, 'n1');
   writeFileSync(at('n1/node.crt'), certificate);
   expect(await poll(1)).toEqual([]);
@@ -65,7 +88,11 @@ const listDamage = (file: string) => [
   { file, state: 'is empty', damage: (path: string) => truncateSync(path) },
   { file, state: 'is cut short', damage: (path: string) => truncateSync(path, 100) },
   { file, state: 'ENOENT', damage: (path: string) => rmSync(path) },
-  { file, state: '(EISDIR|is a folder)', damage: (path: string) => [rmSync(path), mkdirSync(path)] },
+  {
+    file,
+    state: '(EISDIR|is a folder)',
+    damage: (path: string) => [rmSync(path), mkdirSync(path)],
+  },
 ];
 
 it.each(['node.key', 'node.crt', 'ca.crt'].flatMap(listDamage))(
@@ -76,8 +103,12 @@ it.each(['node.key', 'node.crt', 'ca.crt'].flatMap(listDamage))(
     damage(at(`n1/${file}`));
     writeFileSync(at('n1/client.token'), 'b'.repeat(64));
     await new CredentialWatch(at('n1/node.json'), before, node, () => {}).reload();
-    expect(node.replaceCredentials.mock.calls).toMatchObject([[{ tls: before.tls, tokens: { client: 'b'.repeat(64) } }]]);
-    expect(node.noteReloadFailure.mock.calls).toMatchObject([[{ message: expect.stringMatching(`${file}.*${state}`) }]]);
+    expect(node.replaceCredentials.mock.calls).toMatchObject([
+      [{ tls: before.tls, tokens: { client: 'b'.repeat(64) } }],
+    ]);
+    expect(node.noteReloadFailure.mock.calls).toMatchObject([
+      [{ message: expect.stringMatching(`${file}.*${state}`) }],
+    ]);
   },
 );
 
@@ -86,13 +117,16 @@ it.each(['etcd.key', 'etcd.crt', 'etcd-ca.crt'].flatMap(listDamage))(
   async ({ damage, file, state }) => {
     const config = JSON.parse(readFileSync(at('n1/node.json'), 'utf8'));
     const tls = { certFile: 'etcd.crt', keyFile: 'etcd.key', caFile: 'etcd-ca.crt' };
-    for (const [setting, name] of Object.entries(tls)) copyFileSync(at(`n1/${config.tls[setting]}`), at(`n1/${name}`));
+    for (const [setting, name] of Object.entries(tls))
+      copyFileSync(at(`n1/${config.tls[setting]}`), at(`n1/${name}`));
     writeFileSync(at('n1/node.json'), JSON.stringify({ ...config, etcdApi: { port: 2379, tls } }));
     const before = await loadNodeConfig(at('n1/node.json'));
     const node = { replaceCredentials: vi.fn(), noteReloadFailure: vi.fn() };
     damage(at(`n1/${file}`));
     await new CredentialWatch(at('n1/node.json'), before, node, () => {}).reload();
     expect(node.replaceCredentials.mock.calls).toMatchObject([[{ etcdTls: before.etcdTls }]]);
-    expect(node.noteReloadFailure.mock.calls).toMatchObject([[{ message: expect.stringMatching(`${file}.*${state}`) }]]);
+    expect(node.noteReloadFailure.mock.calls).toMatchObject([
+      [{ message: expect.stringMatching(`${file}.*${state}`) }],
+    ]);
   },
 );

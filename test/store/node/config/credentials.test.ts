@@ -13,13 +13,20 @@ import { createQuietLogger } from '../../../../src/store/node/log/quiet-log.ts';
 const ours = await createCertificateAuthority('prod');
 const theirs = await createCertificateAuthority('prod');
 
-async function filesOf(signer: CertificateWithKey, ca: string): Promise<NodeCredentials['current']> {
+async function filesOf(
+  signer: CertificateWithKey,
+  ca: string,
+): Promise<NodeCredentials['current']> {
   const { certificate: cert, key } = await issueNodeCertificate(signer, 'n1', '127.0.0.1');
   return { accessTokens: [], tokens: { client: '', admin: '', peer: '' }, tls: { cert, key, ca } };
 }
 
 async function started(): Promise<NodeCredentials> {
-  const credentials = new NodeCredentials(await filesOf(ours, ours.certificate), () => {}, realClock);
+  const credentials = new NodeCredentials(
+    await filesOf(ours, ours.certificate),
+    () => {},
+    realClock,
+  );
   onTestFinished(() => credentials.stop());
   return credentials;
 }

@@ -1,5 +1,14 @@
 import { execSync } from 'node:child_process';
-import { chmodSync, chownSync, copyFileSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  copyFileSync,
+  mkdtempSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -38,7 +47,11 @@ describe('loadConfig', () => {
   it('reads the file and the secrets it names, relative to itself', async () => {
     const loaded = await loadNodeConfig(write(config));
     expect(loaded.dataDir).toBe(join(folder, 'data'));
-    expect(loaded.tokens).toEqual({ client: tokenOf('client'), admin: tokenOf('admin'), peer: tokenOf('peer') });
+    expect(loaded.tokens).toEqual({
+      client: tokenOf('client'),
+      admin: tokenOf('admin'),
+      peer: tokenOf('peer'),
+    });
   });
 
   it('takes names, addresses and paths from the environment', async () => {
@@ -49,18 +62,29 @@ describe('loadConfig', () => {
       members: [{ id: variable('NAME'), url: `ws://127.0.0.1:${variable('PORT')}/` }],
       dataDir: `${variable('STATE')}/data`,
     });
-    expect(await loadNodeConfig(file, { env: { NAME: '7', PORT: '7005', STATE: '/var/lib/a"b' } })).toMatchObject({
-      config: { id: '7', listen: { port: 7005 }, members: [{ id: '7', url: 'ws://127.0.0.1:7005/' }] },
+    expect(
+      await loadNodeConfig(file, { env: { NAME: '7', PORT: '7005', STATE: '/var/lib/a"b' } }),
+    ).toMatchObject({
+      config: {
+        id: '7',
+        listen: { port: 7005 },
+        members: [{ id: '7', url: 'ws://127.0.0.1:7005/' }],
+      },
       dataDir: '/var/lib/a"b/data',
     });
-    await expect(loadNodeConfig(file, { env: { PORT: '7005', STATE: '' } })).rejects.toThrow(/not set or empty: NAME, STATE$/);
+    await expect(loadNodeConfig(file, { env: { PORT: '7005', STATE: '' } })).rejects.toThrow(
+      /not set or empty: NAME, STATE$/,
+    );
   });
 
   it.each([
     ['no JSON', '{'],
     ['an unknown member', { ...config, surprise: 1 }],
     ['a port that is none', { ...config, listen: { host: '127.0.0.1', port: 70_000 } }],
-    ['a url that is not for WebSockets', { ...config, members: [{ id: 'n1', url: 'http://127.0.0.1:7001/' }] }],
+    [
+      'a url that is not for WebSockets',
+      { ...config, members: [{ id: 'n1', url: 'http://127.0.0.1:7001/' }] },
+    ],
     ['a node outside its own cluster', { ...config, id: 'n2' }],
     ['no members', { ...config, members: [] }],
   ])('refuses %s with a ConfigError that names the file', async (_what, value) => {
@@ -77,7 +101,9 @@ describe('loadConfig', () => {
   it("refuses another user's secret for a node, but not for a command", needsRoot(), async () => {
     chownSync(join(folder, 'admin.token'), 54_321, 54_321);
     await expect(loadNodeConfig(write(config))).rejects.toThrow('belongs to another user');
-    expect((await loadNodeConfig(write(config), { anyOwner: true })).tokens.admin).toBe(tokenOf('admin'));
+    expect((await loadNodeConfig(write(config), { anyOwner: true })).tokens.admin).toBe(
+      tokenOf('admin'),
+    );
   });
 
   it('refuses several such secrets at once, with a command that a shell can run', async () => {
@@ -106,8 +132,14 @@ describe('loadConfig', () => {
 
   it('refuses to listen for other machines without certificates, and members that are there twice', async () => {
     const [member] = config.members;
-    const file = write({ ...config, listen: { host: '0.0.0.0', port: 7001 }, members: [member, member] });
-    await expect(loadNodeConfig(file)).rejects.toThrow(/n1 is listed twice; tls: .*raftkv-tui init/);
+    const file = write({
+      ...config,
+      listen: { host: '0.0.0.0', port: 7001 },
+      members: [member, member],
+    });
+    await expect(loadNodeConfig(file)).rejects.toThrow(
+      /n1 is listed twice; tls: .*raftkv-tui init/,
+    );
   });
 
   it('refuses a certificate with the key of another', async () => {
@@ -115,7 +147,9 @@ describe('loadConfig', () => {
     copyFileSync(pem('n2.key.pem'), join(folder, 'node.key'));
     chmodSync(join(folder, 'node.key'), 0o600);
     const tls = { certFile: pem('n1.pem'), keyFile: 'node.key', caFile: pem('ca.pem') };
-    await expect(loadNodeConfig(write({ ...config, tls }))).rejects.toThrow(/node\.key is not the key of .*n1\.pem/);
+    await expect(loadNodeConfig(write({ ...config, tls }))).rejects.toThrow(
+      /node\.key is not the key of .*n1\.pem/,
+    );
     copyFileSync(pem('n1.key.pem'), join(folder, 'node.key'));
     chmodSync(join(folder, 'node.key'), 0o600);
     expect((await loadNodeConfig(write({ ...config, tls }))).tls?.key).toContain('PRIVATE KEY');
@@ -139,7 +173,9 @@ describe('loadConfig', () => {
 
   it('advises the token of the other members for an empty file, since they would refuse a new one', async () => {
     writeFileSync(join(folder, 'peer.token'), '');
-    await expect(loadNodeConfig(write(config))).rejects.toThrow(/peer\.token is empty.*copy that file from another member/);
+    await expect(loadNodeConfig(write(config))).rejects.toThrow(
+      /peer\.token is empty.*copy that file from another member/,
+    );
   });
 
   // The bug: with one token for two roles, a client's token also gave an administrator's rights.

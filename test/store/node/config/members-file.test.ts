@@ -16,7 +16,10 @@ const at = (...names: readonly string[]): MembersFileContents['members'] =>
   names.map((name) => ({ id: name, url: `wss://${name}.example:7000/` }));
 
 describe('members in node.json', () => {
-  const known: MembersFileContents = { members: at('n2', 'n3', 'n4'), configured: at('n1', 'n2', 'n3') };
+  const known: MembersFileContents = {
+    members: at('n2', 'n3', 'n4'),
+    configured: at('n1', 'n2', 'n3'),
+  };
 
   it('give way to the members of the configuration in force', () => {
     expect(chooseInitialMembers(at('n1', 'n2', 'n3'), known)).toEqual(at('n2', 'n3', 'n4'));
@@ -58,15 +61,22 @@ describe('members.json', () => {
       writer.update(new Map(members.map(({ id, url }) => [asNodeId(id), url])));
     }
     await writer.written;
-    expect(readMembersFile(folder)).toEqual({ members: at('n1', 'n2', 'n3'), configured: at('n1') });
+    expect(readMembersFile(folder)).toEqual({
+      members: at('n1', 'n2', 'n3'),
+      configured: at('n1'),
+    });
     expect(log).not.toHaveBeenCalled();
     expect(readFileSync(join(folder, 'members.json'), 'utf8')).toContain('n3');
   });
 
   it('logs a failure to write it', async () => {
     const log = vi.fn();
-    new MembersFileWriter(createRealHost(), join(folder, 'missing'), at('n1'), log).update(new Map());
-    await expect.poll(() => log).toHaveBeenCalledWith('warn', expect.stringContaining('raftkv-tui sync'), expect.anything());
+    new MembersFileWriter(createRealHost(), join(folder, 'missing'), at('n1'), log).update(
+      new Map(),
+    );
+    await expect
+      .poll(() => log)
+      .toHaveBeenCalledWith('warn', expect.stringContaining('raftkv-tui sync'), expect.anything());
     expect(readMembersFile(join(folder, 'missing'))).toBeNull();
   });
 });

@@ -22,7 +22,10 @@ import { createSnapshotChunkSource } from '../../../../src/store/kv/snapshot.ts'
 import { realFiles } from '../../../../src/store/node/data/file-reader.ts';
 import { FileWatch } from '../../../../src/store/node/data/file-watch.ts';
 import { nodeFsDisk } from '../../../../src/store/storage/node-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../../../src/store/storage/open-log-store.ts';
+import {
+  type OpenedRaftLogStore,
+  openRaftLogStore,
+} from '../../../../src/store/storage/open-log-store.ts';
 
 const term = asTerm(1);
 const time = asWallClockTime(1);
@@ -31,9 +34,18 @@ async function open() {
   const root = mkdtempSync(join(tmpdir(), 'raftkv-watch-'));
   const dir = join(root, 'data');
   const limits = { segmentBytes: 4_096, aheadBytes: 1_024 };
-  const options = { disk: nodeFsDisk, dir, clusterId: 'a'.repeat(32), nodeId: asNodeId('n1'), limits };
-  const { store, snapshots, neededFiles } = await new Promise<OpenedRaftLogStore>((resolve, reject) =>
-    openRaftLogStore(options, (...[error, value]) => (error === null ? resolve(value) : reject(error))),
+  const options = {
+    disk: nodeFsDisk,
+    dir,
+    clusterId: 'a'.repeat(32),
+    nodeId: asNodeId('n1'),
+    limits,
+  };
+  const { store, snapshots, neededFiles } = await new Promise<OpenedRaftLogStore>(
+    (resolve, reject) =>
+      openRaftLogStore(options, (...[error, value]) =>
+        error === null ? resolve(value) : reject(error),
+      ),
   );
   onTestFinished(async () => {
     await new Promise((resolve) => store.close(resolve));
@@ -43,10 +55,19 @@ async function open() {
   const append = async (count: number, text?: string): Promise<void> => {
     for (const end = last + count; last < end; ) {
       const entries = [
-        { index: asLogIndex(++last), term, time, kind: 'command' as const, data: text ?? `${last}`.repeat(200).slice(0, 200) },
+        {
+          index: asLogIndex(++last),
+          term,
+          time,
+          kind: 'command' as const,
+          data: text ?? `${last}`.repeat(200).slice(0, 200),
+        },
       ];
       await new Promise((resolve) =>
-        store.append({ hardState: { term, votedFor: null, repairFrom: null }, entries, commit: asLogIndex(0) }, resolve),
+        store.append(
+          { hardState: { term, votedFor: null, repairFrom: null }, entries, commit: asLogIndex(0) },
+          resolve,
+        ),
       );
     }
   };
@@ -58,10 +79,13 @@ async function open() {
     };
     using cut = createSnapshotChunkSource(new KvMachine(), 1_024);
     await new Promise((resolve) => snapshots.write(head, cut, (...result) => resolve(result)));
-    const upTo = await new Promise<number>((resolve) => snapshots.retire((_, index) => resolve(index ?? 0)));
+    const upTo = await new Promise<number>((resolve) =>
+      snapshots.retire((_, index) => resolve(index ?? 0)),
+    );
     await promisify(store.compact.bind(store))(asLogIndex(upTo));
   };
-  const file = (folder: string, at: number): string => join(dir, folder, readdirSync(join(dir, folder)).toSorted().at(at) ?? '');
+  const file = (folder: string, at: number): string =>
+    join(dir, folder, readdirSync(join(dir, folder)).toSorted().at(at) ?? '');
   return { dir, append, snapshot, file, watch: new FileWatch(realFiles, neededFiles) };
 }
 

@@ -25,7 +25,10 @@ it('ends the work on a snapshot before the folder is given to the next run', asy
   // The piece arrives at the last moment, so its file is not yet open when the log is closed.
   vi.spyOn(opened.logStore, 'close').mockImplementation((done) =>
     closeLog((error) => {
-      opened.snapshots.receive({ snapshot, offset: 0, data: Buffer.alloc(10) } as never, onReceived);
+      opened.snapshots.receive(
+        { snapshot, offset: 0, data: Buffer.alloc(10) } as never,
+        onReceived,
+      );
       done(error);
     }),
   );

@@ -12,7 +12,17 @@ const n2 = asNodeId('n2');
 function faultsOf(enabled: boolean) {
   const clock = new FakeClock();
   const disk = new CrashableMemoryDisk();
-  return { clock, disk, faults: new NodeFaultInjector({ self: n1, random: createSeededRandom(1), clock, disk, enabled }) };
+  return {
+    clock,
+    disk,
+    faults: new NodeFaultInjector({
+      self: n1,
+      random: createSeededRandom(1),
+      clock,
+      disk,
+      enabled,
+    }),
+  };
 }
 
 describe('the faults of a node', () => {
@@ -48,7 +58,10 @@ describe('the faults of a node', () => {
   it('let a disk that hangs go on at its time', () => {
     const { clock, disk, faults } = faultsOf(true);
     const until = clock.wallTime() + 100;
-    faults.set({ ...NO_ACTIVE_FAULT_RULES, disks: [{ node: n1, slowMs: [0, 0], hang: true, full: false, fail: null, until }] });
+    faults.set({
+      ...NO_ACTIVE_FAULT_RULES,
+      disks: [{ node: n1, slowMs: [0, 0], hang: true, full: false, fail: null, until }],
+    });
     let made = false;
     faults.disk.makeDir('/wal', () => {
       made = true;

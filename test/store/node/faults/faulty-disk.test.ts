@@ -124,7 +124,11 @@ describe('a disk with faults', () => {
   it('fails writes or syncs with EIO, and changes nothing, while it is failing', () => {
     const bench = new Bench();
     bench.disk.set([{ ...HEALTHY, fail: 'write' }]);
-    expect([bench.write('abc')(), bench.sync()(), bench.memory.peek('/log').length]).toEqual(['EIO', 'ok', 0]);
+    expect([bench.write('abc')(), bench.sync()(), bench.memory.peek('/log').length]).toEqual([
+      'EIO',
+      'ok',
+      0,
+    ]);
     bench.disk.set([{ ...HEALTHY, fail: 'sync' }]);
     expect([bench.write('abc')(), bench.sync()()]).toEqual(['ok', 'EIO']);
     expect(bench.outcome((done) => bench.disk.syncDir('', done))()).toBe('EIO');

@@ -1,4 +1,13 @@
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -38,9 +47,11 @@ describe('an operation log', () => {
     first.note({ op: 'truncate', file: 1, size: 3 });
     first.close();
     OperationLog.open(path, data).close();
-    expect(operations().toSorted((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1))).toEqual(
-      [...COPY, { op: 'start' }, { op: 'start' }, { op: 'truncate', file: 1, size: 3 }].toSorted((a, b) =>
-        JSON.stringify(a) < JSON.stringify(b) ? -1 : 1,
+    expect(
+      operations().toSorted((a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1)),
+    ).toEqual(
+      [...COPY, { op: 'start' }, { op: 'start' }, { op: 'truncate', file: 1, size: 3 }].toSorted(
+        (a, b) => (JSON.stringify(a) < JSON.stringify(b) ? -1 : 1),
       ),
     );
     const found = decodeDiskOperations(readFileSync(path)).records.find(
@@ -79,7 +90,10 @@ describe('an operation log', () => {
   });
 
   it('keeps zeros at the end of a write as a number', () => {
-    const [, , bytes] = encodeDiskOperation({ op: 'write', file: 1, at: 0, size: 1_000_000 }, Buffer.alloc(1_000_000));
+    const [, , bytes] = encodeDiskOperation(
+      { op: 'write', file: 1, at: 0, size: 1_000_000 },
+      Buffer.alloc(1_000_000),
+    );
     expect(bytes).toHaveLength(0);
   });
 });

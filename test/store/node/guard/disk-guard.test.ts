@@ -42,7 +42,8 @@ setUpRealNodes();
 
 const data = (folder: string): string => join(root, folder, 'data');
 const save = (id: string): void => copyLiveFolder(data(id), join(root, `${id}-saved`));
-const copyOf = async (id: string, peer: string) => (await status(id)).links.find((link) => link.peer === peer)?.refusedCopy;
+const copyOf = async (id: string, peer: string) =>
+  (await status(id)).links.find((link) => link.peer === peer)?.refusedCopy;
 
 function revert(id: string): void {
   rmSync(data(id), { recursive: true });
@@ -52,8 +53,11 @@ function revert(id: string): void {
 /** Waits until `id` has saved what `peer` reports in its present run. */
 const knows = (id: string, peer: string) =>
   eventually(() => {
-    const read = (node: string, name: string) => JSON.parse(readFileSync(join(data(node), name), 'utf8'));
-    expect(read(id, 'peer-disks.json').peers[peer].run.id).toBe(read(peer, 'disk.json').history.runs.at(-1).id);
+    const read = (node: string, name: string) =>
+      JSON.parse(readFileSync(join(data(node), name), 'utf8'));
+    expect(read(id, 'peer-disks.json').peers[peer].run.id).toBe(
+      read(peer, 'disk.json').history.runs.at(-1).id,
+    );
   });
 
 async function expectUntouched(): Promise<void> {
@@ -62,7 +66,9 @@ async function expectUntouched(): Promise<void> {
   for (const id of THREE) {
     await has(id, 'afterwards');
     const { halted, outdatedDisk, links } = await status(id);
-    expect([halted, outdatedDisk, ...links.map((link) => link.refusedCopy)].filter(Boolean)).toEqual([]);
+    expect(
+      [halted, outdatedDisk, ...links.map((link) => link.refusedCopy)].filter(Boolean),
+    ).toEqual([]);
   }
 }
 
@@ -84,18 +90,33 @@ describe('a copy of a member', () => {
     await start('old');
     await reaches('old', { leader: null, halted: { cause: 'second-copy', address: urlOf('n3') } });
     await eventually(async () =>
-      expect(await copyOf('n1', 'n3')).toMatchObject({ kind: 'second', copy: { url: oldUrl }, member: { url: urlOf('n3') } }),
+      expect(await copyOf('n1', 'n3')).toMatchObject({
+        kind: 'second',
+        copy: { url: oldUrl },
+        member: { url: urlOf('n3') },
+      }),
     );
     await lead('n1');
     await stop('n3', 'old');
     await start('old');
     // The leader tries the old address too, and gives no leave to refill there.
     await reaches('n1', {
-      links: [{ peer: 'n2' }, { peer: 'n3', failure: expect.stringContaining('n3 does not serve'), failureKind: 'halted' }],
+      links: [
+        { peer: 'n2' },
+        {
+          peer: 'n3',
+          failure: expect.stringContaining('n3 does not serve'),
+          failureKind: 'halted',
+        },
+      ],
     });
     await stop('n2');
-    await expect(call('n1', 'kv.put', { key: 'lost', value: '', deadlineMs: 700 })).rejects.toThrow();
-    expect(await status('old')).toMatchObject({ halted: { cause: 'older-disk', address: urlOf('n3') } });
+    await expect(
+      call('n1', 'kv.put', { key: 'lost', value: '', deadlineMs: 700 }),
+    ).rejects.toThrow();
+    expect(await status('old')).toMatchObject({
+      halted: { cause: 'older-disk', address: urlOf('n3') },
+    });
     await start('n2', 'n3');
     await has('n3', 'afterwards');
     expect((await status('n3')).outdatedDisk).toBeUndefined();
@@ -114,7 +135,9 @@ describe('a copy of a member', () => {
     );
     await start('clone');
     await reaches('clone', { halted: { cause: expect.stringMatching(/second-copy|older-disk/) } });
-    await eventually(async () => expect(await copyOf('n1', 'n3')).toMatchObject({ kind: 'second' }));
+    await eventually(async () =>
+      expect(await copyOf('n1', 'n3')).toMatchObject({ kind: 'second' }),
+    );
     await put('n3', 'k');
     expect((await status('n3')).halted).toBeUndefined();
   }, 60_000);
@@ -143,7 +166,11 @@ describe('a disk that went back in time', () => {
     await eventually(async () => expect(await copyOf('n2', 'n3')).toMatchObject({ kind: 'older' }));
     expect((await status('n2')).leader).toBeNull();
     await start('n1');
-    await reaches('n3', { repairing: false, keys: 2, outdatedDisk: { keptIn: expect.stringContaining(data('n3')) } });
+    await reaches('n3', {
+      repairing: false,
+      keys: 2,
+      outdatedDisk: { keptIn: expect.stringContaining(data('n3')) },
+    });
     expect(readdirSync((await status('n3')).outdatedDisk?.keptIn ?? '')).toEqual(
       expect.arrayContaining(['wal', 'peer-disks.json']),
     );
@@ -159,7 +186,10 @@ describe('a disk that went back in time', () => {
     await start('n1', 'n3');
     await reaches('n3', { halted: { cause: 'older-disk', peer: 'n1' } });
     await stop('n1', 'n3');
-    const { nodes } = await planFromFolders(new Map(['n1', 'n3'].map((id) => [id, data(id)])), THREE);
+    const { nodes } = await planFromFolders(
+      new Map(['n1', 'n3'].map((id) => [id, data(id)])),
+      THREE,
+    );
     expect(nodes.map(({ state }) => state)).toEqual(['whole', 'damaged']);
     await start('n3');
     expect((await status('n3')).halted).toMatchObject({ cause: 'older-disk', peer: 'n1' });
@@ -208,13 +238,19 @@ describe('a disk that went back in time', () => {
     await put('n2', 'other');
     for (const _start of ['first', 'second']) {
       await start('n1');
-      await reaches('n1', { halted: { cause: 'log-conflict', detail: expect.stringContaining('refill n1') } });
+      await reaches('n1', {
+        halted: { cause: 'log-conflict', detail: expect.stringContaining('refill n1') },
+      });
       await eventually(async () =>
-        expect(await call('n1', 'kv.range', { consistency: 'stale', diverged: true })).toMatchObject({
+        expect(
+          await call('n1', 'kv.range', { consistency: 'stale', diverged: true }),
+        ).toMatchObject({
           kvs: [{ key: 'first' }, { key: 'later' }, { key: 'precious' }],
         }),
       );
-      await expect(call('n1', 'kv.get', { key: 'precious', consistency: 'stale' })).rejects.toThrow(/does not serve/);
+      await expect(call('n1', 'kv.get', { key: 'precious', consistency: 'stale' })).rejects.toThrow(
+        /does not serve/,
+      );
       await stop('n1');
     }
     await put('n2', 'continues');
@@ -247,7 +283,8 @@ describe('a folder of a rehearsal', () => {
 
 describe('a cluster that starts again from empty disks', () => {
   it('is refused by a running client and by the real disks, which come back whole', async () => {
-    const lifeOf = (id: string) => eventually(async () => (await status(id)).life ?? expect.fail(`${id} has no life`));
+    const lifeOf = (id: string) =>
+      eventually(async () => (await status(id)).life ?? expect.fail(`${id} has no life`));
     await create(THREE);
     const [life] = await Promise.all(THREE.map(lifeOf));
     const client = new ClusterClient({ endpoints: THREE.map(urlOf), token: tokenOf('client') });
@@ -257,7 +294,9 @@ describe('a cluster that starts again from empty disks', () => {
     for (const id of THREE) renameSync(data(id), join(root, `${id}-saved`));
     await create(THREE);
     expect(await Promise.all(THREE.map(lifeOf))).not.toContain(life);
-    await expect(client.get('precious', { deadlineMs: 1_000 })).rejects.toThrow('started again from empty disks');
+    await expect(client.get('precious', { deadlineMs: 1_000 })).rejects.toThrow(
+      'started again from empty disks',
+    );
 
     await stop('n1');
     revert('n1');
@@ -285,7 +324,8 @@ describe('the files of the guard', () => {
       const write = async (count: number): Promise<void> => {
         for (let each = 0; each < count; each += 1) await put('n1', `k${each}`);
       };
-      const files = () => readdirSync(join(data('n3'), 'snap')).filter((name) => !name.endsWith('.tmp'));
+      const files = () =>
+        readdirSync(join(data('n3'), 'snap')).filter((name) => !name.endsWith('.tmp'));
       const snapshots = () => files().filter((name) => name.endsWith('.snap'));
       const draft = join(data('n3'), 'peer-disks.json.tmp');
       for (const id of THREE) configure(id, THREE, { snapshotEntries: 20 });
@@ -296,7 +336,9 @@ describe('the files of the guard', () => {
       const create = nodeFsDisk.create.bind(nodeFsDisk);
       const failing = vi
         .spyOn(nodeFsDisk, 'create')
-        .mockImplementation((path, done) => (path === draft ? done(new Error('no room'), null) : create(path, done)));
+        .mockImplementation((path, done) =>
+          path === draft ? done(new Error('no room'), null) : create(path, done),
+        );
       onTestFinished(() => failing.mockRestore());
       await lead('n1');
       await write(missedWrites);
@@ -338,7 +380,9 @@ describe('lost files', () => {
     await put('n1', 'kept');
     removeLiveFolder(data('n1'));
     await reaches('n1', { role: 'follower', leader: null, halted: { cause: 'files-removed' } });
-    await expect(call('n1', 'kv.put', { key: 'k', value: '', forward: false })).rejects.toThrow(/backup FILE --from n1/);
+    await expect(call('n1', 'kv.put', { key: 'k', value: '', forward: false })).rejects.toThrow(
+      /backup FILE --from n1/,
+    );
     await put('n2', 'without n1');
     expect(await call('n1', 'view.openStale')).toMatchObject({ count: 1 });
     await stop('n1');
@@ -349,14 +393,19 @@ describe('lost files', () => {
 });
 
 describe('two full disks of three', () => {
-  /** Starts a cluster in which n1 has stored a write that the logs of n2 and n3 cannot. `fits` says which of their writes succeed. */
+  /**
+   * Starts a cluster in which n1 has stored a write that the logs of n2 and n3 cannot. `fits` says
+   * which of their writes succeed.
+   */
   async function blockLeader(fits: (end: number, sizeBytes: number) => boolean): Promise<void> {
     let isFull = false;
     const { open } = nodeFsDisk;
     const spy = vi.spyOn(nodeFsDisk, 'open').mockImplementation((path, done) =>
       open(path, (...[error, file]) => {
         if (error !== null) return done(error, null);
-        for (const name of /n[23]\/data\/wal/.test(path) ? (['write', 'writeDurably'] as const) : []) {
+        for (const name of /n[23]\/data\/wal/.test(path)
+          ? (['write', 'writeDurably'] as const)
+          : []) {
           const write = file[name].bind(file);
           file[name] = (bytes, at, written) =>
             isFull && !fits(at + bytes.length, statSync(path).size)
@@ -379,7 +428,9 @@ describe('two full disks of three', () => {
     await blockLeader((end, sizeBytes) => end <= sizeBytes);
     await eventually(() => call('n2', 'kv.delete', { key: 'old', deadlineMs: 500 }));
     await reaches('n1', { role: 'leader', keys: 0 });
-    await expect(call('n1', 'kv.put', { key: 'k', value: '' })).rejects.toThrow('The disks of n2, n3 are full');
+    await expect(call('n1', 'kv.put', { key: 'k', value: '' })).rejects.toThrow(
+      'The disks of n2, n3 are full',
+    );
     await call('n1', 'kv.delete', { key: 'old' });
   }, 60_000);
 

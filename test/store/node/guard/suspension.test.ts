@@ -10,8 +10,11 @@ it('lasts while any peer repeats its verdict, and ends when the last one is sile
     return () => clearTimeout(timer);
   };
   const accusers: unknown[] = [];
-  const suspension = new Suspension({ inBackground }, (reason) => accusers.push(reason?.peer ?? null));
-  const refuse = (id: string): void => suspension.set(asNodeId(id), { cause: 'second-copy', peer: asNodeId(id) });
+  const suspension = new Suspension({ inBackground }, (reason) =>
+    accusers.push(reason?.peer ?? null),
+  );
+  const refuse = (id: string): void =>
+    suspension.set(asNodeId(id), { cause: 'second-copy', peer: asNodeId(id) });
   refuse('n1');
   refuse('n2');
   suspension.set(asNodeId('n1'), null);

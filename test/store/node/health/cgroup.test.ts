@@ -2,7 +2,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { countOutOfMemoryKills, readGroupMemory } from '../../../../src/store/node/health/cgroup.ts';
+import {
+  countOutOfMemoryKills,
+  readGroupMemory,
+} from '../../../../src/store/node/health/cgroup.ts';
 
 function tree(membership: string, files: Readonly<Record<string, string>>) {
   const mount = mkdtempSync(join(tmpdir(), 'raftkv-cgroup-'));

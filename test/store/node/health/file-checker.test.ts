@@ -1,4 +1,7 @@
-/** Checks the files of a real node with small segments, while it writes, takes snapshots and compacts its log. */
+/**
+ * Checks the files of a real node with small segments, while it writes, takes snapshots and
+ * compacts its log.
+ */
 import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -20,7 +23,10 @@ async function startChecked(snapshotEntries: number) {
     },
     probe: {
       calls: null,
-      adjustStorage: (options) => ({ ...options, limits: { segmentBytes: 400_000, aheadBytes: 4_096 } }),
+      adjustStorage: (options) => ({
+        ...options,
+        limits: { segmentBytes: 400_000, aheadBytes: 4_096 },
+      }),
       adjustReplica: (options) => options,
       onAssembled: () => {},
       onDrop: () => {},
@@ -30,14 +36,21 @@ async function startChecked(snapshotEntries: number) {
   await group.startNode('n1', { host });
   await put('n1', 'first');
   const logged: unknown[] = [];
-  const checker = new FileChecker(needed, (...line) => logged.push(line), { restMs: 0, pieceMs: 0, confirmMs: 0 });
+  const checker = new FileChecker(needed, (...line) => logged.push(line), {
+    restMs: 0,
+    pieceMs: 0,
+    confirmMs: 0,
+  });
   return { checker, logged, needed };
 }
 
 /** Some records are larger than the pieces in which files are read. */
 async function write(count: number): Promise<void> {
   for (let at = 0; at < count; at += 1)
-    await call('n1', 'kv.put', { key: `k${at % 7}`, value: 'v'.repeat(at % 5 === 0 ? 150_000 : 900) });
+    await call('n1', 'kv.put', {
+      key: `k${at % 7}`,
+      value: 'v'.repeat(at % 5 === 0 ? 150_000 : 900),
+    });
 }
 
 function overwrite(path: string, position: number, bytes: Buffer): void {
@@ -49,7 +62,8 @@ function overwrite(path: string, position: number, bytes: Buffer): void {
 it('reports no file that is being written, replaced or compacted', async () => {
   const { checker, logged, needed } = await startChecked(10);
   const seen = new Set<string>();
-  const countSeen = (suffix: string): number => [...seen].filter((name) => name.endsWith(suffix)).length;
+  const countSeen = (suffix: string): number =>
+    [...seen].filter((name) => name.endsWith(suffix)).length;
   // On a slow disk, one round of writes may end before the second snapshot does.
   for (let round = 0; round < 20 && (countSeen('.snap') < 2 || countSeen('.log') < 2); round += 1) {
     let isWriting = true;
@@ -75,7 +89,8 @@ it('finds damage in each kind of file, and forgets it when the file is whole aga
   const snapshot = await find(({ path }) => path.endsWith('.snap'));
   const closed = await find(({ path, isOpen }) => path.endsWith('.log') && !isOpen);
   const last = await find(({ path, isOpen }) => path.endsWith('.log') && isOpen);
-  const flip = (path: string, at: number) => [path, at, Buffer.from([~(readFileSync(path)[at] ?? 0)])] as const;
+  const flip = (path: string, at: number) =>
+    [path, at, Buffer.from([~(readFileSync(path)[at] ?? 0)])] as const;
   const lostEnd = [closed, 144, Buffer.alloc(readFileSync(closed).length - 144)] as const;
   const history = snapshot.replace(/snap$/, 'history');
   const cases = [

@@ -15,7 +15,9 @@ it('logs under its own name that it has closed the connection of a peer whose to
 
   writeFileSync(join(root, 'peer'), tokenOf('another'));
   await group.reload('n1');
-  const line = write.mock.calls.map(([text]) => String(text)).find((text) => text.includes('its token was removed'));
+  const line = write.mock.calls
+    .map(([text]) => String(text))
+    .find((text) => text.includes('its token was removed'));
   const entry: unknown = JSON.parse(line ?? '{}');
   expect(entry).toMatchObject({ node: 'n1', role: 'peer', peer: 'n2', address: '127.0.0.1' });
   expect(entry).not.toHaveProperty('route');

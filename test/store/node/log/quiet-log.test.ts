@@ -26,7 +26,8 @@ describe('the log of a node', () => {
 
   it('writes each distinct line', () => {
     const { lines, log } = quiet();
-    for (const role of ['leader', 'follower', 'candidate', 'pre-candidate', 'learner', 'x', 'y']) log('info', 'role', { role });
+    for (const role of ['leader', 'follower', 'candidate', 'pre-candidate', 'learner', 'x', 'y'])
+      log('info', 'role', { role });
     expect(lines).toHaveLength(7);
   });
 
@@ -34,7 +35,12 @@ describe('the log of a node', () => {
     const { lines, clock, log } = quiet();
     for (let term = 1; term <= 414; term += 1) {
       clock.now += 1_000;
-      log('info', 'role', { role: 'follower', term, leader: 'n2', reason: 'heard from the leader' });
+      log('info', 'role', {
+        role: 'follower',
+        term,
+        leader: 'n2',
+        reason: 'heard from the leader',
+      });
     }
     for (let peer = 2; peer <= 9; peer += 1) log('info', 'connection cut', { peer: `n${peer}` });
     expect(lines).toHaveLength(414 + 8);

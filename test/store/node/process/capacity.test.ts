@@ -11,10 +11,16 @@ describe('the capacity of a node', () => {
     expect(watches.limit).toBeGreaterThan(100_000);
   });
 
-  it.each([256, 1_024, 4_096, 20_000])('leaves 128 of %i descriptors to the disk and the peers, whatever is set', (files) => {
-    const { connections, pendingPlaces } = deriveCapacity({ maxConnections: 50_000 }, { ...server, files });
-    expect(connections).toEqual({ limit: files - 128 - 32 - pendingPlaces, source: 'files' });
-  });
+  it.each([256, 1_024, 4_096, 20_000])(
+    'leaves 128 of %i descriptors to the disk and the peers, whatever is set',
+    (files) => {
+      const { connections, pendingPlaces } = deriveCapacity(
+        { maxConnections: 50_000 },
+        { ...server, files },
+      );
+      expect(connections).toEqual({ limit: files - 128 - 32 - pendingPlaces, source: 'files' });
+    },
+  );
 
   it('shrinks with the memory and the heap, down to a floor', () => {
     const limits = (less: Partial<typeof server>) => {

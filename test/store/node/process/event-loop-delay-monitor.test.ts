@@ -6,14 +6,19 @@ const WINDOW_MS = 200;
 
 describe('a stall of the event loop', () => {
   // The bug: a stall that began with a window, or just before its end, was in none of the windows.
-  it.each([0, 100, 195, 200])('that begins %d ms into a window is reported, and later expires', async (afterMs) => {
-    const monitor = new EventLoopDelayMonitor(WINDOW_MS);
-    onTestFinished(() => monitor.stop());
-    await sleep(afterMs);
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 350);
-    await expect.poll(() => monitor.delay().maxMs, { interval: 5, timeout: 2_000 }).toBeGreaterThan(300);
-    await expect.poll(() => monitor.delay().maxMs).toBeLessThan(300);
-  });
+  it.each([0, 100, 195, 200])(
+    'that begins %d ms into a window is reported, and later expires',
+    async (afterMs) => {
+      const monitor = new EventLoopDelayMonitor(WINDOW_MS);
+      onTestFinished(() => monitor.stop());
+      await sleep(afterMs);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 350);
+      await expect
+        .poll(() => monitor.delay().maxMs, { interval: 5, timeout: 2_000 })
+        .toBeGreaterThan(300);
+      await expect.poll(() => monitor.delay().maxMs).toBeLessThan(300);
+    },
+  );
 });
 
 describe('an idle event loop', () => {
@@ -51,7 +56,11 @@ describe('an idle event loop', () => {
     const { monitor, idle, stall } = monitorIdleLoop();
     idle(5_000);
     stall(300, true);
-    expect(monitor.delay()).toEqual({ p99Ms: expect.closeTo(0, 0), maxMs: expect.closeTo(280, 0), recentMaxMs: 280 });
+    expect(monitor.delay()).toEqual({
+      p99Ms: expect.closeTo(0, 0),
+      maxMs: expect.closeTo(280, 0),
+      recentMaxMs: 280,
+    });
     expect(monitor.stalledMs).toBe(260);
   });
 

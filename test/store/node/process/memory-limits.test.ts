@@ -16,8 +16,18 @@ it.runIf(HAS_PROC).each([
 
 it.runIf(HAS_PROC).each([
   ['ulimit -d', null, 'Max data size   4000   4000', { bytes: 4_000, sharedBy: 1 }],
-  ['ulimit -v in a large cgroup', 50_000, 'Max address space   4000   4000', { bytes: 4_000, sharedBy: 1 }],
-  ['ulimit -d in a small cgroup', 10_000, 'Max data size   4000   4000', { bytes: 10_000, sharedBy: 5 }],
+  [
+    'ulimit -v in a large cgroup',
+    50_000,
+    'Max address space   4000   4000',
+    { bytes: 4_000, sharedBy: 1 },
+  ],
+  [
+    'ulimit -d in a small cgroup',
+    10_000,
+    'Max data size   4000   4000',
+    { bytes: 10_000, sharedBy: 5 },
+  ],
 ])('finds the limit that five nodes reach first under %s', (_, groupBytes, limits, expected) => {
   expect(readMemoryLimit(5, groupBytes, limits)).toEqual(expected);
 });

@@ -19,9 +19,12 @@ it('a node reports once that it serves, on the descriptor that it was given, and
   }
 });
 
-it.each([undefined, '', '2', '-3', '03', '3.5', '4096', 'stdout'])('%s names no descriptor for it', (descriptor) => {
-  expect(createReadyNotifier(descriptor)).toBeNull();
-});
+it.each([undefined, '', '2', '-3', '03', '3.5', '4096', 'stdout'])(
+  '%s names no descriptor for it',
+  (descriptor) => {
+    expect(createReadyNotifier(descriptor)).toBeNull();
+  },
+);
 
 it('a node runs on when its supervisor has closed the descriptor', () => {
   expect(() => createReadyNotifier('998')?.(1)).not.toThrow();

@@ -45,7 +45,8 @@ it('reads the sockets once more before the first callback after a long turn', as
   expect(seen).toEqual(['end of the long turn', 'callback', 'end of the next turn']);
 });
 
-// The bug: a crowd that arrived during the extra read of an idle leader deposed it, because its followers' replies were unread.
+// The bug: a crowd that arrived during the extra read of an idle leader deposed it, because its
+// followers' replies were unread.
 it('reads the sockets again if the extra read was itself a much longer turn', async () => {
   const now = vi.spyOn(performance, 'now').mockReturnValue(0);
   onTestFinished(() => now.mockRestore());

@@ -10,8 +10,13 @@ it('counts each write of a batch under its own method', async () => {
   const observed = vi.spyOn(metrics, 'observeRequest');
   const failed = vi.spyOn(metrics, 'countRequestError');
   const responses = [{ result: {} }, { error: buildRpcErrorResponse(null, 'OVERLOADED').error }];
-  const handler = lazy.measure(new Map([['kv.batch', async () => ({ responses })]])).get('kv.batch');
-  await handler?.({ writes: [{ method: 'kv.put' }, { method: 'kv.delete' }] }, {} as RpcCallContext);
+  const handler = lazy
+    .measure(new Map([['kv.batch', async () => ({ responses })]]))
+    .get('kv.batch');
+  await handler?.(
+    { writes: [{ method: 'kv.put' }, { method: 'kv.delete' }] },
+    {} as RpcCallContext,
+  );
   expect(observed.mock.calls.map(([method]) => method)).toEqual(['kv.put', 'kv.delete']);
   expect(failed.mock.calls).toEqual([['kv.delete', new RpcError('OVERLOADED')]]);
 });

@@ -1,4 +1,7 @@
-/** Feeds the pages that a node really prints to promtool: each alert must fire for its trouble, and none for a healthy node. */
+/**
+ * Feeds the pages that a node really prints to promtool: each alert must fire for its trouble, and
+ * none for a healthy node.
+ */
 
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
@@ -25,7 +28,10 @@ interface Case {
 
 /** By the names of the alerts that must fire. promtool's clock starts at 0. */
 const CASES: Readonly<Record<string, Case>> = {
-  '': { status: { dataBytes: 1e9, certificateEndsAt: 40 * DAY_MS }, work: (metrics) => metrics.observeRequest('kv.put', 2) },
+  '': {
+    status: { dataBytes: 1e9, certificateEndsAt: 40 * DAY_MS },
+    work: (metrics) => metrics.observeRequest('kv.put', 2),
+  },
   'RaftkvNodeDown RaftkvMajorityDown': { isDown: true },
   RaftkvNoLeader: { status: { leader: null } },
   RaftkvCommitsStalled: { status: { role: 'leader', commitWaitMs: 9_000 } },
@@ -35,9 +41,18 @@ const CASES: Readonly<Record<string, Case>> = {
   RaftkvHalted: { status: { halted: { cause: 'files-removed', detail: '' } } },
   RaftkvNotReady: { status: { isCatchingUp: true } },
   RaftkvDiskHangs: { status: { diskWaitMs: 9_000 } },
-  RaftkvPeerUnreachable: { status: { links: [{ peer: n2, connected: true, rttMs: 1, queuedBytes: 0, silentMs: 9_000 }] } },
+  RaftkvPeerUnreachable: {
+    status: { links: [{ peer: n2, connected: true, rttMs: 1, queuedBytes: 0, silentMs: 9_000 }] },
+  },
   RaftkvLeaderFlaps: {
-    work: (metrics) => metrics.observeRaftEvent({ type: 'role', role: 'follower', term: asTerm(2), leader: n2, reason: '' }),
+    work: (metrics) =>
+      metrics.observeRaftEvent({
+        type: 'role',
+        role: 'follower',
+        term: asTerm(2),
+        leader: n2,
+        reason: '',
+      }),
   },
   RaftkvSnapshotsFail: { status: { snapshotFailure: { error: 'EIO', count: 1 } } },
   RaftkvCertificateExpires: { status: { certificateEndsAt: 20 * DAY_MS } },
@@ -72,7 +87,10 @@ async function seriesOf({ isDown, shedCalls = 0, status, work }: Case) {
   const samples = isDown ? [] : [...samplesOf(await metrics.text())];
   return [
     { series: labelled('up'), values: `${isDown ? 0 : 1}+0x20` },
-    ...samples.map(([name, value]) => ({ series: labelled(name), values: `${value}+${value - (before.get(name) ?? 0)}x20` })),
+    ...samples.map(([name, value]) => ({
+      series: labelled(name),
+      values: `${value}+${value - (before.get(name) ?? 0)}x20`,
+    })),
   ];
 }
 
@@ -90,7 +108,10 @@ it('fires exactly the alerts of each trouble', needs('promtool'), async () => {
       {
         expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
         eval_time: '18m',
-        exp_samples: (alerts.match(/\w+/g) ?? []).map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+        exp_samples: (alerts.match(/\w+/g) ?? []).map((name) => ({
+          labels: `{alertname="${name}"}`,
+          value: 1,
+        })),
       },
     ],
   }));
@@ -98,7 +119,10 @@ it('fires exactly the alerts of each trouble', needs('promtool'), async () => {
 });
 
 it('counts each refusal once by its cause, and as a failed request unless a handler has counted it', async () => {
-  const overloads = { admission: { refused: 7, refusedLately: 0 }, links: { refused: 2, refusedLately: 0 } };
+  const overloads = {
+    admission: { refused: 7, refusedLately: 0 },
+    links: { refused: 2, refusedLately: 0 },
+  };
   const metrics = new NodeMetrics(() => fakeStatus('n1', { overloads }));
   await metrics.text();
   expect(Object.fromEntries(samplesOf(await metrics.text()))).toMatchObject({

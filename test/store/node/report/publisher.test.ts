@@ -39,12 +39,19 @@ describe('the publisher', () => {
     publisher.stop();
   });
 
-  // The bug: the event came up to 100 ms before the status, so a recording showed no leader at the moment of an election.
+  // The bug: the event came up to 100 ms before the status, so a recording showed no leader at the
+  // moment of an election.
   it('sends the status of a new role before it tells of it', () => {
     const { publisher, events, change } = watch(fakeStatus(n1));
     publisher.subscribe(['raft', 'status'], (event) => events.push(event));
     change({ role: 'leader', term: asTerm(7) });
-    publisher.raft({ type: 'role', role: 'leader', term: asTerm(7), leader: n1, reason: 'elected by n1' });
+    publisher.raft({
+      type: 'role',
+      role: 'leader',
+      term: asTerm(7),
+      leader: n1,
+      reason: 'elected by n1',
+    });
     const [, status, role] = events;
     expect(status).toMatchObject({ topic: 'status', status: { role: 'leader', term: 7 } });
     expect(role).toMatchObject({ topic: 'raft', event: { role: 'leader' } });
@@ -101,25 +108,28 @@ describe('the publisher', () => {
     [100, 20],
     [1_000, 8],
     [4_000, 20],
-  ])('at %i entries a second sends %i statuses in four seconds, and a new leader at once', (perSecond, count) => {
-    const { publisher, events, change, statuses } = watch(fakeStatus(n1));
-    publisher.subscribe(['status'], (event) => events.push(event));
-    let index = asLogIndex(10);
-    const run = (tenths: number): number => {
-      const before = statuses();
-      for (let i = 0; i < tenths; i += 1) {
-        index = asLogIndex(index + perSecond / 10);
-        change({ appliedIndex: index });
-        vi.advanceTimersByTime(100);
-      }
-      return statuses() - before;
-    };
-    run(20);
-    expect(run(40)).toBe(count);
-    change({ leader: asNodeId('n2') });
-    expect(run(3)).toBe(3);
-    publisher.stop();
-  });
+  ])(
+    'at %i entries a second sends %i statuses in four seconds, and a new leader at once',
+    (perSecond, count) => {
+      const { publisher, events, change, statuses } = watch(fakeStatus(n1));
+      publisher.subscribe(['status'], (event) => events.push(event));
+      let index = asLogIndex(10);
+      const run = (tenths: number): number => {
+        const before = statuses();
+        for (let i = 0; i < tenths; i += 1) {
+          index = asLogIndex(index + perSecond / 10);
+          change({ appliedIndex: index });
+          vi.advanceTimersByTime(100);
+        }
+        return statuses() - before;
+      };
+      run(20);
+      expect(run(40)).toBe(count);
+      change({ leader: asNodeId('n2') });
+      expect(run(3)).toBe(3);
+      publisher.stop();
+    },
+  );
 
   it('repeats an unchanged status once a second, so that silence means loss', () => {
     const { publisher, events, statuses } = watch(fakeStatus(n1));

@@ -12,5 +12,8 @@ it("counts the benchmark's probes that find a node unready", async () => {
   expect(await watchReadiness(targets)()).toEqual({ probes: 1, failures: [] });
   const lag = vi.spyOn(Replica.prototype, 'isCatchingUp', 'get').mockReturnValue(true);
   onTestFinished(() => lag.mockRestore());
-  expect(await watchReadiness(targets)()).toEqual({ probes: 1, failures: ['n0: 503 n0 is catching up with the cluster'] });
+  expect(await watchReadiness(targets)()).toEqual({
+    probes: 1,
+    failures: ['n0: 503 n0 is catching up with the cluster'],
+  });
 });

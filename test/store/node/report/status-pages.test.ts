@@ -16,8 +16,16 @@ describe('whether a node is ready', () => {
     ['knows no leader', { leader: null }, /no leader/],
     ['lost log entries', { repairing: true }, /lost log entries/],
     ['has an empty disk', { waitsFor: 'n1 waits for n3' }, /waits for n3/],
-    ['differs from the others', { divergence: { index: asLogIndex(4), from: [leader], stopped: true } }, /differ/],
-    ['is far behind', { commitIndex: asLogIndex(9_000), appliedIndex: asLogIndex(1_000) }, /8000 committed entries/],
+    [
+      'differs from the others',
+      { divergence: { index: asLogIndex(4), from: [leader], stopped: true } },
+      /differ/,
+    ],
+    [
+      'is far behind',
+      { commitIndex: asLogIndex(9_000), appliedIndex: asLogIndex(1_000) },
+      /8000 committed entries/,
+    ],
   ])('is not when it %s', (_, change, reason) => {
     expect(describeNodeUnreadiness({ ...ready, ...change })).toMatch(reason);
   });
@@ -26,10 +34,18 @@ describe('whether a node is ready', () => {
 describe('the pages of a node', () => {
   const metrics = async () => ({ contentType: 'text/plain', text: async () => 'up 1\n' }) as never;
   const pages = (changes = {}, openMetrics = false) =>
-    createNodeHttpStatusPages({ version: '1.2.3', status: () => ({ ...ready, ...changes }), metrics, openMetrics });
+    createNodeHttpStatusPages({
+      version: '1.2.3',
+      status: () => ({ ...ready, ...changes }),
+      metrics,
+      openMetrics,
+    });
 
   it('answer etcd’s health check', async () => {
-    expect(await pages()('/health', null)).toMatchObject({ status: 200, body: '{"health":"true","reason":""}\n' });
+    expect(await pages()('/health', null)).toMatchObject({
+      status: 200,
+      body: '{"health":"true","reason":""}\n',
+    });
     const sick = await pages({ leader: null })('/health', null);
     expect(sick).toMatchObject({ status: 503, body: expect.stringContaining('"health":"false"') });
   });

@@ -20,7 +20,15 @@ const append = (term: number): RaftMessage => ({
   ...route,
   term: asTerm(term),
   previous: last,
-  entries: [{ index: asLogIndex(1), term: asTerm(term), time: asWallClockTime(0), kind: 'command', data: 'secret' }],
+  entries: [
+    {
+      index: asLogIndex(1),
+      term: asTerm(term),
+      time: asWallClockTime(0),
+      kind: 'command',
+      data: 'secret',
+    },
+  ],
   commit: asLogIndex(0),
   readRound: 0,
 });
@@ -70,7 +78,9 @@ function setUp() {
       terminate: () => Object.assign(got, { isTerminated: true }),
     };
     return Object.assign(got, {
-      kept: parseRpcResult('trace.subscribe', { records: publisher.subscribe(connection, isDetailed, after) }).records,
+      kept: parseRpcResult('trace.subscribe', {
+        records: publisher.subscribe(connection, isDetailed, after),
+      }).records,
     });
   };
   const send = (message: RaftMessage, times = 1): void => {

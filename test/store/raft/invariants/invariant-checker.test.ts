@@ -1,13 +1,27 @@
 import { describe, expect, it } from 'vitest';
-import { asLogIndex, asMillis, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
+import {
+  asLogIndex,
+  asMillis,
+  asNodeId,
+  asTerm,
+  asWallClockTime,
+} from '../../../../src/base/brand.ts';
 import { InvariantChecker } from '../../../../src/store/raft/invariants/invariant-checker.ts';
-import { CLUSTER_INVARIANTS, ClusterInvariantViolation } from '../../../../src/store/raft/invariants/invariant-list.ts';
+import {
+  CLUSTER_INVARIANTS,
+  ClusterInvariantViolation,
+} from '../../../../src/store/raft/invariants/invariant-list.ts';
 import type { ObservedMember } from '../../../../src/store/raft/invariants/observed-member.ts';
 import type { RaftStatus } from '../../../../src/store/raft/messages.ts';
 import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 
 /** A member as it might be seen, with a log of these terms. */
-function member(id: string, terms: readonly number[], status: Partial<RaftStatus> = {}, data = 'x'): ObservedMember {
+function member(
+  id: string,
+  terms: readonly number[],
+  status: Partial<RaftStatus> = {},
+  data = 'x',
+): ObservedMember {
   const entries = terms.map(
     (at, place): LogEntry => ({
       index: asLogIndex(place + 1),
@@ -55,40 +69,70 @@ describe('a snapshot', () => {
   // The bug: the check blamed a deposed leader for committing a tail that a snapshot had replaced.
   it('that was installed over a tail of an older term has replaced it', () => {
     const whole = member('n2', [1, 2, 2], committed(3));
-    const installed = { ...committed(3), snapshotIndex: asLogIndex(3), compactedIndex: asLogIndex(3) };
-    expect(observe(member('n1', [1, 1, 1]), whole, member('n1', [1, 2, 2], installed))).not.toThrow();
-    expect(observe(member('n1', [1, 1, 1]), whole, member('n1', [1, 2, 2, 2], installed))).not.toThrow();
+    const installed = {
+      ...committed(3),
+      snapshotIndex: asLogIndex(3),
+      compactedIndex: asLogIndex(3),
+    };
+    expect(
+      observe(member('n1', [1, 1, 1]), whole, member('n1', [1, 2, 2], installed)),
+    ).not.toThrow();
+    expect(
+      observe(member('n1', [1, 1, 1]), whole, member('n1', [1, 2, 2, 2], installed)),
+    ).not.toThrow();
     // Of its own log, a node leaves out what it had.
-    expect(observe(member('n1', [1, 1, 1]), whole, member('n1', [1, 1, 1], installed))).toThrow('all commit the same');
+    expect(observe(member('n1', [1, 1, 1]), whole, member('n1', [1, 1, 1], installed))).toThrow(
+      'all commit the same',
+    );
   });
 });
 
 describe('each broken promise is noticed', () => {
   it('election safety', () => {
     expect(observe(member('n1', [1], leads(2)), member('n2', [1], leads(3)))).not.toThrow();
-    expect(observe(member('n1', [1], leads(2)), member('n2', [1], leads(2)))).toThrow('one leader per term');
+    expect(observe(member('n1', [1], leads(2)), member('n2', [1], leads(2)))).toThrow(
+      'one leader per term',
+    );
   });
 
   it('a leader only appends', () => {
-    expect(observe(member('n1', [1, 2], leads(2)), member('n1', [1, 2, 2], leads(2)))).not.toThrow();
-    expect(observe(member('n1', [1, 2], leads(2)), member('n1', [1], leads(2)))).toThrow('never replaces its own');
+    expect(
+      observe(member('n1', [1, 2], leads(2)), member('n1', [1, 2, 2], leads(2))),
+    ).not.toThrow();
+    expect(observe(member('n1', [1, 2], leads(2)), member('n1', [1], leads(2)))).toThrow(
+      'never replaces its own',
+    );
   });
 
   it('log matching', () => {
     expect(observe(member('n1', [1, 2]), member('n2', [1, 1, 3]))).not.toThrow();
-    expect(observe(member('n1', [1, 2]), member('n2', [1, 2], {}, 'y'))).toThrow('the same entry after the same prefix');
-    expect(observe(member('n1', [1, 2, 2]), member('n2', [1, 1, 2]))).toThrow('the same entry after the same prefix');
+    expect(observe(member('n1', [1, 2]), member('n2', [1, 2], {}, 'y'))).toThrow(
+      'the same entry after the same prefix',
+    );
+    expect(observe(member('n1', [1, 2, 2]), member('n2', [1, 1, 2]))).toThrow(
+      'the same entry after the same prefix',
+    );
   });
 
   it('leader completeness', () => {
-    expect(observe(member('n1', [1, 1], committed(2)), member('n2', [1, 1], leads(2)))).not.toThrow();
-    expect(observe(member('n1', [1, 1], committed(2)), member('n2', [1], leads(2)))).toThrow('a new leader holds everything');
-    expect(observe(member('n2', [1], leads(2)), member('n1', [1, 1], committed(2)))).toThrow('a leader of a later term holds');
+    expect(
+      observe(member('n1', [1, 1], committed(2)), member('n2', [1, 1], leads(2))),
+    ).not.toThrow();
+    expect(observe(member('n1', [1, 1], committed(2)), member('n2', [1], leads(2)))).toThrow(
+      'a new leader holds everything',
+    );
+    expect(observe(member('n2', [1], leads(2)), member('n1', [1, 1], committed(2)))).toThrow(
+      'a leader of a later term holds',
+    );
   });
 
   it('state machine safety', () => {
-    expect(observe(member('n1', [1, 1], committed(1)), member('n2', [1, 2], committed(2)))).not.toThrow();
-    expect(observe(member('n1', [1, 1], committed(2)), member('n2', [1, 2], committed(2)))).toThrow('all commit the same entry');
+    expect(
+      observe(member('n1', [1, 1], committed(1)), member('n2', [1, 2], committed(2))),
+    ).not.toThrow();
+    expect(observe(member('n1', [1, 1], committed(2)), member('n2', [1, 2], committed(2)))).toThrow(
+      'all commit the same entry',
+    );
   });
 
   it('nothing goes back', () => {
@@ -119,9 +163,12 @@ describe('each broken promise is noticed', () => {
     checker.restarted(asNodeId('n1'));
     checker.sent({ ...vote, to: asNodeId('n3'), preVote: true });
     expect(() => checker.sent({ ...vote, to: asNodeId('n3') })).toThrow('one vote per term');
-    expect(observe(member('n1', [1], { votedFor: asNodeId('n1') }), member('n1', [1], { votedFor: asNodeId('n2') }))).toThrow(
-      'one vote per term',
-    );
+    expect(
+      observe(
+        member('n1', [1], { votedFor: asNodeId('n1') }),
+        member('n1', [1], { votedFor: asNodeId('n2') }),
+      ),
+    ).toThrow('one vote per term');
   });
 
   it('states that make no sense', () => {
@@ -134,12 +181,17 @@ describe('each broken promise is noticed', () => {
       heardAgoMs: asMillis(0),
     } as const;
     expect(observe(member('n1', [1], committed(2)))).toThrow('only what is in the log');
-    expect(observe(member('n1', [1], { ...leads(1), peers: [peer] }))).toThrow('matchIndex < nextIndex');
+    expect(observe(member('n1', [1], { ...leads(1), peers: [peer] }))).toThrow(
+      'matchIndex < nextIndex',
+    );
   });
 });
 
 describe('states, answers and what is forgotten', () => {
-  const at = (index: number, inTerm: number) => ({ index: asLogIndex(index), term: asTerm(inTerm) });
+  const at = (index: number, inTerm: number) => ({
+    index: asLogIndex(index),
+    term: asTerm(inTerm),
+  });
 
   it('one state for one applied index', () => {
     const checker = new InvariantChecker();
@@ -149,7 +201,9 @@ describe('states, answers and what is forgotten', () => {
     checker.applied('n2', asLogIndex(256), 7);
     checker.applied('n2', asLogIndex(257), 8);
     expect(checker.checked('state-machine-safety')).toBe(1);
-    expect(() => checker.applied('n3', asLogIndex(256), 9)).toThrow('the same applied index is the same state');
+    expect(() => checker.applied('n3', asLogIndex(256), 9)).toThrow(
+      'the same applied index is the same state',
+    );
   });
 
   it('what was acknowledged is what is committed, whichever is seen first', () => {
@@ -158,11 +212,15 @@ describe('states, answers and what is forgotten', () => {
     expect(before.checked('acknowledged-writes')).toBe(0);
     before.observe(member('n1', [1, 1], committed(2)));
     expect(before.checked('acknowledged-writes')).toBe(1);
-    expect(() => before.observe(member('n2', [1, 2], committed(2)))).toThrow('what was acknowledged is what is committed');
+    expect(() => before.observe(member('n2', [1, 2], committed(2)))).toThrow(
+      'what was acknowledged is what is committed',
+    );
     const later = new InvariantChecker();
     later.observe(member('n1', [1, 2], committed(2)));
     later.acknowledged(at(2, 2));
-    expect(() => later.acknowledged(at(1, 2))).toThrow('what was acknowledged is what is committed');
+    expect(() => later.acknowledged(at(1, 2))).toThrow(
+      'what was acknowledged is what is committed',
+    );
   });
 
   it('a later leader without what was acknowledged has lost it', () => {
@@ -179,7 +237,9 @@ describe('states, answers and what is forgotten', () => {
     checker.acknowledged(at(2, 1));
     checker.observe(member('n2', [1], leads(2)));
     checker.observe(member('n3', [1, 1, 3], { ...leads(3), ...committed(3) }));
-    expect(() => checker.observe(member('n1', [1, 1, 3], { ...committed(3), term: asTerm(3) }))).not.toThrow();
+    expect(() =>
+      checker.observe(member('n1', [1, 1, 3], { ...committed(3), term: asTerm(3) })),
+    ).not.toThrow();
   });
 
   it('goes on after a breach for whoever listens, and names the promise', () => {
@@ -201,9 +261,9 @@ describe('states, answers and what is forgotten', () => {
     const checker = new InvariantChecker();
     checker.observe(member('n1', [1, 1, 2, 2], committed(4)));
     checker.observe({ ...member('n2', [9, 9, 2, 2], committed(4)), ...known(3, 4) });
-    expect(() => checker.observe({ ...member('n3', [9, 9, 2, 3], committed(4)), ...known(3, 4) })).toThrow(
-      'all commit the same entry',
-    );
+    expect(() =>
+      checker.observe({ ...member('n3', [9, 9, 2, 3], committed(4)), ...known(3, 4) }),
+    ).toThrow('all commit the same entry');
   });
 
   it('does not blame a leader for entries that were not looked at', () => {
@@ -211,7 +271,9 @@ describe('states, answers and what is forgotten', () => {
     const checker = new InvariantChecker();
     checker.observe(member('n1', [1, 1, 1], committed(3)));
     expect(() => checker.observe({ ...member('n2', [1, 9, 9], leads(9)), ...part })).not.toThrow();
-    expect(() => checker.observe(member('n2', [1, 9, 9], leads(9)))).toThrow('a new leader holds everything committed before');
+    expect(() => checker.observe(member('n2', [1, 9, 9], leads(9)))).toThrow(
+      'a new leader holds everything committed before',
+    );
   });
 
   it('forgets what is old, and still compares what is new', () => {
@@ -221,13 +283,20 @@ describe('states, answers and what is forgotten', () => {
     checker.forget(2, 1);
     checker.applied('n2', asLogIndex(2), 6);
     expect(() => checker.observe(member('n2', [2, 2, 2], committed(2)))).not.toThrow();
-    expect(() => checker.observe(member('n2', [2, 2, 2], committed(3)))).toThrow('all commit the same entry');
+    expect(() => checker.observe(member('n2', [2, 2, 2], committed(3)))).toThrow(
+      'all commit the same entry',
+    );
   });
 
   it('forgets again and again, in the end also what was told of late', () => {
     const checker = new InvariantChecker();
     const rows = (at: number) =>
-      [1, 2].map((index) => ({ index: asLogIndex(index), term: asTerm(at), kind: 'command' as const, data: 'x' }));
+      [1, 2].map((index) => ({
+        index: asLogIndex(index),
+        term: asTerm(at),
+        kind: 'command' as const,
+        data: 'x',
+      }));
     const tell = (id: string, at: number): void =>
       checker.readCommitted(member(id, [at, at], committed(2)).status, null, rows(at));
     tell('n1', 1);
@@ -249,9 +318,17 @@ describe('states, answers and what is forgotten', () => {
       status: { ...behind.status, snapshotIndex: asLogIndex(4), compactedIndex: asLogIndex(4) },
       entries: () => [],
     });
-    const status = { ...committed(5), term: asTerm(3), snapshotIndex: asLogIndex(4), compactedIndex: asLogIndex(4) };
+    const status = {
+      ...committed(5),
+      term: asTerm(3),
+      snapshotIndex: asLogIndex(4),
+      compactedIndex: asLogIndex(4),
+    };
     const grown = member('n2', [1, 1, 2, 2, 3], status);
-    checker.observe({ ...grown, entries: (from, limit) => grown.entries(asLogIndex(Math.max(5, from)), limit) });
+    checker.observe({
+      ...grown,
+      entries: (from, limit) => grown.entries(asLogIndex(Math.max(5, from)), limit),
+    });
     expect(checker.isCommitted({ index: asLogIndex(5), term: asTerm(3) })).toBe(true);
   });
 });

@@ -9,8 +9,16 @@ import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
 import { anyCodePoint } from '../../../support/code-points.ts';
 
 const entriesOf = (terms: readonly number[], data = ''): LogEntry[] =>
-  terms.map((at, place) => ({ index: asLogIndex(place + 1), term: asTerm(at), time: asWallClockTime(0), kind: 'command', data }));
-const risingTerms = fc.array(fc.integer({ min: 1, max: 9 }), { maxLength: 30 }).map((terms) => terms.sort((a, b) => a - b));
+  terms.map((at, place) => ({
+    index: asLogIndex(place + 1),
+    term: asTerm(at),
+    time: asWallClockTime(0),
+    kind: 'command',
+    data,
+  }));
+const risingTerms = fc
+  .array(fc.integer({ min: 1, max: 9 }), { maxLength: 30 })
+  .map((terms) => terms.sort((a, b) => a - b));
 
 describe('log', () => {
   it('starts before its first entry, which every log holds', () => {
@@ -44,7 +52,8 @@ describe('log', () => {
         const leader = new RaftLog(entriesOf(ours));
         const follower = new RaftLog(entriesOf(theirs));
         let agreed = 0;
-        while (agreed < Math.min(ours.length, theirs.length) && ours[agreed] === theirs[agreed]) agreed += 1;
+        while (agreed < Math.min(ours.length, theirs.length) && ours[agreed] === theirs[agreed])
+          agreed += 1;
         let previous = leader.last;
         let rounds = 0;
         while (!follower.holds(previous)) {
@@ -62,14 +71,16 @@ describe('log', () => {
 
   it('is more up to date by its last term first, by length second (Raft §5.4.1)', () => {
     const log = new RaftLog(entriesOf([1, 1, 3]));
-    const isCovered = (index: number, at: number) => log.isCovered({ index: asLogIndex(index), term: asTerm(at) });
+    const isCovered = (index: number, at: number) =>
+      log.isCovered({ index: asLogIndex(index), term: asTerm(at) });
     expect([isCovered(1, 4), isCovered(3, 3), isCovered(4, 3)]).toEqual([true, true, true]);
     expect([isCovered(9, 2), isCovered(2, 3)]).toEqual([false, false]);
   });
 
   it('cuts batches by number and by bytes, but never to nothing', () => {
     const log = new RaftLog(entriesOf([1, 1, 1, 1], 'x'.repeat(10)));
-    const sizes = (count: number, bytes: number) => log.batch(asLogIndex(2), count, bytes).entries.map(({ index }) => index);
+    const sizes = (count: number, bytes: number) =>
+      log.batch(asLogIndex(2), count, bytes).entries.map(({ index }) => index);
     expect(sizes(2, 100)).toEqual([2, 3]);
     expect(sizes(9, 20)).toEqual([2, 3]);
     expect(sizes(9, 1)).toEqual([2]);
@@ -81,7 +92,10 @@ describe('log', () => {
 const texts = fc.oneof(
   { weight: 10, arbitrary: fc.string({ unit: anyCodePoint }) },
   { weight: 1, arbitrary: fc.string().map((text) => `${text}\ud800`) },
-  { weight: 1, arbitrary: fc.integer({ min: 0, max: 150_000 }).map((length) => 'é'.repeat(length)) },
+  {
+    weight: 1,
+    arbitrary: fc.integer({ min: 0, max: 150_000 }).map((length) => 'é'.repeat(length)),
+  },
 );
 const kinds = fc.constantFrom('noop', 'command', 'config');
 const contents = fc.record({ data: texts, kind: kinds, time: fc.maxSafeNat(), more: fc.nat(2) });
@@ -107,14 +121,23 @@ describe('packed entries', () => {
           } else {
             const { data, kind, time, more } = action;
             const last = model.at(-1)?.term ?? 2 ** 40;
-            const entry: LogEntry = { index: asLogIndex(7), term: asTerm(last + more), time: asWallClockTime(time), kind, data };
+            const entry: LogEntry = {
+              index: asLogIndex(7),
+              term: asTerm(last + more),
+              time: asWallClockTime(time),
+              kind,
+              data,
+            };
             packed.push(entry);
             model.push(entry);
           }
           expect(packed.length).toBe(model.length);
           for (const [place, entry] of model.entries()) {
             expect(packed.get(place, asLogIndex(7))).toEqual(entry);
-            expect([packed.termAt(place), packed.unitsAt(place)]).toEqual([entry.term, entry.data.length]);
+            expect([packed.termAt(place), packed.unitsAt(place)]).toEqual([
+              entry.term,
+              entry.data.length,
+            ]);
           }
         }
       }),
@@ -130,7 +153,11 @@ describe('packed entries', () => {
         for (const { data: text, kind, time, more } of all) {
           const data = text.toWellFormed();
           const head = { term: asTerm(more), time: asWallClockTime(time), kind };
-          const bytes = Buffer.concat([Buffer.alloc(gap, 0xff), Buffer.from(data), Buffer.alloc(gap, 0xff)]);
+          const bytes = Buffer.concat([
+            Buffer.alloc(gap, 0xff),
+            Buffer.from(data),
+            Buffer.alloc(gap, 0xff),
+          ]);
           const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
           asText.push({ ...head, data });
           asBytes.pushBytes(head, { bytes, view }, gap, bytes.length - gap);
@@ -138,7 +165,10 @@ describe('packed entries', () => {
         expect(asBytes.bytes).toBe(asText.bytes);
         for (const place of all.keys()) {
           expect(asBytes.get(place, asLogIndex(1))).toEqual(asText.get(place, asLogIndex(1)));
-          expect([asBytes.unitsAt(place), asBytes.kindAt(place)]).toEqual([asText.unitsAt(place), all[place]?.kind]);
+          expect([asBytes.unitsAt(place), asBytes.kindAt(place)]).toEqual([
+            asText.unitsAt(place),
+            all[place]?.kind,
+          ]);
         }
       }),
       { numRuns: 100 },
@@ -192,8 +222,13 @@ describe('a log that begins packed', () => {
     const offset = { index: asLogIndex(4), term: asTerm(3) };
     expect(() => new RaftLog(packedFrom(entriesOf([3, 3]), 5), offset)).toThrow(InvariantViolation);
     expect(() => new RaftLog(packedFrom(entriesOf([2]), 4), offset)).toThrow(InvariantViolation);
-    expect(() => new RaftLog(packedFrom(entriesOf([3, 5, 4]), 4), offset)).toThrow(InvariantViolation);
-    expect(new RaftLog(packedFrom(entriesOf([3, 5]), 4), offset).last).toMatchObject({ index: 6, term: 5 });
+    expect(() => new RaftLog(packedFrom(entriesOf([3, 5, 4]), 4), offset)).toThrow(
+      InvariantViolation,
+    );
+    expect(new RaftLog(packedFrom(entriesOf([3, 5]), 4), offset).last).toMatchObject({
+      index: 6,
+      term: 5,
+    });
   });
 
   it('is left without its first entries', () => {
@@ -209,7 +244,9 @@ describe('a log that begins packed', () => {
   });
 
   it('names its configurations', () => {
-    const entries = entriesOf([1, 1, 1]).map((entry, place) => (place === 1 ? { ...entry, kind: 'config' as const } : entry));
+    const entries = entriesOf([1, 1, 1]).map((entry, place) =>
+      place === 1 ? { ...entry, kind: 'config' as const } : entry,
+    );
     expect(Array.from(packedFrom(entries).configurations(), ({ index }) => index)).toEqual([2]);
   });
 });
@@ -225,7 +262,11 @@ type LogStep =
 function applyToBoth(step: LogStep, packed: RaftLog, plain: RaftLog): void {
   const { last, offset } = plain;
   if ('append' in step) {
-    const at = { index: asLogIndex(last.index + 1), term: asTerm(last.term + step.append), time: asWallClockTime(last.index) };
+    const at = {
+      index: asLogIndex(last.index + 1),
+      term: asTerm(last.term + step.append),
+      time: asWallClockTime(last.index),
+    };
     for (const log of [packed, plain]) log.append({ ...at, kind: 'command', data: step.data });
   } else if ('pack' in step) {
     packed.pack(asLogIndex(Math.min(last.index, step.pack)), step.loose);
@@ -236,39 +277,57 @@ function applyToBoth(step: LogStep, packed: RaftLog, plain: RaftLog): void {
     for (const log of [packed, plain]) log.compact(asLogIndex(offset.index + step.compact));
   } else {
     for (const log of [packed, plain])
-      log.restore({ index: asLogIndex(last.index + step.restore), term: last.term }, asWallClockTime(9));
+      log.restore(
+        { index: asLogIndex(last.index + step.restore), term: last.term },
+        asWallClockTime(9),
+      );
   }
 }
 
 describe('a log that is packed on the way', () => {
   it('answers like one that is not', () => {
     const steps = fc.oneof(
-      { weight: 6, arbitrary: fc.record({ append: fc.nat(1), data: fc.string({ maxLength: 20 }) }) },
+      {
+        weight: 6,
+        arbitrary: fc.record({ append: fc.nat(1), data: fc.string({ maxLength: 20 }) }),
+      },
       { weight: 3, arbitrary: fc.record({ pack: fc.nat(40), loose: fc.nat(6) }) },
       { weight: 1, arbitrary: fc.record({ truncate: fc.nat(40) }) },
       { weight: 1, arbitrary: fc.record({ compact: fc.nat(40) }) },
       { weight: 1, arbitrary: fc.record({ restore: fc.nat(3) }) },
     );
     fc.assert(
-      fc.property(fc.array(steps, { maxLength: 80 }), fc.nat(40), fc.nat(12), fc.nat(60), (all, from, count, bytes) => {
-        const packed = new RaftLog([]);
-        const plain = new RaftLog([]);
-        for (const step of all) {
-          const { offset } = plain;
-          applyToBoth(step, packed, plain);
-          const seen = (log: RaftLog): unknown => [
-            [log.offset, log.last, log.lastIndex, log.lastTime, log.bytesAfter(asLogIndex(from))],
-            log.slice(asLogIndex(from), count),
-            [
-              log.slice(asLogIndex(1), 100),
-              log.slice(asLogIndex(1), 100).map(({ index }) => [log.termAt(index), log.unitsAt(index)]),
-            ],
-            from > offset.index ? log.batch(asLogIndex(from), count, bytes) : null,
-            [log.lastUpTo(asLogIndex(from), asTerm(count)), log.termAt(asLogIndex(from)), log.entry(asLogIndex(from))],
-          ];
-          expect(seen(packed)).toEqual(seen(plain));
-        }
-      }),
+      fc.property(
+        fc.array(steps, { maxLength: 80 }),
+        fc.nat(40),
+        fc.nat(12),
+        fc.nat(60),
+        (all, from, count, bytes) => {
+          const packed = new RaftLog([]);
+          const plain = new RaftLog([]);
+          for (const step of all) {
+            const { offset } = plain;
+            applyToBoth(step, packed, plain);
+            const seen = (log: RaftLog): unknown => [
+              [log.offset, log.last, log.lastIndex, log.lastTime, log.bytesAfter(asLogIndex(from))],
+              log.slice(asLogIndex(from), count),
+              [
+                log.slice(asLogIndex(1), 100),
+                log
+                  .slice(asLogIndex(1), 100)
+                  .map(({ index }) => [log.termAt(index), log.unitsAt(index)]),
+              ],
+              from > offset.index ? log.batch(asLogIndex(from), count, bytes) : null,
+              [
+                log.lastUpTo(asLogIndex(from), asTerm(count)),
+                log.termAt(asLogIndex(from)),
+                log.entry(asLogIndex(from)),
+              ],
+            ];
+            expect(seen(packed)).toEqual(seen(plain));
+          }
+        },
+      ),
     );
   });
 });

@@ -23,7 +23,9 @@ const entry = (index: number, data: string): LogEntry => ({
 
 describe('membership', () => {
   it('is the newest configuration in the log, and the one before when that is truncated (Raft §6)', () => {
-    const membership = new MembershipHistory(configuration('a'), [entry(3, encodeConfiguration(configuration('a', 'b')))]);
+    const membership = new MembershipHistory(configuration('a'), [
+      entry(3, encodeConfiguration(configuration('a', 'b'))),
+    ]);
     membership.append(entry(5, encodeConfiguration(configuration('a', 'b', 'c'))));
     expect(membership.members).toEqual(['a', 'b', 'c']);
     membership.truncate(asLogIndex(4));
@@ -56,21 +58,28 @@ describe('membership', () => {
   });
 
   it('never throws on what a log may hold', () => {
-    fc.assert(fc.property(fc.oneof(fc.string(), fc.json()), (text) => void decodeConfiguration(text)));
+    fc.assert(
+      fc.property(fc.oneof(fc.string(), fc.json()), (text) => void decodeConfiguration(text)),
+    );
   });
 });
 
 describe('the history of configurations', () => {
   const A = asNodeId('a');
   const B = asNodeId('b');
-  const entries = [entry(3, JSON.stringify(configuration('a', 'b'))), entry(5, JSON.stringify(configuration('b')))];
+  const entries = [
+    entry(3, JSON.stringify(configuration('a', 'b'))),
+    entry(5, JSON.stringify(configuration('b'))),
+  ];
   const history = (): MembershipHistory => new MembershipHistory(configuration('a'), entries);
 
   it('gives a snapshot the one in force at its index, also after a compaction', () => {
     const membership = history();
     expect(membership.at(asLogIndex(2))).toStrictEqual({ configuration: configuration('a') });
     membership.compact(asLogIndex(4));
-    expect([3, 4, 5].map((index) => membership.at(asLogIndex(index)).configuredAt)).toEqual([3, 3, 5]);
+    expect([3, 4, 5].map((index) => membership.at(asLogIndex(index)).configuredAt)).toEqual([
+      3, 3, 5,
+    ]);
   });
 
   it('reports the founders until the first change is known to be committed, whatever the node was started with', () => {
@@ -78,25 +87,41 @@ describe('the history of configurations', () => {
       { ...configuration('a', 'b'), learners: ['c'] },
       { ...configuration('a'), outgoing: ['a', 'b'] },
     ]) {
-      const membership = new MembershipHistory(configuration('a', 'b', 'c'), [entry(3, JSON.stringify(first))]);
+      const membership = new MembershipHistory(configuration('a', 'b', 'c'), [
+        entry(3, JSON.stringify(first)),
+      ]);
       expect(membership.committedList(asLogIndex(2))).toEqual({ since: 0, voters: ['a', 'b'] });
     }
   });
 
   it('counts a removed voter until its removal is committed', () => {
-    expect([0, 4, 5].map((commit) => history().wasVoterSince(asLogIndex(commit), A))).toEqual([true, true, false]);
+    expect([0, 4, 5].map((commit) => history().wasVoterSince(asLogIndex(commit), A))).toEqual([
+      true,
+      true,
+      false,
+    ]);
   });
 
   it('trusts the initial one only in a voter that has a leader, and only if the members have never changed', () => {
     const unchanged = new MembershipHistory(configuration('a'), []);
-    expect([A, B, null].map((led) => unchanged.isProven(asLogIndex(2), led))).toEqual([true, false, false]);
-    expect([history().isProven(asLogIndex(2), A), history().isProven(asLogIndex(3), null)]).toEqual([false, true]);
+    expect([A, B, null].map((led) => unchanged.isProven(asLogIndex(2), led))).toEqual([
+      true,
+      false,
+      false,
+    ]);
+    expect([history().isProven(asLogIndex(2), A), history().isProven(asLogIndex(3), null)]).toEqual(
+      [false, true],
+    );
   });
 
   it('begins at a snapshot, whatever the log has before it or loses after it', () => {
     const membership = new MembershipHistory(configuration('c'), entries, asLogIndex(5));
     expect(membership.members).toEqual(['c']);
-    membership.restore({ configuration: configuration('d'), last: entry(9, ''), time: asWallClockTime(0) });
+    membership.restore({
+      configuration: configuration('d'),
+      last: entry(9, ''),
+      time: asWallClockTime(0),
+    });
     expect(membership.members).toEqual(['d']);
     membership.truncate(asLogIndex(1));
     expect(membership.members).toEqual(['d']);

@@ -19,14 +19,21 @@ it('admits an unknown node only if it knows a newer configuration and can be ans
 it('refuses a member whose list contradicts its own, but not one that sends none', () => {
   const own = { self: n1, members: [n1, n2], list: list(0), decidesAlone: false };
   const claim = { peer: n2, hasAddress: false };
-  expect(judgePeer(own, { ...claim, list: list(0, [n2, n3]) })?.hint).toMatch(/^n2 counts n2, n3 as voters, n1 counts n1, n2/);
-  for (const other of [list(0), list(4, [n2, n3]), null]) expect(judgePeer(own, { ...claim, list: other })).toBeNull();
+  expect(judgePeer(own, { ...claim, list: list(0, [n2, n3]) })?.hint).toMatch(
+    /^n2 counts n2, n3 as voters, n1 counts n1, n2/,
+  );
+  for (const other of [list(0), list(4, [n2, n3]), null])
+    expect(judgePeer(own, { ...claim, list: other })).toBeNull();
 });
 
 it('refuses a voter of a newer configuration while it decides alone', () => {
   const own = { self: n1, members: [n1, n2], list: list(0, [n1]), decidesAlone: true };
-  expect(judgePeer(own, { peer: n2, list: list(4), hasAddress: true })?.hint).toMatch(/^n1 runs from an outdated folder/);
-  expect(judgePeer({ ...own, decidesAlone: false }, { peer: n2, list: list(4), hasAddress: true })).toBeNull();
+  expect(judgePeer(own, { peer: n2, list: list(4), hasAddress: true })?.hint).toMatch(
+    /^n1 runs from an outdated folder/,
+  );
+  expect(
+    judgePeer({ ...own, decidesAlone: false }, { peer: n2, list: list(4), hasAddress: true }),
+  ).toBeNull();
 });
 
 it('takes the only voter for outgrown unless its own log explains the peer', () => {
@@ -43,6 +50,10 @@ it('takes the only voter for outgrown unless its own log explains the peer', () 
 
 it('blames no node.json when two nodes with the same members wait to join', () => {
   const own = { self: n1, members: [n1, n2, n3], list: list(0, [n2, n3]), decidesAlone: false };
-  expect(judgePeer(own, { peer: n2, hasAddress: true, list: list(0, [n1, n3]) })?.hint).toContain('waits to join');
-  expect(judgePeer(own, { peer: n2, hasAddress: true, list: list(0, [n1]) })?.hint).toContain('node.json');
+  expect(judgePeer(own, { peer: n2, hasAddress: true, list: list(0, [n1, n3]) })?.hint).toContain(
+    'waits to join',
+  );
+  expect(judgePeer(own, { peer: n2, hasAddress: true, list: list(0, [n1]) })?.hint).toContain(
+    'node.json',
+  );
 });

@@ -6,7 +6,11 @@ import { ids, membersOf } from '../../../support/configurations.ts';
 const A = asNodeId('a');
 const X = asNodeId('x');
 const Z = asNodeId('z');
-const current = { ...membersOf('ab', '', 'xy'), joining: ids('xy'), addresses: { a: 'A', b: 'B', x: 'X', y: 'Y' } };
+const current = {
+  ...membersOf('ab', '', 'xy'),
+  joining: ids('xy'),
+  addresses: { a: 'A', b: 'B', x: 'X', y: 'Y' },
+};
 
 describe('the next configuration', () => {
   it('drops a learner in one step, with its address, and keeps the others', () => {
@@ -23,17 +27,24 @@ describe('the next configuration', () => {
       ...membersOf('abx', 'ab', 'y'),
       joining: ['y'],
     });
-    expect(computeNextMembership(current, { type: 'promote', id: A })).toMatchObject({ reason: 'already-member' });
+    expect(computeNextMembership(current, { type: 'promote', id: A })).toMatchObject({
+      reason: 'already-member',
+    });
   });
 
   it('has nine members at most', () => {
     const add = { type: 'add', id: Z, url: 'Z', staysLearner: false } as const;
     expect(computeNextMembership(membersOf('abcdefgh'), add)).toMatchObject({ joining: ['z'] });
-    expect(computeNextMembership(membersOf('abcdefgh', '', 'x'), add)).toMatchObject({ reason: 'too-many-members' });
+    expect(computeNextMembership(membersOf('abcdefgh', '', 'x'), add)).toMatchObject({
+      reason: 'too-many-members',
+    });
   });
 
   it('remembers the last 1,000 names that left', () => {
     const removed = Array.from({ length: 1_000 }, (_, i) => asNodeId(`n${i}`));
-    expect(leaveJoint({ ...membersOf('b', 'ab'), removed }).removed).toEqual([...removed.slice(1), 'a']);
+    expect(leaveJoint({ ...membersOf('b', 'ab'), removed }).removed).toEqual([
+      ...removed.slice(1),
+      'a',
+    ]);
   });
 });

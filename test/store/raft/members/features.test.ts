@@ -1,7 +1,13 @@
 import { describe, expect, it } from 'vitest';
 import { asNodeId } from '../../../../src/base/brand.ts';
-import type { MembershipChange, MembershipChangeStartResult } from '../../../../src/store/raft/members/change.ts';
-import { MEMBER_CHANGE_RAFT_FEATURE, TRANSACTIONS_RAFT_FEATURE } from '../../../../src/store/raft/members/features.ts';
+import type {
+  MembershipChange,
+  MembershipChangeStartResult,
+} from '../../../../src/store/raft/members/change.ts';
+import {
+  MEMBER_CHANGE_RAFT_FEATURE,
+  TRANSACTIONS_RAFT_FEATURE,
+} from '../../../../src/store/raft/members/features.ts';
 import type { MemberHello, RaftMessage } from '../../../../src/store/raft/messages.ts';
 import { CoreCluster, ELECTION_MS } from '../../../support/core-cluster.ts';
 
@@ -27,7 +33,11 @@ class MixedCluster {
 
   run(ms: number): void {
     for (let passed = 0; passed <= ms; passed += 10) {
-      for (let message = this.cluster.wire[0]; message !== undefined; message = this.cluster.wire[0])
+      for (
+        let message = this.cluster.wire[0];
+        message !== undefined;
+        message = this.cluster.wire[0]
+      )
         this.cluster.deliver(message);
       this.cluster.advance(10);
       for (const { id } of this.cluster.up()) this.cluster.tick(id);
@@ -67,7 +77,10 @@ describe('a feature', () => {
   });
 
   it('is lacking in a member that tells others', () => {
-    expect(new MixedCluster([MEMBER_CHANGE_RAFT_FEATURE]).lacking).toEqual({ id: N3, isOlder: true });
+    expect(new MixedCluster([MEMBER_CHANGE_RAFT_FEATURE]).lacking).toEqual({
+      id: N3,
+      isOlder: true,
+    });
   });
 
   it('is lacking in a member of release c33900a, which opens a connection and tells nothing', () => {
@@ -91,23 +104,34 @@ describe('a feature', () => {
 
   it.each([
     ['an update', [MEMBER_CHANGE_RAFT_FEATURE], [TRANSACTIONS_RAFT_FEATURE], null],
-    ['a downgrade', [TRANSACTIONS_RAFT_FEATURE], [MEMBER_CHANGE_RAFT_FEATURE], { id: N3, isOlder: true }],
-  ])('is that of the running process when hellos from before %s arrive late', (_, before, after, lacking) => {
-    const mixed = new MixedCluster(before);
-    const late = mixed.hellosOfN3.filter(({ answers, to }) => to === N1 && answers !== null).slice(-1);
-    expect(late).toHaveLength(1);
-    mixed.cluster.crash(N3);
-    mixed.featuresOfN3 = after;
-    mixed.cluster.start(N3);
-    mixed.run(ELECTION_MS);
-    // The first answers to the renewed question are lost.
-    mixed.featuresOfN3 = null;
-    for (const message of [...late, ...late]) mixed.cluster.step(N1, { type: 'message', message });
-    mixed.run(100);
-    mixed.featuresOfN3 = after;
-    mixed.run(2 * ELECTION_MS);
-    expect(mixed.lacking).toEqual(lacking);
-  });
+    [
+      'a downgrade',
+      [TRANSACTIONS_RAFT_FEATURE],
+      [MEMBER_CHANGE_RAFT_FEATURE],
+      { id: N3, isOlder: true },
+    ],
+  ])(
+    'is that of the running process when hellos from before %s arrive late',
+    (_, before, after, lacking) => {
+      const mixed = new MixedCluster(before);
+      const late = mixed.hellosOfN3
+        .filter(({ answers, to }) => to === N1 && answers !== null)
+        .slice(-1);
+      expect(late).toHaveLength(1);
+      mixed.cluster.crash(N3);
+      mixed.featuresOfN3 = after;
+      mixed.cluster.start(N3);
+      mixed.run(ELECTION_MS);
+      // The first answers to the renewed question are lost.
+      mixed.featuresOfN3 = null;
+      for (const message of [...late, ...late])
+        mixed.cluster.step(N1, { type: 'message', message });
+      mixed.run(100);
+      mixed.featuresOfN3 = after;
+      mixed.run(2 * ELECTION_MS);
+      expect(mixed.lacking).toEqual(lacking);
+    },
+  );
 
   it('is not known of a member that has told nothing yet', () => {
     expect(new MixedCluster(null).lacking).toEqual({ id: N3, isOlder: false });
@@ -127,7 +151,9 @@ describe('a feature', () => {
     };
     mixed.cluster.createNode(n4);
     mixed.run(100);
-    expect(mixed.change({ type: 'add', id: n4, url: 'ws://n4', staysLearner: false })).toMatchObject({
+    expect(
+      mixed.change({ type: 'add', id: n4, url: 'ws://n4', staysLearner: false }),
+    ).toMatchObject({
       ok: true,
     });
     mixed.run(10 * ELECTION_MS);
@@ -135,7 +161,8 @@ describe('a feature', () => {
     expect(mixed.lacking).toBeNull();
     expect(mixed.change({ type: 'promote', id: n4 })).toMatchObject({
       reason: 'not-understood',
-      detail: 'n4 runs an older release, which does not understand all that this cluster uses: update it first.',
+      detail:
+        'n4 runs an older release, which does not understand all that this cluster uses: update it first.',
     });
   });
 });

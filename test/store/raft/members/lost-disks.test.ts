@@ -7,7 +7,10 @@ import { World } from '../../../walks/world.ts';
 const [N1, N2, N3, N4] = ['n1', 'n2', 'n3', 'n4'].map(asNodeId) as [NodeId, NodeId, NodeId, NodeId];
 
 /** n1 leads. CoreCluster throws when one of Raft's invariants is violated. */
-function led(ids: readonly NodeId[], options: { leaseMs?: number; learners?: readonly NodeId[] } = {}): World {
+function led(
+  ids: readonly NodeId[],
+  options: { leaseMs?: number; learners?: readonly NodeId[] } = {},
+): World {
   const world = new World({ ids, ...options });
   world.pass(0);
   world.cluster.step(N1, { type: 'campaign' });
@@ -36,7 +39,10 @@ function wipe(world: World, id: NodeId): void {
   world.restart(id);
 }
 
-/** No other node takes over from n1, so it appends the configuration without itself. That entry has not left it yet. */
+/**
+ * No other node takes over from n1, so it appends the configuration without itself. That entry has
+ * not left it yet.
+ */
 function leaving(): World {
   const world = led([N1, N2, N3, N4]);
   world.losesHandovers = true;
@@ -53,7 +59,9 @@ describe('a node with an empty disk, while a member is removed', () => {
     world.paused.add(N1);
     wipe(world, N4);
     world.flow();
-    expect(world.cluster.status(N4).waitsFor).toBe('n4 has an empty disk and waits for n1 to answer');
+    expect(world.cluster.status(N4).waitsFor).toBe(
+      'n4 has an empty disk and waits for n1 to answer',
+    );
     expect(world.cluster.core(N4).peerView.members).toContain(N1);
     run(world, 10 * ELECTION_MS);
     expect(world.cluster.status(N4).repairing).toBe(false);
@@ -81,7 +89,8 @@ describe('a node with an empty disk, while a member is removed', () => {
     world.paused.add(N1);
     // n2 hears nothing but hellos, so it stays in the term of n1.
     const { accepts } = cluster;
-    cluster.accepts = (message) => (message.type === 'hello' || message.to !== N2) && accepts(message);
+    cluster.accepts = (message) =>
+      (message.type === 'hello' || message.to !== N2) && accepts(message);
     wipe(world, N4);
     run(world, 10 * ELECTION_MS);
     expect(world.leaders).toEqual([]);
@@ -109,7 +118,9 @@ describe('a node with an empty disk that has heard of an uncommitted change', ()
     world.restoreLink(N1, N3);
     wipe(world, N3);
     world.flow();
-    expect(world.cluster.status(N3).waitsFor).toBe('n3 has an empty disk and waits for n2, n4 to answer');
+    expect(world.cluster.status(N3).waitsFor).toBe(
+      'n3 has an empty disk and waits for n2, n4 to answer',
+    );
     return world;
   }
 
@@ -185,7 +196,9 @@ describe('a node that repairs its log', () => {
     world.restart(N2);
     wipe(world, N3);
     run(world, 4 * ELECTION_MS);
-    expect(world.cluster.status(N3).waitsFor).toBe('n3 has an empty disk and waits until a leader has repaired the log of n2');
+    expect(world.cluster.status(N3).waitsFor).toBe(
+      'n3 has an empty disk and waits until a leader has repaired the log of n2',
+    );
   });
 });
 
@@ -205,10 +218,16 @@ describe('a leader', () => {
     wipe(world, N2);
     stepUntil(world, () => world.cluster.node(N2).disk.hardState.repairFrom !== null);
     world.flow();
-    expect(world.cluster.changeMembers(N1, { type: 'remove', id: N1 })).toEqual({ ok: false, reason: 'not-yet' });
+    expect(world.cluster.changeMembers(N1, { type: 'remove', id: N1 })).toEqual({
+      ok: false,
+      reason: 'not-yet',
+    });
     world.wave();
     world.wave();
-    expect(world.cluster.changeMembers(N1, { type: 'remove', id: N1 })).toEqual({ ok: false, reason: 'not-yet' });
+    expect(world.cluster.changeMembers(N1, { type: 'remove', id: N1 })).toEqual({
+      ok: false,
+      reason: 'not-yet',
+    });
   });
 
   it('does not count a voter whose repair waits for an entry to be committed', () => {
@@ -221,7 +240,10 @@ describe('a leader', () => {
     expect(cluster.status(N2)).toMatchObject({ repairing: true, lastIndex: 2, commitIndex: 1 });
     cluster.changeMembers(N1, { type: 'remove', id: N1 });
     world.flow();
-    expect(cluster.changeMembers(N1, { type: 'remove', id: N1 })).toEqual({ ok: false, reason: 'not-yet' });
+    expect(cluster.changeMembers(N1, { type: 'remove', id: N1 })).toEqual({
+      ok: false,
+      reason: 'not-yet',
+    });
     world.hung.clear();
     world.flow();
     expect(cluster.changeMembers(N1, { type: 'remove', id: N1 }).ok).toBe(true);
@@ -237,7 +259,10 @@ describe('a leader', () => {
     run(world, ELECTION_MS / 2);
     expect(cluster.granted.has(cluster.read(N1, 'lease') ?? '')).toBe(true);
     run(world, ELECTION_MS);
-    expect(cluster.status(N1)).toMatchObject({ role: 'leader', configuration: { voters: [N2], outgoing: [] } });
+    expect(cluster.status(N1)).toMatchObject({
+      role: 'leader',
+      configuration: { voters: [N2], outgoing: [] },
+    });
     expect(cluster.granted.has(cluster.read(N1, 'lease') ?? '')).toBe(false);
   });
 

@@ -3,8 +3,16 @@ import { ELECTION_MS } from '../../../support/core-cluster.ts';
 import { CALM_LIMIT_MS, CoreStorm, type Wipes } from '../../../support/core-storm.ts';
 import { RUNS_FULL_SEARCHES, searchCases } from '../../../support/search-size.ts';
 
-/** CoreCluster checks Raft's invariants after every step; in the end all members must apply one more entry. */
-function storms(size: number, seeds: number, wipes: Wipes, leases: { readonly leaseMs?: number } = {}) {
+/**
+ * CoreCluster checks Raft's invariants after every step; in the end all members must apply one more
+ * entry.
+ */
+function storms(
+  size: number,
+  seeds: number,
+  wipes: Wipes,
+  leases: { readonly leaseMs?: number } = {},
+) {
   const total = { committed: 0, changes: 0, wipes: 0 };
   for (let seed = 1; seed <= seeds; seed += 1) {
     try {
@@ -15,7 +23,10 @@ function storms(size: number, seeds: number, wipes: Wipes, leases: { readonly le
       total.changes += report.changes;
       total.wipes += report.wipes;
     } catch (error) {
-      throw new Error(`${size} nodes, seed ${seed}: ${error instanceof Error ? error.message : error}`, { cause: error });
+      throw new Error(
+        `${size} nodes, seed ${seed}: ${error instanceof Error ? error.message : error}`,
+        { cause: error },
+      );
     }
   }
   return total;

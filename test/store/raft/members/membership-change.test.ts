@@ -3,9 +3,20 @@ import { asNodeId, type NodeId } from '../../../../src/base/brand.ts';
 import type { MembershipChange } from '../../../../src/store/raft/members/change.ts';
 import { CoreCluster } from '../../../support/core-cluster.ts';
 
-const [N1, N2, N3, N4, N5] = ['n1', 'n2', 'n3', 'n4', 'n5'].map(asNodeId) as [NodeId, NodeId, NodeId, NodeId, NodeId];
+const [N1, N2, N3, N4, N5] = ['n1', 'n2', 'n3', 'n4', 'n5'].map(asNodeId) as [
+  NodeId,
+  NodeId,
+  NodeId,
+  NodeId,
+  NodeId,
+];
 
-const add = (id: NodeId): MembershipChange => ({ type: 'add', id, url: `ws://${id}`, staysLearner: false });
+const add = (id: NodeId): MembershipChange => ({
+  type: 'add',
+  id,
+  url: `ws://${id}`,
+  staysLearner: false,
+});
 const remove = (id: NodeId): MembershipChange => ({ type: 'remove', id });
 
 /** Cores that talk by themselves; messages arrive at once. */
@@ -22,7 +33,11 @@ class Members {
 
   run(ms: number): void {
     for (let passed = 0; passed <= ms; passed += 10) {
-      for (let message = this.cluster.wire[0]; message !== undefined; message = this.cluster.wire[0])
+      for (
+        let message = this.cluster.wire[0];
+        message !== undefined;
+        message = this.cluster.wire[0]
+      )
         this.cluster.deliver(message);
       this.cluster.advance(10);
       for (const { id } of this.cluster.up()) this.cluster.tick(id);
@@ -70,7 +85,11 @@ describe('a change of the members', () => {
       waitsFor: expect.stringContaining('added'),
     });
     expect(members.change(add(N4))).toMatchObject({ ok: true });
-    expect(members.configurationOf(N1)).toEqual({ voters: [N1, N2, N3], outgoing: [], learners: [N4] });
+    expect(members.configurationOf(N1)).toEqual({
+      voters: [N1, N2, N3],
+      outgoing: [],
+      learners: [N4],
+    });
     members.run(1_500);
     const grown = { voters: [N1, N2, N3, N4], outgoing: [], learners: [] };
     for (const id of [N1, N2, N3, N4]) expect(members.configurationOf(id)).toEqual(grown);
@@ -141,11 +160,16 @@ describe('a change of the members', () => {
     members.run(1_000);
     members.change({ type: 'promote', id: N4 });
     // The joint configuration is out, and its leader gone.
-    for (const message of members.cluster.wire.filter(({ from }) => from === N1)) members.cluster.deliver(message);
+    for (const message of members.cluster.wire.filter(({ from }) => from === N1))
+      members.cluster.deliver(message);
     expect(members.configurationOf(N2).outgoing).toEqual([N1, N2, N3]);
     members.cluster.crash(N1);
     members.run(4_000);
-    expect(members.configurationOf(N2)).toEqual({ voters: [N1, N2, N3, N4], outgoing: [], learners: [] });
+    expect(members.configurationOf(N2)).toEqual({
+      voters: [N1, N2, N3, N4],
+      outgoing: [],
+      learners: [],
+    });
   });
 
   it.each([
@@ -154,9 +178,14 @@ describe('a change of the members', () => {
     ['stays when a follower moves', N2, false, true],
   ])('has a leader that %s', (_, id, hasMoved, stays) => {
     const members = new Members(N1, N2, N3);
-    expect(members.change({ type: 'update', id, url: 'ws://moved', hasMoved })).toMatchObject({ ok: true });
+    expect(members.change({ type: 'update', id, url: 'ws://moved', hasMoved })).toMatchObject({
+      ok: true,
+    });
     members.run(300);
-    expect([members.cluster.leader() === null, members.cluster.leader() === N1]).toEqual([false, stays]);
+    expect([members.cluster.leader() === null, members.cluster.leader() === N1]).toEqual([
+      false,
+      stays,
+    ]);
   });
 
   it('is one at a time', () => {
@@ -188,7 +217,9 @@ describe('a change of the members', () => {
     expect(members.change(add(N2))).toMatchObject({ reason: 'already-member' });
     expect(members.change(remove(N5))).toMatchObject({ reason: 'unknown-member' });
     expect(members.change({ type: 'promote', id: N5 })).toMatchObject({ reason: 'unknown-member' });
-    expect(members.change({ type: 'update', id: N5, url: 'ws://x' })).toMatchObject({ reason: 'unknown-member' });
+    expect(members.change({ type: 'update', id: N5, url: 'ws://x' })).toMatchObject({
+      reason: 'unknown-member',
+    });
     expect(members.change(remove(N3))).toMatchObject({ ok: true });
     members.run(300);
     expect(members.change(add(N3))).toMatchObject({ reason: 'former-member' });
@@ -199,7 +230,10 @@ describe('a change of the members', () => {
     members.run(1_000);
     members.cut.add(N3);
     members.run(700);
-    expect(members.change(remove(N2))).toMatchObject({ reason: 'would-stop-writes', detail: expect.stringContaining('n3') });
+    expect(members.change(remove(N2))).toMatchObject({
+      reason: 'would-stop-writes',
+      detail: expect.stringContaining('n3'),
+    });
     expect(members.change(remove(N3))).toMatchObject({ ok: true });
   });
 
@@ -208,19 +242,24 @@ describe('a change of the members', () => {
     const members = new Members(N1, N2, N3);
     members.lead(N2);
     members.cluster.createNode(N4);
-    expect(members.change({ type: 'add', id: N4, url: 'ws://n4', staysLearner: true })).toMatchObject({ ok: true });
+    expect(
+      members.change({ type: 'add', id: N4, url: 'ws://n4', staysLearner: true }),
+    ).toMatchObject({ ok: true });
     members.run(1_500);
     // Only N2 has the configuration that would promote N4.
     members.cut.add(N2);
     expect(members.change({ type: 'promote', id: N4 }, true)).toMatchObject({ ok: true });
     // N3 votes for the next leader, and gets no entry from it. N4 does.
     const accepts = members.cluster.accepts;
-    members.cluster.accepts = (message) => accepts(message) && (message.to !== N3 || message.type !== 'append-request');
+    members.cluster.accepts = (message) =>
+      accepts(message) && (message.to !== N3 || message.type !== 'append-request');
     for (let tries = 0; tries < 40 && members.cluster.status(N1).role !== 'leader'; tries += 1) {
       members.cluster.step(N1, { type: 'campaign' });
       members.run(100);
     }
-    expect(members.cluster.status(N4).lastTerm).toBeGreaterThan(members.cluster.status(N3).lastTerm);
+    expect(members.cluster.status(N4).lastTerm).toBeGreaterThan(
+      members.cluster.status(N3).lastTerm,
+    );
     expect(members.configurationOf(N2).outgoing).toEqual([N1, N2, N3]);
     members.cluster.crash(N1);
     members.cut.clear();
@@ -234,7 +273,10 @@ describe('a change of the members', () => {
     const members = new Members(N1, N2, N3);
     members.run(1_000);
     members.cluster.crash(N2);
-    expect(members.change(remove(N3))).toMatchObject({ reason: 'would-stop-writes', detail: expect.stringContaining('n2') });
+    expect(members.change(remove(N3))).toMatchObject({
+      reason: 'would-stop-writes',
+      detail: expect.stringContaining('n2'),
+    });
     members.cluster.start(N2);
     members.run(1_000);
     expect(members.change(remove(N3))).toMatchObject({ ok: true });
@@ -245,11 +287,15 @@ describe('a node with an empty disk that hears of a change which is never commit
   const N6 = asNodeId('n6');
   const N7 = asNodeId('n7');
 
-  /** Only `n1` has the change, after `entries` other entries. It exchanges nothing but hellos. `n2` leads. */
+  /**
+   * Only `n1` has the change, after `entries` other entries. It exchanges nothing but hellos. `n2`
+   * leads.
+   */
   function abandoned(entries: number, change: MembershipChange): Members {
     const members = new Members(N1, N2, N3, N4, N5);
     for (const id of [N6, N7]) members.cluster.createNode(id);
-    members.cluster.accepts = ({ from, to, type }) => type === 'hello' || (from !== N1 && to !== N1);
+    members.cluster.accepts = ({ from, to, type }) =>
+      type === 'hello' || (from !== N1 && to !== N1);
     for (let count = 0; count < entries; count += 1) members.cluster.propose(N1, 'lost');
     expect(members.change(change, true)).toMatchObject({ ok: true });
     members.run(3_000);
@@ -270,7 +316,11 @@ describe('a node with an empty disk that hears of a change which is never commit
   ])('follows its log again if the change %s', (_, entries, change) => {
     const members = abandoned(entries, change);
     replaceDisk(members);
-    expect(members.configurationOf(N5)).toEqual({ voters: [N1, N2, N3, N4, N5], outgoing: [], learners: [] });
+    expect(members.configurationOf(N5)).toEqual({
+      voters: [N1, N2, N3, N4, N5],
+      outgoing: [],
+      learners: [],
+    });
   });
 
   it('waits for the members of the most up-to-date log, not for those of the highest index', () => {
@@ -279,6 +329,8 @@ describe('a node with an empty disk that hears of a change which is never commit
     members.run(2_000);
     members.cluster.crash(N6);
     replaceDisk(members);
-    expect(members.cluster.status(N5).waitsFor).toBe('n5 has an empty disk and waits for n6 to answer');
+    expect(members.cluster.status(N5).waitsFor).toBe(
+      'n5 has an empty disk and waits for n6 to answer',
+    );
   });
 });

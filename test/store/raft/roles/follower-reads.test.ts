@@ -1,4 +1,7 @@
-/** Linearizable reads at a follower, on a single core that hears what a test tells it (dissertation §6.4). */
+/**
+ * Linearizable reads at a follower, on a single core that hears what a test tells it (dissertation
+ * §6.4).
+ */
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asMillis, asNodeId, asTerm } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
@@ -54,7 +57,14 @@ class One {
   answer(question: ReadIndexRequest | undefined, index: number | null, from = n2, at = 1): this {
     const read = question?.read ?? -1;
     const named = index === null ? null : asLogIndex(index);
-    return this.hears({ type: 'read-index-reply', from, to: n1, term: asTerm(at), read, index: named });
+    return this.hears({
+      type: 'read-index-reply',
+      from,
+      to: n1,
+      term: asTerm(at),
+      read,
+      index: named,
+    });
   }
 
   settle(): this {
@@ -63,7 +73,8 @@ class One {
       this.sent.push(...ready.messages, ...ready.messagesAfterPersist);
       for (const { ticket, index } of ready.grantedReads) this.granted.push([ticket, index]);
       this.failed.push(...ready.failedReads);
-      if (ready.seq !== null) this.core.step(asMillis(this.now), { type: 'persisted', seq: ready.seq });
+      if (ready.seq !== null)
+        this.core.step(asMillis(this.now), { type: 'persisted', seq: ready.seq });
     }
     return this;
   }
@@ -172,7 +183,15 @@ describe('a leader', () => {
     one.core.step(asMillis(one.now), { type: 'campaign' });
     one.settle();
     for (const preVote of [true, false]) {
-      one.hears({ type: 'vote-reply', from: n2, to: n1, term: asTerm(1), preVote, granted: true, refusal: null });
+      one.hears({
+        type: 'vote-reply',
+        from: n2,
+        to: n1,
+        term: asTerm(1),
+        preVote,
+        granted: true,
+        refusal: null,
+      });
     }
     return one;
   }
@@ -192,7 +211,9 @@ describe('a leader', () => {
     confirms(one, 0, 1);
     expect(answers(one)).toEqual([]);
     confirms(one, 1, 1);
-    expect(answers(one)).toEqual([{ type: 'read-index-reply', from: n1, to: n2, term: 1, read: 71, index: 1 }]);
+    expect(answers(one)).toEqual([
+      { type: 'read-index-reply', from: n1, to: n2, term: 1, read: 71, index: 1 },
+    ]);
   });
 
   it('puts questions of followers and its own reads into one round', () => {
@@ -203,7 +224,9 @@ describe('a leader', () => {
     });
     one.read('leader');
     one.settle();
-    const rounds = one.sent.flatMap((message) => (message.type === 'append-request' ? [message.readRound] : []));
+    const rounds = one.sent.flatMap((message) =>
+      message.type === 'append-request' ? [message.readRound] : [],
+    );
     expect(Math.max(...rounds)).toBe(1);
     confirms(one, 1, 1);
     expect([one.granted, answers(one).length]).toEqual([[[1, 1]], 1]);

@@ -6,10 +6,17 @@ import { MembershipChanger } from '../../../../src/store/raft/roles/membership-c
 import type { MembershipConfiguration } from '../../../../src/store/raft/stored-state.ts';
 import { ids, membersOf } from '../../../support/configurations.ts';
 
-const change = (type: 'promote' | 'remove', id: string): MembershipChange => ({ type, id: asNodeId(id) });
+const change = (type: 'promote' | 'remove', id: string): MembershipChange => ({
+  type,
+  id: asNodeId(id),
+});
 
 /** Leader `a`, whose peers all answer and have all entries unless `peers` says otherwise. */
-function leader(current: MembershipConfiguration, peers: Record<string, object> = {}, entryBytes = 100) {
+function leader(
+  current: MembershipConfiguration,
+  peers: Record<string, object> = {},
+  entryBytes = 100,
+) {
   const peer = (id: string) => ({
     matchIndex: 50,
     heardAt: state.now,
@@ -26,11 +33,18 @@ function leader(current: MembershipConfiguration, peers: Record<string, object> 
     commitIndex: 50,
     electionMs: 500,
     limits: { appendEntries: 10, backlogWaitMs: 3_000 },
-    log: { lastIndex: 51, termAt: () => 2, bytesAfter: (index: number, upTo: number) => (upTo - index) * entryBytes },
+    log: {
+      lastIndex: 51,
+      termAt: () => 2,
+      bytesAfter: (index: number, upTo: number) => (upTo - index) * entryBytes,
+    },
     requiredFeatures: new Set(),
     membership: { current, since: 0 },
   };
-  const hellos = { featuresOf: (id: string) => peer(id).features, lacksEntries: (id: string) => peer(id).lacks };
+  const hellos = {
+    featuresOf: (id: string) => peer(id).features,
+    lacksEntries: (id: string) => peer(id).lacks,
+  };
   const appended: unknown[] = [];
   const ports = {
     rounds: 0,
@@ -59,10 +73,16 @@ describe('a leader that changes the members', () => {
     [{ x: { heardAt: 0 } }, 'not-caught-up'],
     [{ b: { heardAt: 0 }, c: { heardAt: 0 } }, 'would-stop-writes'],
   ])('promotes a learner, asked or by itself, with %j: %s', (peers, verdict) => {
-    const { appended, ask, changer } = leader({ ...membersOf('abc', '', 'x'), joining: ids('x') }, peers);
+    const { appended, ask, changer } = leader(
+      { ...membersOf('abc', '', 'x'), joining: ids('x') },
+      peers,
+    );
     changer.advance();
     expect(appended).toHaveLength(verdict === 'ok' ? 1 : 0);
-    expect([ask(change('promote', 'x')), ask(change('promote', 'x'), 0, true)]).toEqual([verdict, 'ok']);
+    expect([ask(change('promote', 'x')), ask(change('promote', 'x'), 0, true)]).toEqual([
+      verdict,
+      'ok',
+    ]);
   });
 
   it('asks for another attempt after it has refused a promotion, and promises no vote', () => {
@@ -74,26 +94,40 @@ describe('a leader that changes the members', () => {
   it('does not rely on a remaining voter that has fallen silent', () => {
     const { ask } = leader(membersOf('abc'), { b: { readRound: 0, heardAt: 1_000 } });
     expect(ask(change('remove', 'c'), 0, true)).toBe('ok');
-    expect([0, 499, 1].map((ms) => ask(change('remove', 'c'), ms))).toEqual(['not-yet', 'not-yet', 'would-stop-writes']);
+    expect([0, 499, 1].map((ms) => ask(change('remove', 'c'), ms))).toEqual([
+      'not-yet',
+      'not-yet',
+      'would-stop-writes',
+    ]);
   });
 
-  it.each([{ readRound: 0 }, { lacks: true }, { matchIndex: 49 }, { state: 'snapshot', matchIndex: 3 }])(
-    'waits longer for a replying voter with %j, but does not rely on it',
-    (b) => {
-      const { ask } = leader(membersOf('abc'), { b });
-      const verdicts = [0, 499, ...Array(6).fill(500), 1].map((ms) => ask(change('remove', 'c'), ms));
-      expect(verdicts).toEqual([...Array(8).fill('not-yet'), 'would-stop-writes']);
-    },
-  );
+  it.each([
+    { readRound: 0 },
+    { lacks: true },
+    { matchIndex: 49 },
+    { state: 'snapshot', matchIndex: 3 },
+  ])('waits longer for a replying voter with %j, but does not rely on it', (b) => {
+    const { ask } = leader(membersOf('abc'), { b });
+    const verdicts = [0, 499, ...Array(6).fill(500), 1].map((ms) => ask(change('remove', 'c'), ms));
+    expect(verdicts).toEqual([...Array(8).fill('not-yet'), 'would-stop-writes']);
+  });
 
   it('does not promote a learner that lacks a few large entries', () => {
-    const { appended, ask, changer } = leader({ ...membersOf('a', '', 'x'), joining: ids('x') }, { x: { matchIndex: 45 } }, 1e6);
+    const { appended, ask, changer } = leader(
+      { ...membersOf('a', '', 'x'), joining: ids('x') },
+      { x: { matchIndex: 45 } },
+      1e6,
+    );
     changer.advance();
     expect([appended, ask(change('promote', 'x'))]).toEqual([[], 'not-caught-up']);
   });
 
   it('does not promote a learner if writes would then need a voter that is receiving a snapshot', () => {
-    const { ask } = leader(membersOf('abcde', '', 'x'), { b: { heardAt: 0 }, c: { heardAt: 0 }, d: { state: 'snapshot' } });
+    const { ask } = leader(membersOf('abcde', '', 'x'), {
+      b: { heardAt: 0 },
+      c: { heardAt: 0 },
+      d: { state: 'snapshot' },
+    });
     expect(ask(change('promote', 'x'))).toBe('would-stop-writes');
   });
 
@@ -107,11 +141,15 @@ describe('a leader that changes the members', () => {
   });
 
   it('tells the operator to start only the voters that are silent', () => {
-    const { ask, changer, state } = leader(membersOf('abc'), { b: { readRound: 0 }, c: { readRound: 0, heardAt: 1_000 } });
+    const { ask, changer, state } = leader(membersOf('abc'), {
+      b: { readRound: 0 },
+      c: { readRound: 0, heardAt: 1_000 },
+    });
     ask(change('remove', 'a'));
     state.now += 500;
     expect(changer.propose(change('remove', 'a'), false)).toMatchObject({
-      detail: 'Writes would stop: of the 2 voters after this change, c would not answer. Check that it runs and can be reached.',
+      detail:
+        'Writes would stop: of the 2 voters after this change, c would not answer. Check that it runs and can be reached.',
     });
   });
 
@@ -128,7 +166,10 @@ describe('a leader that changes the members', () => {
   it('waits for the features of a voter, and then changes nothing but to remove it', () => {
     const { ask, state } = leader(membersOf('abc', '', 'x'), { c: { features: null } });
     state.membership.since = 1;
-    expect([0, 500].map((ms) => ask(change('remove', 'x'), ms))).toEqual(['not-yet', 'not-understood']);
+    expect([0, 500].map((ms) => ask(change('remove', 'x'), ms))).toEqual([
+      'not-yet',
+      'not-understood',
+    ]);
     expect(ask({ type: 'update', id: asNodeId('c'), url: 'C' })).toBe('not-understood');
     expect(ask(change('remove', 'c'))).toBe('ok');
   });
@@ -137,11 +178,17 @@ describe('a leader that changes the members', () => {
     const { ask, state } = leader(membersOf('abc', '', 'x'), { c: { features: null, heardAt: 0 } });
     expect(ask(change('remove', 'x'), 500)).toBe('not-understood');
     state.membership.since = 1;
-    expect([ask(change('remove', 'x')), ask(change('remove', 'z'))]).toEqual(['ok', 'unknown-member']);
+    expect([ask(change('remove', 'x')), ask(change('remove', 'z'))]).toEqual([
+      'ok',
+      'unknown-member',
+    ]);
   });
 
   it('hands over to the answering voter with the longest log, and completes its removal only if that fails', () => {
-    const { appended, ask, changer, ports } = leader(membersOf('bcd', 'abcd'), { b: { matchIndex: 1 }, c: { heardAt: 0 } });
+    const { appended, ask, changer, ports } = leader(membersOf('bcd', 'abcd'), {
+      b: { matchIndex: 1 },
+      c: { heardAt: 0 },
+    });
     expect(ask(change('remove', 'b'))).toBe('change-under-way');
     changer.advance();
     changer.advance();

@@ -8,8 +8,10 @@ const PIECE_BYTES = 100;
 it('resumes a snapshot at the offset that the peer wants, even if a late reply has acknowledged more', () => {
   const last = { index: asLogIndex(8), term: asTerm(1) };
   const peer = new Progress(asNodeId('n2'), asLogIndex(1), asMillis(0));
-  const next = (now: number) => peer.nextPiece(asMillis(now), PIECE_BYTES, 1, PATIENCE_MS)?.offset ?? null;
-  const answer = (from: number, now: number): void => peer.onPieceAnswered(last, from, asMillis(now), PATIENCE_MS);
+  const next = (now: number) =>
+    peer.nextPiece(asMillis(now), PIECE_BYTES, 1, PATIENCE_MS)?.offset ?? null;
+  const answer = (from: number, now: number): void =>
+    peer.onPieceAnswered(last, from, asMillis(now), PATIENCE_MS);
   peer.becomeSnapshot({ last, sizeBytes: 1_000, hash: 'h' }, asMillis(0));
   expect(next(0)).toBe(0);
   answer(100, 10);

@@ -13,8 +13,14 @@ const three: MembershipConfiguration = { voters: [n1, n2, n3], outgoing: [], lea
 const five: MembershipConfiguration = { voters: [n1, n2, n3, n4, n5], outgoing: [], learners: [] };
 
 /** Those of `peers` that n1, which leads, asks at `now`. */
-function asked(poll: ReadPoll, configuration: MembershipConfiguration, now: number): readonly string[] {
-  return configuration.voters.filter((id) => id !== n1 && poll.asks(id, n1, configuration, at(now)));
+function asked(
+  poll: ReadPoll,
+  configuration: MembershipConfiguration,
+  now: number,
+): readonly string[] {
+  return configuration.voters.filter(
+    (id) => id !== n1 && poll.asks(id, n1, configuration, at(now)),
+  );
 }
 
 const rounds = (...pairs: readonly (readonly [id: NodeId, readRound: number])[]) =>

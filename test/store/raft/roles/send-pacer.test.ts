@@ -25,7 +25,11 @@ class Led {
 
   deliver(): AppendRequest[] {
     const appends: AppendRequest[] = [];
-    for (let message = this.cluster.wire[0]; message !== undefined; message = this.cluster.wire[0]) {
+    for (
+      let message = this.cluster.wire[0];
+      message !== undefined;
+      message = this.cluster.wire[0]
+    ) {
       if (message.type === 'append-request') appends.push(message);
       if (message.to === this.stalled) this.cluster.drop(message);
       else this.cluster.deliver(message);
@@ -55,7 +59,8 @@ class Led {
 describe('a leader that is not busy', () => {
   it('sends entries and the commit index to all at once', () => {
     const led = new Led(3);
-    for (let count = 0; count < busyWrites; count += 1) expect(led.write()).toEqual(['n2+1', 'n3+1', 'n2+0', 'n3+0']);
+    for (let count = 0; count < busyWrites; count += 1)
+      expect(led.write()).toEqual(['n2+1', 'n3+1', 'n2+0', 'n3+0']);
   });
 
   it('starts to count again after a pause', () => {
@@ -95,7 +100,8 @@ describe('a busy leader', () => {
   function timeUntilSpareIsServed(led: Led, beforeWrite = () => {}): number {
     for (let passedMs = 0; passedMs < 100; passedMs += 2) {
       beforeWrite();
-      if ([...led.write(), ...led.wait(2)].some((append) => /^n3\+[1-9]/.test(append))) return passedMs + 2;
+      if ([...led.write(), ...led.wait(2)].some((append) => /^n3\+[1-9]/.test(append)))
+        return passedMs + 2;
     }
     return Number.POSITIVE_INFINITY;
   }
@@ -108,7 +114,10 @@ describe('a busy leader', () => {
     const led = new Led(3, busyWrites);
     const { term } = led.cluster.status(N1);
     const ask = () =>
-      led.cluster.step(N1, { type: 'message', message: { type: 'read-index-request', from: N3, to: N1, term, read: 1 } });
+      led.cluster.step(N1, {
+        type: 'message',
+        message: { type: 'read-index-request', from: N3, to: N1, term, read: 1 },
+      });
     expect(timeUntilSpareIsServed(led, ask)).toBeLessThanOrEqual(sendDelayMs + 1);
   });
 

@@ -5,10 +5,15 @@ import type { KeyValue } from '../../../../src/store/kv/commands.ts';
 import type { KvMachine } from '../../../../src/store/kv/machine.ts';
 import { SnapshotRestorer } from '../../../../src/store/kv/snapshot.ts';
 import { SnapshotChunkEncoder } from '../../../../src/store/kv/snapshot-records.ts';
-import { BackupEncoder, BackupVerifier } from '../../../../src/store/storage/snapshots/backup-format.ts';
+import {
+  BackupEncoder,
+  BackupVerifier,
+} from '../../../../src/store/storage/snapshots/backup-format.ts';
 
 const version = { createRevision: asRevision(3), modRevision: asRevision(5), version: 2 };
-const picture = bytesToText(Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a, 0x00, 0xff));
+const picture = bytesToText(
+  Uint8Array.of(0x89, 0x50, 0x4e, 0x47, 0x0d, 0x0a, 0x1a, 0x0a, 0x00, 0xff),
+);
 const KEYS: readonly KeyValue[] = [
   { key: 'lock', value: 'n1', ...version, lease: 9 },
   { key: 'member', value: 'n2', ...version, lease: 4 },
@@ -35,7 +40,9 @@ describe('a backup', () => {
     const { machine, description } = restored(KEYS, new Map([[9, 30_000]]));
     expect(KEYS.map(({ key }) => machine.get(key))).toEqual(KEYS);
     // Lease 4 has ended since the revision of the backup.
-    expect([...machine.leases.values()].map(({ id, ttlMs, keys }) => [id, ttlMs, [...keys]])).toEqual([
+    expect(
+      [...machine.leases.values()].map(({ id, ttlMs, keys }) => [id, ttlMs, [...keys]]),
+    ).toEqual([
       [4, 1_000, ['member']],
       [9, 30_000, ['lock']],
     ]);
@@ -43,7 +50,9 @@ describe('a backup', () => {
   });
 
   it('is refused if a key was lost before the checksums were computed', () => {
-    using _losesKey = vi.spyOn(SnapshotChunkEncoder.prototype, 'key').mockImplementationOnce(() => {});
+    using _losesKey = vi
+      .spyOn(SnapshotChunkEncoder.prototype, 'key')
+      .mockImplementationOnce(() => {});
     expect(() => restored(KEYS)).toThrow('its content does not match its footer');
   });
 

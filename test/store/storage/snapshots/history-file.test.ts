@@ -2,11 +2,18 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asNodeId, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
 import { createSnapshotChunkSource } from '../../../../src/store/kv/snapshot.ts';
-import type { SentSnapshot, SnapshotReceiveResult, SnapshotWithHistory } from '../../../../src/store/replica/ports.ts';
+import type {
+  SentSnapshot,
+  SnapshotReceiveResult,
+  SnapshotWithHistory,
+} from '../../../../src/store/replica/ports.ts';
 import type { Disk } from '../../../../src/store/storage/disk.ts';
 import { inspectDataDirectory } from '../../../../src/store/storage/inspection.ts';
 import { CrashableMemoryDisk } from '../../../../src/store/storage/memory/memory-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../../../src/store/storage/open-log-store.ts';
+import {
+  type OpenedRaftLogStore,
+  openRaftLogStore,
+} from '../../../../src/store/storage/open-log-store.ts';
 import { AppliedStore } from '../../../support/applied-store.ts';
 import { CLUSTER, DIR, NODE, SMALL } from '../../../support/log-world.ts';
 
@@ -19,8 +26,17 @@ class Folder {
 
   constructor(disk = new CrashableMemoryDisk()) {
     this.disk = disk;
-    const options = { disk, dir: DIR, clusterId: CLUSTER, nodeId: NODE, limits: SMALL, alone: false };
-    this.opened = this.#wait<OpenedRaftLogStore>((done) => openRaftLogStore(options, done)) ?? expect.unreachable();
+    const options = {
+      disk,
+      dir: DIR,
+      clusterId: CLUSTER,
+      nodeId: NODE,
+      limits: SMALL,
+      alone: false,
+    };
+    this.opened =
+      this.#wait<OpenedRaftLogStore>((done) => openRaftLogStore(options, done)) ??
+      expect.unreachable();
     const hardState = { term: asTerm(1), votedFor: null, repairFrom: null };
     this.opened.store.append({ hardState, entries: [], commit: asLogIndex(0) }, () => {});
     disk.run();
@@ -39,13 +55,22 @@ class Folder {
     return new Folder(this.disk.copy()).opened.recovered.snapshot?.machine.compactedBelow;
   }
 
-  take(index = REVISION, optional: { minFreeBytes: number } | null = null): SnapshotWithHistory | null {
+  take(
+    index = REVISION,
+    optional: { minFreeBytes: number } | null = null,
+  ): SnapshotWithHistory | null {
     const store = new AppliedStore();
     while (store.index < index) store.put(['a', `k${store.index}`], 'value');
     const configuration = { voters: [NODE], outgoing: [], learners: [] };
-    const head = { last: { index: asLogIndex(index), term: asTerm(1) }, time: asWallClockTime(0), configuration };
+    const head = {
+      last: { index: asLogIndex(index), term: asTerm(1) },
+      time: asWallClockTime(0),
+      configuration,
+    };
     using source = createSnapshotChunkSource(store.machine, 500);
-    return this.#wait<SnapshotWithHistory | null>((done) => this.opened.snapshots.write(head, source, done, optional));
+    return this.#wait<SnapshotWithHistory | null>((done) =>
+      this.opened.snapshots.write(head, source, done, optional),
+    );
   }
 
   read(snapshot: SentSnapshot, offset: number, count: number): Buffer | null {
@@ -53,9 +78,15 @@ class Folder {
   }
 
   /** Receives pieces until the snapshot is complete, or `end` bytes have arrived. */
-  receive(leader: Folder, snapshot: SentSnapshot, pieceBytes = 300, end = snapshot.sizeBytes): SnapshotReceiveResult['loaded'] {
+  receive(
+    leader: Folder,
+    snapshot: SentSnapshot,
+    pieceBytes = 300,
+    end = snapshot.sizeBytes,
+  ): SnapshotReceiveResult['loaded'] {
     for (let offset = 0; offset < end; offset += pieceBytes) {
-      const data = leader.read(snapshot, offset, Math.min(pieceBytes, end - offset)) ?? expect.unreachable();
+      const data =
+        leader.read(snapshot, offset, Math.min(pieceBytes, end - offset)) ?? expect.unreachable();
       const result = this.#wait<SnapshotReceiveResult>((done) =>
         this.opened.snapshots.receive({ from: NODE, snapshot, offset, data }, done),
       );
@@ -77,10 +108,9 @@ class Folder {
 
 const leader = new Folder();
 const taken = leader.take() ?? expect.unreachable();
-const [whole, alone] = [true, false].map((wantsHistory) => leader.opened.snapshots.offer(taken, wantsHistory)) as [
-  SentSnapshot,
-  SentSnapshot,
-];
+const [whole, alone] = [true, false].map((wantsHistory) =>
+  leader.opened.snapshots.offer(taken, wantsHistory),
+) as [SentSnapshot, SentSnapshot];
 const WAYS = [
   ['takes', (folder: Folder) => folder.take()],
   ['receives', (folder: Folder) => folder.receive(leader, whole)?.snapshot ?? null],
@@ -105,7 +135,8 @@ describe.each(WAYS)('a node that %s a snapshot', (_, store) => {
   it('keeps it without a history that the disk has no room for', () => {
     const folder = new Folder();
     const error = new Error('ENOSPC');
-    folder.disk.fault = (operation, path) => (operation === 'write' && path.includes('history') ? error : null);
+    folder.disk.fault = (operation, path) =>
+      operation === 'write' && path.includes('history') ? error : null;
     expect(store(folder)).toMatchObject({ sizeBytes: alone.sizeBytes, historyError: error });
     expect([folder.files.length, folder.historyStart]).toEqual([1, REVISION]);
   });
@@ -114,30 +145,40 @@ describe.each(WAYS)('a node that %s a snapshot', (_, store) => {
     const folder = new Folder();
     const error = new Error('ENOSPC');
     const reports: unknown[] = [];
-    folder.disk.fault = (operation, path) => (operation === 'write' && path.includes('history') ? error : null);
+    folder.disk.fault = (operation, path) =>
+      operation === 'write' && path.includes('history') ? error : null;
     folder.opened.snapshots.onHistoryLost = (cause) => reports.push([cause, folder.historyStart]);
     store(folder);
     expect(reports).toEqual([[error, undefined]]);
   });
 });
 
-it.each(['write', 'rename'])('an optional snapshot is given up if the %s of its history fails', (failing) => {
-  const folder = new Folder();
-  folder.disk.fault = (operation, path) => (operation === failing && path.includes('history') ? new Error('ENOSPC') : null);
-  expect(folder.take(REVISION, { minFreeBytes: 0 })).toBeNull();
-  expect([folder.files, folder.historyStart]).toEqual([[], undefined]);
-});
+it.each(['write', 'rename'])(
+  'an optional snapshot is given up if the %s of its history fails',
+  (failing) => {
+    const folder = new Folder();
+    folder.disk.fault = (operation, path) =>
+      operation === failing && path.includes('history') ? new Error('ENOSPC') : null;
+    expect(folder.take(REVISION, { minFreeBytes: 0 })).toBeNull();
+    expect([folder.files, folder.historyStart]).toEqual([[], undefined]);
+  },
+);
 
 describe('a history file', () => {
   it('is sent after the snapshot, in pieces of any size, or left out', () => {
     for (const pieceBytes of [7, alone.sizeBytes, 1e6]) {
       const follower = new Folder();
-      expect(follower.receive(leader, whole, pieceBytes)).toMatchObject({ snapshot: taken, machine: { compactedBelow: 0 } });
+      expect(follower.receive(leader, whole, pieceBytes)).toMatchObject({
+        snapshot: taken,
+        machine: { compactedBelow: 0 },
+      });
       expect(follower.historyStart).toBe(0);
     }
     const older = new Folder();
     expect(older.receive(leader, alone)?.machine.compactedBelow).toBe(REVISION);
-    expect(older.files.map((path) => older.disk.peek(path))).toEqual([leader.disk.peek(older.files[0] ?? '')]);
+    expect(older.files.map((path) => older.disk.peek(path))).toEqual([
+      leader.disk.peek(older.files[0] ?? ''),
+    ]);
   });
 
   it("is not continued from another member's, which can differ although it has the same size", () => {
@@ -145,7 +186,12 @@ describe('a history file', () => {
       const folder = new Folder();
       folder.receive(leader, whole, 300, end);
       const offsets: unknown[] = [];
-      const piece = { from: asNodeId('other'), snapshot: whole, offset: end, data: Buffer.alloc(1) };
+      const piece = {
+        from: asNodeId('other'),
+        snapshot: whole,
+        offset: end,
+        data: Buffer.alloc(1),
+      };
       folder.opened.snapshots.receive(piece, (_, result) => offsets.push(result?.next));
       folder.disk.run();
       return offsets;
@@ -163,7 +209,10 @@ describe('a history file', () => {
   it('that is damaged stops neither a start nor a refill', () => {
     const damaged = new Folder(leader.disk.copy());
     damaged.disk.flip(damaged.historyPath, 1_000, 0);
-    const expected = { snapshot: { historyError: { kind: 'corrupt' } }, machine: { compactedBelow: REVISION } };
+    const expected = {
+      snapshot: { historyError: { kind: 'corrupt' } },
+      machine: { compactedBelow: REVISION },
+    };
     expect(new Folder(damaged.disk.copy()).opened.recovered.snapshot).toMatchObject(expected);
     expect(new Folder().receive(damaged, whole)).toMatchObject(expected);
   });
@@ -181,7 +230,9 @@ describe('a history file', () => {
     };
     inspectDataDirectory(methods as Disk, DIR, (_, inspection) => found.push(inspection));
     disk.run();
-    expect(found).toMatchObject([{ damage: [{ file }], isWhole: true, snapshots: [{ sizeBytes: alone.sizeBytes }] }]);
+    expect(found).toMatchObject([
+      { damage: [{ file }], isWhole: true, snapshots: [{ sizeBytes: alone.sizeBytes }] },
+    ]);
   });
 
   it('that was deleted is not offered again', () => {

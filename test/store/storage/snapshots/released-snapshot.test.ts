@@ -13,7 +13,15 @@ import {
 } from '../../../../src/store/storage/snapshots/snapshot-format.ts';
 
 const LOG = [
-  ...['o', 'p 1 1 0 1 aone', 'p 0 0 0 2 ézwei', 'p 1 2 1 1 athree', 'o', 'c 5 1 0 2 - 😀😀', 'c 5 2 0 1 5 athreefour'],
+  ...[
+    'o',
+    'p 1 1 0 1 aone',
+    'p 0 0 0 2 ézwei',
+    'p 1 2 1 1 athree',
+    'o',
+    'c 5 1 0 2 - 😀😀',
+    'c 5 2 0 1 5 athreefour',
+  ],
   ...['c 5 3 0 1 5 athreefive', 'p 0 0 0 1 b', 'd 1 3 2 b', 'p 0 0 0 1 \uffff\0"', 'd 0 0 0 none'],
 ];
 const STATE_HASH = 7_645_963_574_602_523;
@@ -53,7 +61,10 @@ function snapshotOf(machine: KvMachine): Buffer {
     ({ chain } = frame);
   }
   const hash = createHash('sha256').update(bytes).digest('hex');
-  return Buffer.concat([bytes, encodeSnapshotFooter({ ...head, counts: cut.counts, hash }, chain).bytes]);
+  return Buffer.concat([
+    bytes,
+    encodeSnapshotFooter({ ...head, counts: cut.counts, hash }, chain).bytes,
+  ]);
 }
 
 function open(bytes: Buffer): KvMachine {
@@ -72,12 +83,26 @@ describe('a store that never used transactions, leases or binary values', () => 
 
   it('opens what release c33900a wrote, and may use them from then on', () => {
     const machine = open(SNAPSHOT);
-    expect([machine.hash(), machine.recomputedHash(), machine.usesTransactions]).toEqual([STATE_HASH, STATE_HASH, false]);
+    expect([machine.hash(), machine.recomputedHash(), machine.usesTransactions]).toEqual([
+      STATE_HASH,
+      STATE_HASH,
+      false,
+    ]);
     expect(snapshotOf(machine).equals(SNAPSHOT)).toBe(true);
     const success = [{ type: 'put' as const, key: 'new', value: '\udcff', lease: null }];
-    const transaction = encodeKvCommand({ type: 'transaction', compares: [], success, failure: [], request: null });
+    const transaction = encodeKvCommand({
+      type: 'transaction',
+      compares: [],
+      success,
+      failure: [],
+      request: null,
+    });
     machine.apply(asLogIndex(13), transaction);
     const copy = open(snapshotOf(machine));
-    expect([copy.hash(), copy.usesTransactions, copy.get('new')?.value]).toEqual([machine.hash(), true, '\udcff']);
+    expect([copy.hash(), copy.usesTransactions, copy.get('new')?.value]).toEqual([
+      machine.hash(),
+      true,
+      '\udcff',
+    ]);
   });
 });

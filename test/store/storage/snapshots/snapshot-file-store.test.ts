@@ -8,8 +8,14 @@ import { createSnapshotChunkSource } from '../../../../src/store/kv/snapshot.ts'
 import type { SnapshotMetadata, StoredSnapshot } from '../../../../src/store/raft/stored-state.ts';
 import type { SnapshotReceiveResult } from '../../../../src/store/replica/ports.ts';
 import { CrashableMemoryDisk } from '../../../../src/store/storage/memory/memory-disk.ts';
-import { type LoadedSnapshot, readVerifiedSnapshotFile } from '../../../../src/store/storage/snapshots/snapshot-file.ts';
-import { filterSnapshotFileNames, SnapshotFileStore } from '../../../../src/store/storage/snapshots/snapshot-file-store.ts';
+import {
+  type LoadedSnapshot,
+  readVerifiedSnapshotFile,
+} from '../../../../src/store/storage/snapshots/snapshot-file.ts';
+import {
+  filterSnapshotFileNames,
+  SnapshotFileStore,
+} from '../../../../src/store/storage/snapshots/snapshot-file-store.ts';
 import {
   encodeSnapshotFooter,
   encodeSnapshotFrame,
@@ -28,7 +34,12 @@ function machineOf(count: number, label = 'v'): KvMachine {
     const request = i % 3 === 0 ? { session: 1, sequence: i, acknowledged: i - 3 } : null;
     machine.apply(
       asLogIndex(i),
-      encodeKvCommand({ type: 'put', key: `k${i % 17}`, value: `${label}${i}`.repeat(i % 9), request }),
+      encodeKvCommand({
+        type: 'put',
+        key: `k${i % 17}`,
+        value: `${label}${i}`.repeat(i % 9),
+        request,
+      }),
     );
   }
   return machine;
@@ -59,7 +70,12 @@ const namesIn = (disk: CrashableMemoryDisk): string[] =>
     .filter((path) => path.startsWith(`${DIR}/`))
     .map((path) => path.slice(DIR.length + 1));
 
-function take(store: SnapshotFileStore, disk: CrashableMemoryDisk, machine: KvMachine, index: number): StoredSnapshot | null {
+function take(
+  store: SnapshotFileStore,
+  disk: CrashableMemoryDisk,
+  machine: KvMachine,
+  index: number,
+): StoredSnapshot | null {
   let taken: StoredSnapshot | null = null;
   using cut = createSnapshotChunkSource(machine, 100);
   // history-file.test.ts covers the history.
@@ -78,8 +94,14 @@ function take(store: SnapshotFileStore, disk: CrashableMemoryDisk, machine: KvMa
   return taken;
 }
 
-function load(disk: CrashableMemoryDisk, path: string): { error: Error | null; loaded: LoadedSnapshot | null } {
-  let result: { error: Error | null; loaded: LoadedSnapshot | null } = { error: new Error('no answer'), loaded: null };
+function load(
+  disk: CrashableMemoryDisk,
+  path: string,
+): { error: Error | null; loaded: LoadedSnapshot | null } {
+  let result: { error: Error | null; loaded: LoadedSnapshot | null } = {
+    error: new Error('no answer'),
+    loaded: null,
+  };
   readVerifiedSnapshotFile({ disk, path, clusterId: CLUSTER, restores: true }, (error, loaded) => {
     result = { error, loaded };
   });
@@ -180,9 +202,11 @@ describe('a snapshot on the disk', () => {
     };
     const whole = chunksOf(() => bytes.length);
     expect(whole.length).toBeGreaterThan(5);
-    for (const size of [1, 3, 8, 63, 64, 65, 110, 1_000]) expect(chunksOf(() => size)).toEqual(whole);
+    for (const size of [1, 3, 8, 63, 64, 65, 110, 1_000])
+      expect(chunksOf(() => size)).toEqual(whole);
     const random = createSeededRandom(2);
-    for (let round = 0; round < 50; round += 1) expect(chunksOf(() => random.integer(1, 300))).toEqual(whole);
+    for (let round = 0; round < 50; round += 1)
+      expect(chunksOf(() => random.integer(1, 300))).toEqual(whole);
   });
 
   it('is restored from many portions, and damage in any of them is reported only after all reads have ended', () => {
@@ -232,11 +256,16 @@ describe('a snapshot on the disk', () => {
     const disk = new CrashableMemoryDisk();
     take(storeOn(disk), disk, machineOf(5), 5);
     let refusal: Error | null = null;
-    readVerifiedSnapshotFile({ disk, path: pathOf(disk), clusterId: 'f'.repeat(32), restores: false }, (error, _loaded) => {
-      refusal = error;
-    });
+    readVerifiedSnapshotFile(
+      { disk, path: pathOf(disk), clusterId: 'f'.repeat(32), restores: false },
+      (error, _loaded) => {
+        refusal = error;
+      },
+    );
     disk.run();
-    expect(refusal).toMatchObject({ message: expect.stringContaining(`belongs to cluster ${CLUSTER}`) });
+    expect(refusal).toMatchObject({
+      message: expect.stringContaining(`belongs to cluster ${CLUSTER}`),
+    });
   });
 
   it('is either complete or absent after a crash or a power loss at any step', () => {
@@ -252,7 +281,8 @@ describe('a snapshot on the disk', () => {
         const random = createSeededRandom(crashAt);
         const next = power ? disk.afterPowerLoss(random) : disk.afterProcessCrash(random);
         const names = filterSnapshotFileNames(namesIn(next));
-        for (const name of names) expect(load(next, `${DIR}/${name}`).error, `step ${crashAt}`).toBeNull();
+        for (const name of names)
+          expect(load(next, `${DIR}/${name}`).error, `step ${crashAt}`).toBeNull();
         if (named !== null) expect(names).toHaveLength(1);
         whole += names.length;
       }
@@ -292,10 +322,14 @@ describe('a snapshot on the disk', () => {
     take(store, disk, machineOf(30), 30);
     retire();
     expect(retired).toEqual([0, 10, 20]);
-    expect(filterSnapshotFileNames(namesIn(disk)).map((name) => Number(name.slice(0, 16)))).toEqual([10, 20, 30]);
+    expect(filterSnapshotFileNames(namesIn(disk)).map((name) => Number(name.slice(0, 16)))).toEqual(
+      [10, 20, 30],
+    );
     disk.steps += 100_000;
     retire();
-    expect(filterSnapshotFileNames(namesIn(disk)).map((name) => Number(name.slice(0, 16)))).toEqual([20, 30]);
+    expect(filterSnapshotFileNames(namesIn(disk)).map((name) => Number(name.slice(0, 16)))).toEqual(
+      [20, 30],
+    );
   });
 });
 
@@ -308,10 +342,19 @@ describe('a snapshot that is received', () => {
     const bytes = from.peek(pathOf(from));
     const to = new CrashableMemoryDisk();
     const store = storeOn(to);
-    const send = (offset: number, count: number, name = snapshot): SnapshotReceiveResult | Error => {
+    const send = (
+      offset: number,
+      count: number,
+      name = snapshot,
+    ): SnapshotReceiveResult | Error => {
       let answer: SnapshotReceiveResult | Error = new Error('no answer');
       store.receive(
-        { from: asNodeId('n2'), snapshot: name, offset, data: Buffer.from(bytes.subarray(offset, offset + count)) },
+        {
+          from: asNodeId('n2'),
+          snapshot: name,
+          offset,
+          data: Buffer.from(bytes.subarray(offset, offset + count)),
+        },
         (error, received) => {
           answer = error ?? received ?? new Error('nothing');
         },
@@ -350,12 +393,16 @@ describe('a snapshot that is received', () => {
     const other = { ...snapshot, hash: '0'.repeat(64) };
     expect(send(1_000, 500, other)).toEqual({ next: 0, loaded: null });
     expect(send(0, 500, other)).toEqual({ next: 500, loaded: null });
-    expect(send(500, snapshot.sizeBytes, { ...snapshot, sizeBytes: snapshot.sizeBytes - 1 })).toEqual({ next: 0, loaded: null });
+    expect(
+      send(500, snapshot.sizeBytes, { ...snapshot, sizeBytes: snapshot.sizeBytes - 1 }),
+    ).toEqual({ next: 0, loaded: null });
   });
 
   it('is refused and starts again if it is not the snapshot that was announced', () => {
     const { snapshot, bytes, to, send } = pair();
-    expect(send(0, bytes.length, { ...snapshot, hash: '0'.repeat(64) })).toMatchObject({ kind: 'corrupt' });
+    expect(send(0, bytes.length, { ...snapshot, hash: '0'.repeat(64) })).toMatchObject({
+      kind: 'corrupt',
+    });
     bytes[bytes.length >> 1] = (bytes[bytes.length >> 1] ?? 0) ^ 1;
     expect(send(0, bytes.length)).toMatchObject({ kind: 'corrupt' });
     expect(namesIn(to)).toEqual([]);
@@ -386,7 +433,9 @@ describe('a snapshot that is received', () => {
 it('finds a flipped bit, and keeps the older snapshot as the fallback in place of the damaged one', () => {
   const disk = new CrashableMemoryDisk();
   const store = storeOn(disk);
-  const [intact, damaged] = [10, 20].map((index) => take(store, disk, machineOf(index), index) ?? expect.unreachable());
+  const [intact, damaged] = [10, 20].map(
+    (index) => take(store, disk, machineOf(index), index) ?? expect.unreachable(),
+  );
   disk.flip(`${DIR}/${filterSnapshotFileNames(namesIn(disk))[1]}`, 200, 0);
   const errors: unknown[] = [];
   for (const snapshot of [intact, damaged]) {
@@ -397,7 +446,9 @@ it('finds a flipped bit, and keeps the older snapshot as the fallback in place o
   take(store, disk, machineOf(30), 30);
   store.retire(() => {});
   disk.run();
-  expect(filterSnapshotFileNames(namesIn(disk)).map((name) => Number(name.slice(0, 16)))).toEqual([10, 30]);
+  expect(filterSnapshotFileNames(namesIn(disk)).map((name) => Number(name.slice(0, 16)))).toEqual([
+    10, 30,
+  ]);
 });
 
 it('deletes an old snapshot once, and releases no log if the directory cannot be synced', () => {

@@ -1,4 +1,7 @@
-/** Fails each disk operation of a log in turn with ENOSPC, writes more, and opens the log again after every later append. */
+/**
+ * Fails each disk operation of a log in turn with ENOSPC, writes more, and opens the log again
+ * after every later append.
+ */
 import { describe, expect, it } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { createSeededRandom } from '../../../../src/base/random.ts';
@@ -13,24 +16,37 @@ import {
   createSimFileSystemError,
   type SimDiskOperationKind,
 } from '../../../../src/store/storage/memory/memory-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../../../src/store/storage/open-log-store.ts';
+import {
+  type OpenedRaftLogStore,
+  openRaftLogStore,
+} from '../../../../src/store/storage/open-log-store.ts';
 import { CLUSTER, DIR, NODE, openOn } from '../../../support/log-world.ts';
 
 const LIMITS = { segmentBytes: 6_000, aheadBytes: 2_048 };
-/** A small entry may use the room that the log keeps for deletes. A large one needs more than one extension of the file. */
+/**
+ * A small entry may use the room that the log keeps for deletes. A large one needs more than one
+ * extension of the file.
+ */
 const SMALL = 10;
 const MEDIUM = 1_400;
 const LARGE = 5_000;
 const MAX_RETRIES = 100;
 
-/** Whether an operation fails. `count` is the number of operations since `first`, which always does. */
-type Shortage = (count: number, operation: SimDiskOperationKind, first: SimDiskOperationKind) => boolean;
+/**
+ * Whether an operation fails. `count` is the number of operations since `first`, which always does.
+ */
+type Shortage = (
+  count: number,
+  operation: SimDiskOperationKind,
+  first: SimDiskOperationKind,
+) => boolean;
 
 const SHORTAGES: Readonly<Record<string, Shortage>> = {
   once: () => false,
   'with the next operation': (count) => count < 2,
   'with the next five operations': (count) => count < 6,
-  'with later operations of its kind': (count, operation, first) => count < 25 && operation === first,
+  'with later operations of its kind': (count, operation, first) =>
+    count < 25 && operation === first,
 };
 
 class LogUnderTest {
@@ -67,7 +83,9 @@ class LogUnderTest {
   /** Returns whether the entry was stored. */
   write(size: number, data = String(this.disk.steps).padEnd(size, 'x')): boolean {
     const index = asLogIndex(this.#lastIndex + 1);
-    const isStored = this.#append({ entries: [{ index, term: this.#term, time: asWallClockTime(1), kind: 'command', data }] });
+    const isStored = this.#append({
+      entries: [{ index, term: this.#term, time: asWallClockTime(1), kind: 'command', data }],
+    });
     if (isStored) this.#stored.set(++this.#lastIndex, data);
     this.#checkRestarts();
     return isStored;
@@ -86,24 +104,43 @@ class LogUnderTest {
     this.#checkRestarts();
   }
 
-  /** Appends an entry, a snapshot and two committed entries without waiting. The log may store no entry after a refused one. */
+  /**
+   * Appends an entry, a snapshot and two committed entries without waiting. The log may store no
+   * entry after a refused one.
+   */
   installSnapshotAmidWrites(): void {
     const reset = this.#takeSnapshot(this.#lastIndex + 10);
     const { index } = reset.last;
     const entryAt = (at: number, size: number): RaftPersistBatch => ({
       hardState: null,
-      entries: [{ index: asLogIndex(at), term: this.#term, time: asWallClockTime(1), kind: 'command', data: 'x'.repeat(size) }],
+      entries: [
+        {
+          index: asLogIndex(at),
+          term: this.#term,
+          time: asWallClockTime(1),
+          kind: 'command',
+          data: 'x'.repeat(size),
+        },
+      ],
       commit: asLogIndex(at),
     });
-    const batches = [entryAt(this.#lastIndex + 1, LARGE), { ...entryAt(index + 1, SMALL), reset }, entryAt(index + 2, SMALL)];
+    const batches = [
+      entryAt(this.#lastIndex + 1, LARGE),
+      { ...entryAt(index + 1, SMALL), reset },
+      entryAt(index + 2, SMALL),
+    ];
     let isRefused = false;
     this.#lastIndex = index;
     for (const batch of batches) {
       if (isRefused && batch.reset === undefined) break;
-      this.#opened.store.append(isRefused ? { ...batch, entries: [], commit: index } : batch, (_error, lacksRoom) => {
-        isRefused ||= lacksRoom === true;
-        if (!isRefused && batch.commit > index) this.#stored.set(++this.#lastIndex, 'x'.repeat(SMALL));
-      });
+      this.#opened.store.append(
+        isRefused ? { ...batch, entries: [], commit: index } : batch,
+        (_error, lacksRoom) => {
+          isRefused ||= lacksRoom === true;
+          if (!isRefused && batch.commit > index)
+            this.#stored.set(++this.#lastIndex, 'x'.repeat(SMALL));
+        },
+      );
     }
     this.#append({});
     this.#checkRestarts();
@@ -117,9 +154,15 @@ class LogUnderTest {
 
   #takeSnapshot(index: number): StoredSnapshot {
     const configuration = { voters: [NODE], outgoing: [], learners: [] };
-    const head = { last: { index: asLogIndex(index), term: this.#term }, time: asWallClockTime(1), configuration };
+    const head = {
+      last: { index: asLogIndex(index), term: this.#term },
+      time: asWallClockTime(1),
+      configuration,
+    };
     const { snapshots } = this.#opened;
-    snapshots.write(head, createSnapshotChunkSource(new KvMachine(), 512), (error, _snapshot) => expect(error).toBeNull());
+    snapshots.write(head, createSnapshotChunkSource(new KvMachine(), 512), (error, _snapshot) =>
+      expect(error).toBeNull(),
+    );
     this.disk.run();
     this.#stored.clear();
     return snapshots.newest ?? expect.fail('there is no snapshot');
@@ -144,9 +187,16 @@ class LogUnderTest {
     for (const disk of [this.disk.copy(), this.disk.afterPowerLoss(this.#random)]) {
       const { error, recovered } = openOn(disk, NODE, CLUSTER, { limits: LIMITS });
       if (recovered === null) expect.fail(`after ${this.failedAt}: ${error?.message}`);
-      const found = new Map(Array.from(recovered.entries, ({ index, data }) => [Number(index), data]));
-      const lost = [...this.#stored.keys()].filter((index) => found.get(index) !== this.#stored.get(index));
-      expect({ lost, term: recovered.hardState.term }, `after ${this.failedAt}`).toEqual({ lost: [], term: this.#term });
+      const found = new Map(
+        Array.from(recovered.entries, ({ index, data }) => [Number(index), data]),
+      );
+      const lost = [...this.#stored.keys()].filter(
+        (index) => found.get(index) !== this.#stored.get(index),
+      );
+      expect({ lost, term: recovered.hardState.term }, `after ${this.failedAt}`).toEqual({
+        lost: [],
+        term: this.#term,
+      });
     }
   }
 }
@@ -193,7 +243,9 @@ describe('a log whose disk reports ENOSPC', () => {
         log.retry();
         expect(log.write(LARGE), `after ${log.failedAt}`).toBe(true);
       }
-      expect(failed).toEqual(expect.arrayContaining(['create', 'write', 'sync', 'rename', 'syncDir', 'unlink', 'close']));
+      expect(failed).toEqual(
+        expect.arrayContaining(['create', 'write', 'sync', 'rename', 'syncDir', 'unlink', 'close']),
+      );
     },
     60_000,
   );

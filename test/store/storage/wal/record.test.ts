@@ -4,7 +4,10 @@ import { describe, expect, it } from 'vitest';
 import { asLogIndex, asTerm, asWallClockTime } from '../../../../src/base/brand.ts';
 import { PackedEntries } from '../../../../src/store/raft/log/packed-entries.ts';
 import type { LogEntry } from '../../../../src/store/raft/stored-state.ts';
-import { readNeverAllZeroInteger, writeNeverAllZeroInteger } from '../../../../src/store/storage/bytes.ts';
+import {
+  readNeverAllZeroInteger,
+  writeNeverAllZeroInteger,
+} from '../../../../src/store/storage/bytes.ts';
 import {
   appendRecordTo,
   encodeLogRecord,
@@ -32,7 +35,10 @@ const anyEntry = fc.record({
   time: position.map(asWallClockTime),
   kind: fc.constantFrom('noop', 'command', 'config'),
   data: fc.string({
-    unit: fc.oneof(fc.constant('\0'), fc.string({ unit: anyCodePoint, minLength: 1, maxLength: 1 })),
+    unit: fc.oneof(
+      fc.constant('\0'),
+      fc.string({ unit: anyCodePoint, minLength: 1, maxLength: 1 }),
+    ),
     maxLength: 300,
   }),
 }) satisfies fc.Arbitrary<LogEntry>;
@@ -69,7 +75,9 @@ describe('a record', () => {
         const bytes = encode(entry, eights * 8);
         expect(decode(bytes, eights * 8)).toEqual(entry);
         expect(readLogRecordHeader(bytes, eights * 8, SEED)).toMatchObject(
-          PLACE.flags === 3 ? { batch: 7, previous: 0xdead_beef, durableBatch: 6, commitHint: 2 } : {},
+          PLACE.flags === 3
+            ? { batch: 7, previous: 0xdead_beef, durableBatch: 6, commitHint: 2 }
+            : {},
         );
       }),
       { numRuns: 500 },
@@ -101,7 +109,8 @@ describe('a record', () => {
 
   it('cut at any byte is refused', () => {
     const bytes = encode(entryOf('hello'));
-    for (let size = 0; size < bytes.length; size += 1) expect(decode(bytes.subarray(0, size))).toBeNull();
+    for (let size = 0; size < bytes.length; size += 1)
+      expect(decode(bytes.subarray(0, size))).toBeNull();
   });
 
   it('of another segment is refused', () => {

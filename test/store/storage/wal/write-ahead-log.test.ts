@@ -25,7 +25,10 @@ const batch = (from: number, count = 1, t = 1, commit = 0): RaftPersistBatch => 
 });
 const TERM_1 = { term: asTerm(1), votedFor: asNodeId('n2'), repairFrom: null };
 
-function begin(disk = new CrashableMemoryDisk()): { readonly disk: CrashableMemoryDisk; readonly store: RaftLogStore } {
+function begin(disk = new CrashableMemoryDisk()): {
+  readonly disk: CrashableMemoryDisk;
+  readonly store: RaftLogStore;
+} {
   const { store } = openOn(disk);
   if (store === null) throw new Error('not opened');
   store.append({ hardState: TERM_1, entries: [], commit: asLogIndex(0) }, () => {});
@@ -44,12 +47,14 @@ describe('the write-ahead log', () => {
   it('groups what arrives while the disk works, into one write and one sync, and answers in order', () => {
     const { disk, store } = begin();
     const answered: number[] = [];
-    for (let i = 1; i <= 20; i += 1) store.append(batch(i), (error) => answered.push(error === null ? i : -i));
+    for (let i = 1; i <= 20; i += 1)
+      store.append(batch(i), (error) => answered.push(error === null ? i : -i));
     expect(answered).toEqual([]);
     disk.run();
     expect(answered).toEqual(Array.from({ length: 20 }, (_, i) => i + 1));
     const onLog = disk.trace.filter((step) => step.endsWith('.log'));
-    // The first alone, then the nineteen that waited; the zeros ahead of the log are a write of their own.
+    // The first alone, then the nineteen that waited; the zeros ahead of the log are a write of
+    // their own.
     expect(onLog.filter((step) => step.startsWith('sync'))).toHaveLength(2);
     expect(store.syncTimes().count).toBe(4);
   });
@@ -70,14 +75,24 @@ describe('the write-ahead log', () => {
   it('writes and syncs both copies of a vote, one after the other, before the entries of its batch', () => {
     const { disk, store } = begin();
     let answered = false;
-    store.append({ ...batch(1, 1, 2), hardState: { term: asTerm(2), votedFor: null, repairFrom: null } }, () => {
-      answered = true;
-    });
+    store.append(
+      { ...batch(1, 1, 2), hardState: { term: asTerm(2), votedFor: null, repairFrom: null } },
+      () => {
+        answered = true;
+      },
+    );
     disk.run();
     const log = `${DIR}/wal/00000001.log`;
     const a = `${DIR}/meta-a`;
     const b = `${DIR}/meta-b`;
-    expect(disk.trace.slice(0, 6)).toEqual([`write ${a}`, `sync ${a}`, `write ${b}`, `sync ${b}`, `write ${log}`, `sync ${log}`]);
+    expect(disk.trace.slice(0, 6)).toEqual([
+      `write ${a}`,
+      `sync ${a}`,
+      `write ${b}`,
+      `sync ${b}`,
+      `write ${log}`,
+      `sync ${log}`,
+    ]);
     expect(answered).toBe(true);
   });
 
@@ -94,11 +109,20 @@ describe('the write-ahead log', () => {
   it('replaces the tail from a lower index on, also within one group', () => {
     const { disk, store } = begin();
     store.append(batch(1, 5), () => {});
-    store.append({ ...batch(3, 2, 2, 2), hardState: { term: asTerm(2), votedFor: null, repairFrom: null } }, () => {});
+    store.append(
+      { ...batch(3, 2, 2, 2), hardState: { term: asTerm(2), votedFor: null, repairFrom: null } },
+      () => {},
+    );
     store.append(batch(5, 1, 2, 3), () => {});
     disk.run();
     const { entries, commitHint } = recoveredFrom(disk);
-    expect(Array.from(entries, ({ data }) => data)).toEqual(['e1@1', 'e2@1', 'e3@2', 'e4@2', 'e5@2']);
+    expect(Array.from(entries, ({ data }) => data)).toEqual([
+      'e1@1',
+      'e2@1',
+      'e3@2',
+      'e4@2',
+      'e5@2',
+    ]);
     expect(commitHint).toBe(3);
   });
 
@@ -108,9 +132,9 @@ describe('the write-ahead log', () => {
     disk.run();
     expect(() => store.append(batch(5), () => {})).toThrow('no gaps');
     expect(() => store.append(batch(2), () => {})).toThrow('never replaced');
-    expect(() => store.append({ ...batch(4), entries: [entry(4, 'a', 2), entry(5, 'b', 1)] }, () => {})).toThrow(
-      'never decrease',
-    );
+    expect(() =>
+      store.append({ ...batch(4), entries: [entry(4, 'a', 2), entry(5, 'b', 1)] }, () => {}),
+    ).toThrow('never decrease');
   });
 
   it('keeps a bounded record of sync times', () => {
@@ -141,7 +165,8 @@ describe('an error of the disk', () => {
   const failing = (operation: SimDiskOperationKind, code: string) => {
     const { disk, store } = begin();
     const answers: string[] = [];
-    const note = (error: Error | null): void => void answers.push(error !== null && 'kind' in error ? String(error.kind) : 'ok');
+    const note = (error: Error | null): void =>
+      void answers.push(error !== null && 'kind' in error ? String(error.kind) : 'ok');
     store.append(batch(1), note);
     disk.run();
     let failures = 0;
@@ -198,19 +223,25 @@ describe('an error of the disk', () => {
   });
 });
 
-// The bug: a node with a full disk ended, and stayed down when there was room again. No client was told STORAGE_FULL.
+// The bug: a node with a full disk ended, and stayed down when there was room again. No client was
+// told STORAGE_FULL.
 describe('a full disk', () => {
   /** Full from the first batch on; `again` is what waits for the end of its pause. */
   const begun = (limits = SMALL) => {
     const paused: (() => void)[] = [];
     const disk = new CrashableMemoryDisk();
-    const { store } = openOn(disk, undefined, undefined, { limits, pause: (again) => paused.push(again) });
+    const { store } = openOn(disk, undefined, undefined, {
+      limits,
+      pause: (again) => paused.push(again),
+    });
     if (store === null) throw new Error('not opened');
     store.append({ hardState: TERM_1, entries: [], commit: asLogIndex(0) }, () => {});
     disk.run();
     disk.trace.length = 0;
     disk.fault = (operation, path) =>
-      operation === 'write' && /log(\.tmp)?$/.test(path) ? createSimFileSystemError('ENOSPC') : null;
+      operation === 'write' && /log(\.tmp)?$/.test(path)
+        ? createSimFileSystemError('ENOSPC')
+        : null;
     const again = (): void => {
       paused.shift()?.();
       disk.run();
@@ -230,10 +261,17 @@ describe('a full disk', () => {
     store.append(batch(1), note('1'));
     // These wait meanwhile: the entry would leave a gap, the vote would not.
     store.append({ ...batch(2), hardState: TERM_2 }, note('2'));
-    store.append({ hardState: { ...TERM_2, term: asTerm(3) }, entries: [], commit: asLogIndex(0) }, note('vote'));
+    store.append(
+      { hardState: { ...TERM_2, term: asTerm(3) }, entries: [], commit: asLogIndex(0) },
+      note('vote'),
+    );
     disk.run();
     expect([answers, store.isFull]).toEqual([['1 no room', '2 no room', 'vote ok'], true]);
-    expect(recoveredFrom(disk)).toMatchObject({ entries: { length: 0 }, tornBytes: 0, hardState: { term: 3, votedFor: 'n3' } });
+    expect(recoveredFrom(disk)).toMatchObject({
+      entries: { length: 0 },
+      tornBytes: 0,
+      hardState: { term: 3, votedFor: 'n3' },
+    });
     again();
     expect(store.isFull).toBe(true);
     disk.fault = () => null;
@@ -242,10 +280,15 @@ describe('a full disk', () => {
     store.append(batch(1, 3, 2), note('again'));
     disk.run();
     expect(answers.at(-1)).toBe('again ok');
-    expect(Array.from(recoveredFrom(disk).entries, ({ data }) => data)).toEqual(['e1@2', 'e2@2', 'e3@2']);
+    expect(Array.from(recoveredFrom(disk).entries, ({ data }) => data)).toEqual([
+      'e1@2',
+      'e2@2',
+      'e3@2',
+    ]);
   });
 
-  // The bug: the commit index of entries that found no room counted for those that they were to replace.
+  // The bug: the commit index of entries that found no room counted for those that they were to
+  // replace.
   it('takes what it refused once more, in the place of entries that were never committed', () => {
     const { disk, store, again } = begun();
     const found: boolean[] = [];
@@ -280,14 +323,21 @@ describe('a full disk', () => {
 
   it('takes small entries into the zeros ahead, where a file system writes in place', () => {
     const { disk, store } = begun();
-    disk.fault = (operation, _path, grows) => (operation === 'write' && grows ? createSimFileSystemError('ENOSPC') : null);
+    disk.fault = (operation, _path, grows) =>
+      operation === 'write' && grows ? createSimFileSystemError('ENOSPC') : null;
     const found: boolean[] = [];
     const note = (_: Error | null, lacksRoom = false): void => void found.push(lacksRoom);
-    store.append({ hardState: null, entries: [entry(1, 'x'.repeat(900))], commit: asLogIndex(0) }, note);
+    store.append(
+      { hardState: null, entries: [entry(1, 'x'.repeat(900))], commit: asLogIndex(0) },
+      note,
+    );
     disk.run();
     expect([found, store.isFull]).toEqual([[true], true]);
     // The entry with which a leader begins.
-    store.append({ hardState: null, entries: [{ ...entry(1, ''), kind: 'noop' }], commit: asLogIndex(0) }, note);
+    store.append(
+      { hardState: null, entries: [{ ...entry(1, ''), kind: 'noop' }], commit: asLogIndex(0) },
+      note,
+    );
     disk.run();
     expect(found).toEqual([true, false]);
     expect(recoveredFrom(disk).entries).toHaveLength(1);
@@ -296,41 +346,50 @@ describe('a full disk', () => {
   it.each([
     ['succeeds', Number.POSITIVE_INFINITY],
     ['fails', 1],
-  ])('keeps a small entry that extends the file while an attempt to write zeros ahead %s', (_, writesWithRoom) => {
-    const { disk, store, again } = begun({ segmentBytes: 20_000, aheadBytes: 2_048 });
-    let room = 0;
-    disk.fault = (operation, _path, grows) =>
-      operation === 'write' && grows && room-- <= 0 ? createSimFileSystemError('ENOSPC') : null;
-    let stored = 0;
-    let isRefused = false;
-    const append = (): void =>
-      store.append({ hardState: null, entries: [entry(stored + 1, '')], commit: asLogIndex(0) }, (_, lacksRoom = false) => {
-        isRefused = lacksRoom;
-        if (!lacksRoom) stored += 1;
-      });
-    for (let tries = 0; tries < 1_000 && !isRefused; tries += 1) {
+  ])(
+    'keeps a small entry that extends the file while an attempt to write zeros ahead %s',
+    (_, writesWithRoom) => {
+      const { disk, store, again } = begun({ segmentBytes: 20_000, aheadBytes: 2_048 });
+      let room = 0;
+      disk.fault = (operation, _path, grows) =>
+        operation === 'write' && grows && room-- <= 0 ? createSimFileSystemError('ENOSPC') : null;
+      let stored = 0;
+      let isRefused = false;
+      const append = (): void =>
+        store.append(
+          { hardState: null, entries: [entry(stored + 1, '')], commit: asLogIndex(0) },
+          (_, lacksRoom = false) => {
+            isRefused = lacksRoom;
+            if (!lacksRoom) stored += 1;
+          },
+        );
+      for (let tries = 0; tries < 1_000 && !isRefused; tries += 1) {
+        append();
+        disk.run();
+      }
+      expect(isRefused).toBe(true);
+      room = writesWithRoom;
       append();
-      disk.run();
-    }
-    expect(isRefused).toBe(true);
-    room = writesWithRoom;
-    append();
-    again();
-    expect(isRefused).toBe(false);
-    expect(recoveredFrom(disk)).toMatchObject({ damage: null, entries: { length: stored } });
-    room = Number.POSITIVE_INFINITY;
-    again();
-    expect(store.isFull).toBe(false);
-  });
+      again();
+      expect(isRefused).toBe(false);
+      expect(recoveredFrom(disk)).toMatchObject({ damage: null, entries: { length: stored } });
+      room = Number.POSITIVE_INFINITY;
+      again();
+      expect(store.isFull).toBe(false);
+    },
+  );
 
   it('refuses what would need a new segment too', () => {
     const { disk, store, again } = begun();
     disk.fault = () => null;
     let stored = 0;
     const append = (index: number): void => {
-      store.append({ hardState: null, entries: [entry(index, 'x'.repeat(400))], commit: asLogIndex(0) }, (_, lacksRoom) => {
-        if (lacksRoom !== true) stored += 1;
-      });
+      store.append(
+        { hardState: null, entries: [entry(index, 'x'.repeat(400))], commit: asLogIndex(0) },
+        (_, lacksRoom) => {
+          if (lacksRoom !== true) stored += 1;
+        },
+      );
       disk.run();
     };
     append(1);
@@ -352,7 +411,9 @@ describe('a full disk', () => {
       operation === 'write' && path.includes('meta') ? createSimFileSystemError('ENOSPC') : null;
     const events: string[] = [];
     const TERM_2 = { term: asTerm(2), votedFor: null, repairFrom: null };
-    store.append({ hardState: TERM_2, entries: [], commit: asLogIndex(0) }, (error) => events.push(error?.name ?? 'ok'));
+    store.append({ hardState: TERM_2, entries: [], commit: asLogIndex(0) }, (error) =>
+      events.push(error?.name ?? 'ok'),
+    );
     disk.run();
     again();
     expect([events, store.isFull]).toEqual([[], true]);
@@ -365,10 +426,14 @@ describe('a full disk', () => {
 it.each(['failed', 'closed'])('deletes no segment of a log that has %s', (state) => {
   const { disk, store } = begin();
   for (let index = 1; index <= 40; index += 1) {
-    store.append({ ...batch(index, 1, 1, index), entries: [entry(index, 'x'.repeat(1_000))] }, () => {});
+    store.append(
+      { ...batch(index, 1, 1, index), entries: [entry(index, 'x'.repeat(1_000))] },
+      () => {},
+    );
     disk.run();
   }
-  disk.fault = (operation) => (state === 'failed' && operation === 'write' ? createSimFileSystemError('EIO') : null);
+  disk.fault = (operation) =>
+    state === 'failed' && operation === 'write' ? createSimFileSystemError('EIO') : null;
   if (state === 'failed') store.append(batch(41), () => {});
   else store.close(() => {});
   disk.run();

@@ -20,7 +20,10 @@ const BURST_GAP: MillisecondRange = [0, 600];
 const READ_GAP: MillisecondRange = [0, 2_500];
 const RELAY_GAP: MillisecondRange = [0, 7_000];
 const RELAY_MS = 2_000;
-/** The writes of one burst have different deadlines, so that some end while earlier and later ones are in flight. */
+/**
+ * The writes of one burst have different deadlines, so that some end while earlier and later ones
+ * are in flight.
+ */
 const DEADLINES_MS = [30, 300, 1_500, 1_500, 1_500] as const;
 const READ_DEADLINE_MS = 500;
 /** During an outage, more writes would only wait behind these. */
@@ -29,10 +32,10 @@ const STRAY_SHARE = 0.02;
 const BURST_KEYS_QUERY = { ...SIM_ALL_KEYS_QUERY, start: '', prefix: BURST_PREFIX };
 
 /**
- * A client that starts several writes to overlapping keys at once, without awaiting them. It also makes stale reads and backups,
- * and sometimes reaches the leader only through a follower, which forwards its calls or relays its connection.
- * The run calls `afterTurn` after each turn of a node, `calm` when it
- * heals the faults, `close` when the load is over, and `checkEnd` at last.
+ * A client that starts several writes to overlapping keys at once, without awaiting them. It also
+ * makes stale reads and backups, and sometimes reaches the leader only through a follower, which
+ * forwards its calls or relays its connection. The run calls `afterTurn` after each turn of a node,
+ * `calm` when it heals the faults, `close` when the load is over, and `checkEnd` at last.
  */
 export class BurstLoad {
   readonly #cluster: SimCluster;
@@ -43,7 +46,12 @@ export class BurstLoad {
   readonly #calm = new AbortController();
   #pending = 0;
 
-  constructor(cluster: SimCluster, random: RandomSource, options: SimOptions, note: (who: string, what: string) => void) {
+  constructor(
+    cluster: SimCluster,
+    random: RandomSource,
+    options: SimOptions,
+    note: (who: string, what: string) => void,
+  ) {
     const { sessionReplies } = options.memberLimits.sessionLimits;
     this.#cluster = cluster;
     this.#random = random;
@@ -59,7 +67,9 @@ export class BurstLoad {
       plants: {},
     });
     this.#repeat(BURST_GAP, async () => this.#startBurst());
-    this.#repeat(READ_GAP, () => (random.next() < 0.5 ? this.#readStale() : this.#backUp()).catch(toCallError));
+    this.#repeat(READ_GAP, () =>
+      (random.next() < 0.5 ? this.#readStale() : this.#backUp()).catch(toCallError),
+    );
     this.#repeat(RELAY_GAP, () => this.#avoidLeader());
   }
 
@@ -67,9 +77,17 @@ export class BurstLoad {
     return this.#client;
   }
 
-  /** A request would seldom arrive between the turns of a large revision, so this reads the state directly, as its handler does. */
+  /**
+   * A request would seldom arrive between the turns of a large revision, so this reads the state
+   * directly, as its handler does.
+   */
   afterTurn({ id, replica }: SimNode): void {
-    if (replica?.machine.hasUnfinishedRevision !== true || replica.halted !== null || this.#random.next() >= 0.05) return;
+    if (
+      replica?.machine.hasUnfinishedRevision !== true ||
+      replica.halted !== null ||
+      this.#random.next() >= 0.05
+    )
+      return;
     this.#note(`reads ${id} inside a large revision`);
     this.#cluster.referee.checkState(replica.machine.range(BURST_KEYS_QUERY), BURST_PREFIX);
   }
@@ -109,8 +127,10 @@ export class BurstLoad {
 
   #startBurst(): void {
     if (this.#pending >= MAX_PENDING || !this.#cluster.hasLeader()) return;
-    const draw = this.#cluster.leader()?.isQuotaFull && this.#random.next() < 0.6 ? drawCleanup : drawBurst;
-    for (const write of draw(`b1.${this.#writes.length}`, this.#random)) this.#write(write).catch(this.#fail);
+    const draw =
+      this.#cluster.leader()?.isQuotaFull && this.#random.next() < 0.6 ? drawCleanup : drawBurst;
+    for (const write of draw(`b1.${this.#writes.length}`, this.#random))
+      this.#write(write).catch(this.#fail);
   }
 
   async #write(drawn: BurstWrite): Promise<void> {
@@ -126,27 +146,40 @@ export class BurstLoad {
     };
     const options = this.#client.limit(this.#pick(DEADLINES_MS), givenUp.signal);
     this.#pending += 1;
-    let ended = await callAction(this.#client.kv, write.action, options, { [OBSERVER]: observer }).catch(toCallError);
+    let ended = await callAction(this.#client.kv, write.action, options, {
+      [OBSERVER]: observer,
+    }).catch(toCallError);
     if (ended instanceof RpcError && ended.retry !== undefined && this.#random.next() < 0.5) {
       // A later write may cancel or supersede this one meanwhile.
       await this.#pause(this.#pick([0, 300]));
-      ended = await (ended.retry(this.#client.limit(this.#pick(DEADLINES_MS))) as Promise<SimSuccess>).catch(toCallError);
+      ended = await (
+        ended.retry(this.#client.limit(this.#pick(DEADLINES_MS))) as Promise<SimSuccess>
+      ).catch(toCallError);
     }
     this.#pending -= 1;
     if (!(ended instanceof RpcError)) write.result = ended;
     else if (ended.outcome !== 'unknown') write.result = { outcome: 'failed' };
     const end = ended instanceof RpcError ? ended.kind : `at revision ${ended.revision}`;
-    this.#note(`write ${number}, ${write.action.type} ${write.changes.join()}: ${write.result.outcome}, ${end}`);
+    this.#note(
+      `write ${number}, ${write.action.type} ${write.changes.join()}: ${write.result.outcome}, ${end}`,
+    );
   }
 
   async #readStale(): Promise<void> {
-    const options = { consistency: 'stale', deadlineMs: READ_DEADLINE_MS, readFrom: 'any' } as const;
+    const options = {
+      consistency: 'stale',
+      deadlineMs: READ_DEADLINE_MS,
+      readFrom: 'any',
+    } as const;
     const found = await this.#client.kv.range({ prefix: BURST_PREFIX }, options);
     this.#note(`stale read at revision ${found.revision}`);
     this.#cluster.referee.checkState(found, BURST_PREFIX);
   }
 
-  /** Reads the keys as `backup` does, with or without `--from`. Writes continue between the choice of the revision and its pages. */
+  /**
+   * Reads the keys as `backup` does, with or without `--from`. Writes continue between the choice
+   * of the revision and its pages.
+   */
   async #backUp(): Promise<void> {
     const { referee } = this.#cluster;
     const from = this.#random.next() < 0.3 ? this.#pickNode() : null;
@@ -158,7 +191,11 @@ export class BurstLoad {
       for await (const page of readPages()) pages.push(page);
       const revision = pages[0]?.revision ?? 0;
       this.#note(`backup at revision ${revision}`);
-      assert(revision >= floor, 'a read sees all that ended before it began', () => ({ what: 'backup', revision, floor }));
+      assert(revision >= floor, 'a read sees all that ended before it began', () => ({
+        what: 'backup',
+        revision,
+        floor,
+      }));
       referee.checkState({ kvs: pages.flatMap(({ kvs }) => kvs), revision }, '');
     });
   }
@@ -168,7 +205,9 @@ export class BurstLoad {
     const leader = this.#cluster.leader()?.id;
     if (leader === undefined) return;
     const relay = this.#random.next() < 0.5 ? this.#pickNode() : null;
-    this.#note(`cannot connect to ${leader}${relay === null ? '' : `, and asks ${relay} to relay`}`);
+    this.#note(
+      `cannot connect to ${leader}${relay === null ? '' : `, and asks ${relay} to relay`}`,
+    );
     machine.relayThrough(relay);
     machine.blockedNode = leader;
     this.#cluster.network.reset(machine.name, leader);

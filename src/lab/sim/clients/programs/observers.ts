@@ -1,4 +1,7 @@
-/** A watch and a mirror that run for as long as their client, and are compared with the reference model at each change. */
+/**
+ * A watch and a mirror that run for as long as their client, and are compared with the reference
+ * model at each change.
+ */
 import { assert } from '../../../../base/assert.ts';
 import { RpcError } from '../../../../base/errors.ts';
 import type { ClusterClient } from '../../../../client/cluster-client.ts';
@@ -7,7 +10,10 @@ import type { StoreModel } from '../store-model.ts';
 
 const FOR_EVER = { deadlineMs: Number.POSITIVE_INFINITY };
 
-/** Resolves when the client is closed. After a compaction, it watches again from the newest revision. */
+/**
+ * Resolves when the client is closed. After a compaction, it watches again from the newest
+ * revision.
+ */
 export async function checkWatch(kv: ClusterClient, model: StoreModel, key: string): Promise<void> {
   for (;;) {
     let last = model.revision as number;
@@ -34,7 +40,11 @@ export function openCheckedMirror(
 ): Promise<Mirror | null> {
   const onChange = (_changes: unknown, mirror: Mirror): void => {
     try {
-      assert(showsState(mirror, model, prefix, mirror.revision), 'a mirror shows a state that the store had', () => [...mirror]);
+      assert(
+        showsState(mirror, model, prefix, mirror.revision),
+        'a mirror shows a state that the store had',
+        () => [...mirror],
+      );
     } catch (error) {
       fail(error);
     }
@@ -44,9 +54,15 @@ export function openCheckedMirror(
     .catch((error: unknown) => (error instanceof RpcError ? null : Promise.reject(error)));
 }
 
-export function showsState(mirror: Mirror, model: StoreModel, prefix: string, revision: number): boolean {
+export function showsState(
+  mirror: Mirror,
+  model: StoreModel,
+  prefix: string,
+  revision: number,
+): boolean {
   const expected = model.allAt(revision).filter(({ key }) => key.startsWith(prefix));
   return (
-    expected.length === mirror.size && expected.every(({ key, modRevision }) => mirror.get(key)?.modRevision === modRevision)
+    expected.length === mirror.size &&
+    expected.every(({ key, modRevision }) => mirror.get(key)?.modRevision === modRevision)
   );
 }

@@ -1,4 +1,7 @@
-/** The keys of the programs. They sort before those of the callers, whose ranges therefore do not include them. */
+/**
+ * The keys of the programs. They sort before those of the callers, whose ranges therefore do not
+ * include them.
+ */
 
 /** The keys that each program mirrors. */
 export const MIRRORED_PREFIX = 'Data/';

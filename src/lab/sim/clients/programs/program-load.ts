@@ -4,10 +4,18 @@ import { drawMs, type MillisecondRange } from '../../machine/disk.ts';
 import { LONG_ENOUGH_MS } from './call-judge.ts';
 import { SimProgram, type SimProgramOptions } from './sim-program.ts';
 
-/** The fault under which the programs run their last tasks, when the nodes are healed. Each leaves a path, sooner or later. */
+/**
+ * The fault under which the programs run their last tasks, when the nodes are healed. Each leaves a
+ * path, sooner or later.
+ */
 export type LastClientFault = (typeof LAST_FAULTS)[number];
 
-const LAST_FAULTS = ['none', 'cut from the leader', 'slow links and a new leader', 'outage'] as const;
+const LAST_FAULTS = [
+  'none',
+  'cut from the leader',
+  'slow links and a new leader',
+  'outage',
+] as const;
 const SHARE_OF_SEEDS = 0.1;
 const PROGRAMS = 2;
 const FAULT_GAP: MillisecondRange = [100, 2_500];
@@ -20,15 +28,21 @@ const OUTAGE: MillisecondRange = [3_000, 9_000];
 /** A round of tasks has fewer calls than this. */
 const LAST_CALLS = 30;
 
-/** Null if the seed has no programs. Uses its own random stream, so that the other draws do not change. */
+/**
+ * Null if the seed has no programs. Uses its own random stream, so that the other draws do not
+ * change.
+ */
 export function drawLastClientFault(seed: number): LastClientFault | null {
   const random = createSeededRandom(seed).fork('programs');
-  return random.next() < SHARE_OF_SEEDS ? (LAST_FAULTS[random.integer(0, LAST_FAULTS.length)] ?? null) : null;
+  return random.next() < SHARE_OF_SEEDS
+    ? (LAST_FAULTS[random.integer(0, LAST_FAULTS.length)] ?? null)
+    : null;
 }
 
 /**
- * The programs of a run, and the faults that hit them: cuts, delays and resets of their links, lost replies, and pauses of their
- * processes. The run calls `calm` when it heals the nodes, `finish` once the cluster serves, and `checkEnd` at last.
+ * The programs of a run, and the faults that hit them: cuts, delays and resets of their links, lost
+ * replies, and pauses of their processes. The run calls `calm` when it heals the nodes, `finish`
+ * once the cluster serves, and `checkEnd` at last.
  */
 export class ProgramLoad {
   readonly #cluster: SimCluster;
@@ -56,12 +70,16 @@ export class ProgramLoad {
     this.#healAll();
   }
 
-  /** Runs every task once more. `crashLeader` kills the leader and has it restarted. Returns false if the programs never end. */
+  /**
+   * Runs every task once more. `crashLeader` kills the leader and has it restarted. Returns false
+   * if the programs never end.
+   */
   async finish(fault: LastClientFault, crashLeader: () => void): Promise<boolean> {
     const cluster = this.#cluster;
     const { network, queue } = cluster;
     // A follower is a path only if the client has heard of it.
-    if (fault === 'cut from the leader' && cluster.membersMayChange) await cluster.pass(LEARN_MEMBERS_MS);
+    if (fault === 'cut from the leader' && cluster.membersMayChange)
+      await cluster.pass(LEARN_MEMBERS_MS);
     const nodes = [...cluster.nodes.keys()];
     const leader = cluster.leader()?.id;
     this.#options.note('sim', `last fault of the programs: ${fault}`);
@@ -77,7 +95,10 @@ export class ProgramLoad {
       program.finishWithAllTasks();
     }
     if (fault === 'slow links and a new leader') crashLeader();
-    const isDone = await cluster.until(() => this.#programs.every((program) => program.isDone), LAST_CALLS * LONG_ENOUGH_MS);
+    const isDone = await cluster.until(
+      () => this.#programs.every((program) => program.isDone),
+      LAST_CALLS * LONG_ENOUGH_MS,
+    );
     this.#healAll();
     return isDone;
   }
@@ -119,7 +140,10 @@ export class ProgramLoad {
     const nodes = leader === undefined || random.next() < 0.4 ? all : [leader];
     const kinds = {
       cut: () => this.#cut(name, nodes),
-      delay: () => healTogether(nodes.map((node) => network.delay(name, node, random.integer(50, SLOW_LINK_MS)))),
+      delay: () =>
+        healTogether(
+          nodes.map((node) => network.delay(name, node, random.integer(50, SLOW_LINK_MS))),
+        ),
       reset: () => {
         for (const node of nodes) network.reset(name, node);
         return () => {};
@@ -131,7 +155,10 @@ export class ProgramLoad {
       },
       'lost replies': () => this.#loseReplies(name),
     };
-    const [kind, inject] = Object.entries(kinds)[random.integer(0, Object.keys(kinds).length)] ?? ['cut', kinds.cut];
+    const [kind, inject] = Object.entries(kinds)[random.integer(0, Object.keys(kinds).length)] ?? [
+      'cut',
+      kinds.cut,
+    ];
     this.#options.note(name, `fault: ${kind}, ${nodes.join()}, ${Math.round(lengthMs)} ms`);
     return inject();
   }
@@ -150,7 +177,15 @@ export class ProgramLoad {
     if (this.#losesReplies) return () => {};
     const nodes = [...this.#cluster.nodes.values()];
     const ids = nodes.map(({ id }) => id);
-    const rule = { id: client, client, nodes: ids, effect: 'lose-reply', share: 0.4, count: null, until: null } as const;
+    const rule = {
+      id: client,
+      client,
+      nodes: ids,
+      effect: 'lose-reply',
+      share: 0.4,
+      count: null,
+      until: null,
+    } as const;
     this.#losesReplies = true;
     for (const node of nodes) node.setClientRules([rule]);
     return () => {

@@ -34,9 +34,10 @@ export interface SimProgramOptions {
 }
 
 /**
- * A program that uses the published client as an application does. While there are faults, it draws tasks (tasks.ts) with short
- * and long deadlines, and sometimes ends its client and opens another. After `finishWithAllTasks`, it runs each task once with a
- * long deadline, waits for its mirror, and ends.
+ * A program that uses the published client as an application does. While there are faults, it draws
+ * tasks (tasks.ts) with short and long deadlines, and sometimes ends its client and opens another.
+ * After `finishWithAllTasks`, it runs each task once with a long deadline, waits for its mirror,
+ * and ends.
  */
 export class SimProgram {
   readonly machine: ClientMachine;
@@ -81,7 +82,9 @@ export class SimProgram {
         .versionsOf(programKeysOf(this.machine.name, client).ordered)
         .map(({ kv }) => Number(kv?.value.split('.')[1]));
       const isOrdered = numbers.every((number, at) => at === 0 || number < (numbers[at - 1] ?? 0));
-      assert(isOrdered, "a client's writes to one key take effect in the order of its calls", () => numbers.toReversed());
+      assert(isOrdered, "a client's writes to one key take effect in the order of its calls", () =>
+        numbers.toReversed(),
+      );
     }
   }
 
@@ -115,7 +118,11 @@ export class SimProgram {
     for (const name of this.#lastTasks) await this.#runLongTask(name);
     if (this.#options.writesLast) await this.#writeLast();
     await this.#awaitMirror();
-    assert(await this.#end(this.#longDeadlineMs), 'a call succeeds if it has a path to a majority for long enough', () => 'end');
+    assert(
+      await this.#end(this.#longDeadlineMs),
+      'a call succeeds if it has a path to a majority for long enough',
+      () => 'end',
+    );
     this.isDone = true;
   }
 
@@ -135,7 +142,10 @@ export class SimProgram {
     const { cluster, note, random } = this.#options;
     const call: TaskContext['call'] = async (method, run) => {
       const ended = await this.judge.judge(method, deadlineMs, () => run({ deadlineMs }));
-      note(this.machine.name, `${method} within ${deadlineMs} ms: ${ended instanceof Error ? ended.message : 'ok'}`);
+      note(
+        this.machine.name,
+        `${method} within ${deadlineMs} ms: ${ended instanceof Error ? ended.message : 'ok'}`,
+      );
       return ended;
     };
     return TASKS[name]({
@@ -160,13 +170,16 @@ export class SimProgram {
     };
     const ended = await run();
     this.machine.onWrite = null;
-    if (isDefinite(ended)) this.#options.cluster.referee.refusals.callFailed(method, requests, ended);
+    if (isDefinite(ended))
+      this.#options.cluster.referee.refusals.callFailed(method, requests, ended);
     return ended;
   }
 
   async #writeLast(): Promise<void> {
     const deadlineMs = this.#longDeadlineMs;
-    await this.judge.judge('last write', deadlineMs, () => writeBeyondWindow(this.#kv, this.machine.name, deadlineMs));
+    await this.judge.judge('last write', deadlineMs, () =>
+      writeBeyondWindow(this.#kv, this.machine.name, deadlineMs),
+    );
   }
 
   async #awaitMirror(): Promise<void> {
@@ -176,9 +189,14 @@ export class SimProgram {
     const dueAt = queue.now + this.#longDeadlineMs;
     const mirror = await this.#mirror;
     const isCurrent = (): boolean =>
-      mirror !== null && (mirror.revision >= revision || showsState(mirror, model, MIRRORED_PREFIX, revision));
-    while (!isCurrent() && queue.now < dueAt) await sleep(this.machine.runtime.clock, LONGEST_PAUSE_MS);
-    assert(isCurrent(), 'a mirror catches up with the store', () => ({ revision, mirrored: mirror?.revision }));
+      mirror !== null &&
+      (mirror.revision >= revision || showsState(mirror, model, MIRRORED_PREFIX, revision));
+    while (!isCurrent() && queue.now < dueAt)
+      await sleep(this.machine.runtime.clock, LONGEST_PAUSE_MS);
+    assert(isCurrent(), 'a mirror catches up with the store', () => ({
+      revision,
+      mirrored: mirror?.revision,
+    }));
   }
 
   /** Returns whether the client has ended in order. */

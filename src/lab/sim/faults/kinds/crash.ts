@@ -22,7 +22,10 @@ export const randomCrashOptions = (draw: FaultRandomizer): SimCrashOptions => ({
 });
 
 export const SIM_PROCESS_FAULTS = {
-  /** Simulated fault: the node's process ends as by kill -9, and the peers see their connections close. */
+  /**
+   * Simulated fault: the node's process ends as by kill -9, and the peers see their connections
+   * close.
+   */
   crash: defineSimNodeFault<SimCrashOptions>({
     draw: randomCrashOptions,
     inject: (node, { downMs }, { later }) => {
@@ -46,9 +49,16 @@ export const SIM_PROCESS_FAULTS = {
     },
   }),
 
-  /** The process ends just before a disk operation, after `steps` more operations on `file` have succeeded. */
+  /**
+   * The process ends just before a disk operation, after `steps` more operations on `file` have
+   * succeeded.
+   */
   'crash-point': defineSimNodeFault<
-    SimCrashOptions & { readonly file: SimCrashPointFileKind; readonly steps: number; readonly power: boolean }
+    SimCrashOptions & {
+      readonly file: SimCrashPointFileKind;
+      readonly steps: number;
+      readonly power: boolean;
+    }
   >({
     draw: (draw) => {
       const { random } = draw;
@@ -56,7 +66,13 @@ export const SIM_PROCESS_FAULTS = {
       const file = (['any', 'log', 'vote', 'snapshot'] as const)[random.integer(0, 4)] ?? 'any';
       const steps = random.integer(0, file === 'vote' ? 5 : 40);
       const power = random.next() < 0.5;
-      return { node, file, steps, power, downMs: random.next() < 0.5 ? draw.ms(0, 60) : draw.ms(60, 1_500) };
+      return {
+        node,
+        file,
+        steps,
+        power,
+        downMs: random.next() < 0.5 ? draw.ms(0, 60) : draw.ms(60, 1_500),
+      };
     },
     inject: (node, { file, steps, power, downMs }, { later }) => {
       node.disk.armCrash(CRASH_POINT_FILES[file], steps);
@@ -64,8 +80,14 @@ export const SIM_PROCESS_FAULTS = {
     },
   }),
 
-  /** Simulated fault: machines lose power. Peers see no connection close, and any part of the unsynced data is lost. */
-  'power-loss': defineSimFault<{ readonly nodes: readonly SimFaultTarget[]; readonly downMs: number }>({
+  /**
+   * Simulated fault: machines lose power. Peers see no connection close, and any part of the
+   * unsynced data is lost.
+   */
+  'power-loss': defineSimFault<{
+    readonly nodes: readonly SimFaultTarget[];
+    readonly downMs: number;
+  }>({
     draw: (draw) => ({ nodes: draw.someNodes(), downMs: draw.ms(50, 2_000) }),
     inject: ({ nodes: ids, downMs }, { find, later }) => {
       const nodes = ids.flatMap((id) => find(id) ?? []);

@@ -1,4 +1,7 @@
-/** Defines what a kind of simulated fault consists of: how a seed draws its options, and what it does to the cluster. */
+/**
+ * Defines what a kind of simulated fault consists of: how a seed draws its options, and what it
+ * does to the cluster.
+ */
 
 import type { NodeId } from '../../../../base/brand.ts';
 import type { LinkFault } from '../../../../store/fault/plan.ts';
@@ -15,7 +18,10 @@ export interface SimFaultContext {
   readonly memberChanges: SimMemberChangeInjector;
   readonly folders: FolderOperator;
   readonly find: (target: SimFaultTarget) => SimNode | null;
-  /** Calls `run` after `delayMs` of virtual time, for instance to end a fault, unless all simulated faults were healed before. */
+  /**
+   * Calls `run` after `delayMs` of virtual time, for instance to end a fault, unless all simulated
+   * faults were healed before.
+   */
   readonly later: (delayMs: number, run: () => void) => void;
   readonly disturbLinks: (faults: readonly LinkFault[], forMs: number) => void;
   readonly note: (node: NodeId, text: string) => void;
@@ -23,19 +29,23 @@ export interface SimFaultContext {
 
 export interface SimFaultDescriptor<Options extends object> {
   /**
-   * Draws the simulated fault's options at random; null when a cluster of this size cannot have the fault. A kind without this
-   * function is not among the random kinds: its own schedule adds it.
+   * Draws the simulated fault's options at random; null when a cluster of this size cannot have the
+   * fault. A kind without this function is not among the random kinds: its own schedule adds it.
    */
   readonly draw?: (draw: FaultRandomizer) => Options | null;
   readonly inject: (options: Options, context: SimFaultContext) => void;
 }
 
 /** Returns the descriptor of a simulated fault unchanged, with its options typed. */
-export function defineSimFault<Options extends object>(descriptor: SimFaultDescriptor<Options>): SimFaultDescriptor<Options> {
+export function defineSimFault<Options extends object>(
+  descriptor: SimFaultDescriptor<Options>,
+): SimFaultDescriptor<Options> {
   return descriptor;
 }
 
-/** Defines a simulated fault that hits one node, and does nothing while that node does not exist. */
+/**
+ * Defines a simulated fault that hits one node, and does nothing while that node does not exist.
+ */
 export function defineSimNodeFault<Options extends { readonly node: SimFaultTarget }>({
   draw,
   inject,

@@ -1,9 +1,17 @@
-/** Faults of the disks of simulated nodes: slow, hung and full disks, I/O errors, bit rot, and lost disks. */
+/**
+ * Faults of the disks of simulated nodes: slow, hung and full disks, I/O errors, bit rot, and lost
+ * disks.
+ */
 import type { NodeId } from '../../../../base/brand.ts';
 import { majority } from '../../../../base/majority.ts';
 import type { SimDiskOperationKind } from '../../../../store/storage/memory/memory-disk.ts';
 import type { MillisecondRange } from '../../machine/disk.ts';
-import { defineSimFault, defineSimNodeFault, type SimFaultContext, type SimFaultDescriptor } from './descriptor.ts';
+import {
+  defineSimFault,
+  defineSimNodeFault,
+  type SimFaultContext,
+  type SimFaultDescriptor,
+} from './descriptor.ts';
 import type { SimFaultTarget } from './fault-randomizer.ts';
 
 export interface SimDiskFaultOptions {
@@ -12,7 +20,10 @@ export interface SimDiskFaultOptions {
 
 export type SimBitRotFileKind = 'log' | 'vote' | 'mark' | 'snapshot' | 'history' | 'small';
 
-/** Files of a simulated node that bit rot may hit. Never both copies of the vote: a node without either cannot recover. */
+/**
+ * Files of a simulated node that bit rot may hit. Never both copies of the vote: a node without
+ * either cannot recover.
+ */
 export const ROTTING_FILES: Readonly<Record<SimBitRotFileKind, RegExp>> = {
   log: /^\/data\/wal\/\d+\.log$/,
   vote: /^\/data\/meta-b$/,
@@ -29,8 +40,9 @@ const defineWriteError = (operation: 'write' | 'sync'): SimFaultDescriptor<SimDi
   });
 
 /**
- * Defines a simulated error of opening, reading or renaming a file. Nodes do that mostly when they start, so the process is
- * killed. After its restart, `passed` such operations succeed and the next one fails.
+ * Defines a simulated error of opening, reading or renaming a file. Nodes do that mostly when they
+ * start, so the process is killed. After its restart, `passed` such operations succeed and the next
+ * one fails.
  */
 const defineFileError = (
   operation: SimDiskOperationKind,
@@ -43,14 +55,20 @@ const defineFileError = (
     },
   });
 
-/** Waits until all members run and know the last change, so that it is clear which disks are a majority. */
+/**
+ * Waits until all members run and know the last change, so that it is clear which disks are a
+ * majority.
+ */
 function loseMostDisks(awayMs: readonly number[], context: SimFaultContext): void {
   const { cluster, find, later, memberChanges } = context;
   const { membership } = cluster.referee;
   const nodes = cluster.committedMembers.flatMap((id) => find(id) ?? []);
   const isSettled = nodes.every(({ id, replica, hasEntries }) => {
     const status = replica?.coreStatus();
-    const changedAt = Math.max(membership.heldBy(id).at(-1)?.index ?? 0, membership.committed?.index ?? 0);
+    const changedAt = Math.max(
+      membership.heldBy(id).at(-1)?.index ?? 0,
+      membership.committed?.index ?? 0,
+    );
     return (
       hasEntries &&
       status?.repairing === false &&
@@ -70,7 +88,9 @@ function loseMostDisks(awayMs: readonly number[], context: SimFaultContext): voi
 }
 
 export const SIM_DISK_FAULTS = {
-  'slow-disk': defineSimNodeFault<SimDiskFaultOptions & { readonly delayMs: MillisecondRange; readonly forMs: number }>({
+  'slow-disk': defineSimNodeFault<
+    SimDiskFaultOptions & { readonly delayMs: MillisecondRange; readonly forMs: number }
+  >({
     draw: (draw) => {
       const { node, forMs } = draw.diskValues();
       return { node, delayMs: [draw.ms(1, 50), draw.ms(50, 600)], forMs };
@@ -97,9 +117,14 @@ export const SIM_DISK_FAULTS = {
     },
   }),
 
-  snapshot: defineSimNodeFault<SimDiskFaultOptions>({ inject: ({ replica }) => replica?.requestSnapshot() }),
+  snapshot: defineSimNodeFault<SimDiskFaultOptions>({
+    inject: ({ replica }) => replica?.requestSnapshot(),
+  }),
 
-  /** All nodes get a quota that the data of this node exceed a little, so that deletes and puts cross it. */
+  /**
+   * All nodes get a quota that the data of this node exceed a little, so that deletes and puts
+   * cross it.
+   */
   'tight-quota': defineSimNodeFault<SimDiskFaultOptions & { readonly forMs: number }>({
     inject: ({ replica }, { forMs }, { cluster, later }) => {
       const setQuota = (bytes: number | null): void => {
@@ -113,7 +138,10 @@ export const SIM_DISK_FAULTS = {
   'sync-error': defineWriteError('sync'),
   'write-error': defineWriteError('write'),
 
-  /** Simulated fault: flips a bit in a file of a node. With `downMs`, the node is stopped for it, and finds it when it starts. */
+  /**
+   * Simulated fault: flips a bit in a file of a node. With `downMs`, the node is stopped for it,
+   * and finds it when it starts.
+   */
   'bit-rot': defineSimNodeFault<{
     readonly node: NodeId;
     readonly file: SimBitRotFileKind;
@@ -128,9 +156,20 @@ export const SIM_DISK_FAULTS = {
       const node = damageable[random.integer(0, damageable.length)];
       if (node === undefined) return null;
       const file =
-        (['log', 'log', 'log', 'vote', 'mark', 'snapshot', 'snapshot', 'history', 'small', 'small'] as const)[
-          random.integer(0, 10)
-        ] ?? 'log';
+        (
+          [
+            'log',
+            'log',
+            'log',
+            'vote',
+            'mark',
+            'snapshot',
+            'snapshot',
+            'history',
+            'small',
+            'small',
+          ] as const
+        )[random.integer(0, 10)] ?? 'log';
       const place = random.next();
       const bit = random.integer(0, 8);
       const downMs = draw.ms(20, 1_000);
@@ -144,7 +183,8 @@ export const SIM_DISK_FAULTS = {
       const { voters } = cluster;
       const withoutVote = voters.filter((other) => other !== node && !other.keepsVote).length;
       if (withoutVote > 0 && 2 * (withoutVote + 1) >= voters.length) return;
-      // A simulated node whose first start was interrupted has only one copy of the vote, which must not be damaged.
+      // A simulated node whose first start was interrupted has only one copy of the vote, which
+      // must not be damaged.
       if (file === 'vote' && node.disk.paths(/\/meta-a$/).length === 0) return;
       if (downMs !== null) node.crash('stopped for bit rot');
       note(node.id, `rot ${cluster.flipBit(node, ROTTING_FILES[file], place, bit)}`);
@@ -152,9 +192,16 @@ export const SIM_DISK_FAULTS = {
     },
   }),
 
-  /** One operation finds the disk full, after `passed` more of its kind. With `downMs`, it is among those of the next start. */
+  /**
+   * One operation finds the disk full, after `passed` more of its kind. With `downMs`, it is among
+   * those of the next start.
+   */
   'space-error': defineSimNodeFault<
-    SimDiskFaultOptions & { readonly operation: SimDiskOperationKind; readonly passed: number; readonly downMs: number | null }
+    SimDiskFaultOptions & {
+      readonly operation: SimDiskOperationKind;
+      readonly passed: number;
+      readonly downMs: number | null;
+    }
   >({
     inject: (node, { operation, passed, downMs }, { later }) => {
       node.disk.failNext(operation, passed, 'ENOSPC');
@@ -178,7 +225,10 @@ export const SIM_DISK_FAULTS = {
   'read-error': defineFileError('read'),
   'rename-error': defineFileError('rename'),
 
-  /** Machines return with empty disks, each after its time in `awayMs`. Nothing happens unless another node has entries. */
+  /**
+   * Machines return with empty disks, each after its time in `awayMs`. Nothing happens unless
+   * another node has entries.
+   */
   'new-disk': defineSimFault<{
     readonly nodes: readonly NodeId[];
     readonly awayMs: readonly number[];

@@ -1,8 +1,14 @@
-/** Draws the values that the options of simulated faults consist of: nodes, groups of nodes, and durations. */
+/**
+ * Draws the values that the options of simulated faults consist of: nodes, groups of nodes, and
+ * durations.
+ */
 import type { NodeId } from '../../../../base/brand.ts';
 import type { RandomSource } from '../../../../base/random.ts';
 
-/** The simulated node that a fault hits: by its id, the leader when the fault begins, or the node that entered its window. */
+/**
+ * The simulated node that a fault hits: by its id, the leader when the fault begins, or the node
+ * that entered its window.
+ */
 export type SimFaultTarget = NodeId | 'leader' | 'trigger';
 
 export interface SimFaultRandomizerOptions {
@@ -39,7 +45,10 @@ export class FaultRandomizer {
     return this.random.next() < 0.3 ? all : all.slice(0, this.random.integer(1, all.length + 1));
   }
 
-  /** Splits the simulated nodes into two groups for a partition. With `hasBridge`, one node belongs to both. */
+  /**
+   * Splits the simulated nodes into two groups for a partition. With `hasBridge`, one node belongs
+   * to both.
+   */
   twoGroups(hasBridge: boolean): readonly (readonly NodeId[])[] {
     const all = this.shuffledNodes();
     const [bridge] = all;
@@ -63,10 +72,14 @@ export class FaultRandomizer {
     return ids;
   }
 
-  // The following functions draw the same numbers in the same order for every kind of fault, so that each simulated seed keeps
-  // its schedule.
+  // The following functions draw the same numbers in the same order for every kind of fault, so
+  // that each simulated seed keeps its schedule.
 
-  linkValues(): { readonly forMs: number; readonly from: NodeId | undefined; readonly to: NodeId | undefined } {
+  linkValues(): {
+    readonly forMs: number;
+    readonly from: NodeId | undefined;
+    readonly to: NodeId | undefined;
+  } {
     const forMs = this.ms(100, 2_500);
     const [from, to] = this.shuffledNodes();
     return { forMs, from, to };

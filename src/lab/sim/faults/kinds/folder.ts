@@ -1,4 +1,7 @@
-/** Mistakes with the data folders of simulated nodes. folder-operator.ts carries them out, and wrong-folders.ts draws them. */
+/**
+ * Mistakes with the data folders of simulated nodes. folder-operator.ts carries them out, and
+ * wrong-folders.ts draws them.
+ */
 import type { NodeId } from '../../../../base/brand.ts';
 import { defineSimFault, defineSimNodeFault } from './descriptor.ts';
 
@@ -7,10 +10,15 @@ export interface OnNode {
 }
 
 export const SIM_FOLDER_FAULTS = {
-  'copy-folder': defineSimNodeFault<OnNode>({ inject: (node, _, { folders }) => folders.copy(node) }),
+  'copy-folder': defineSimNodeFault<OnNode>({
+    inject: (node, _, { folders }) => folders.copy(node),
+  }),
 
-  'restore-folder': defineSimNodeFault<OnNode & { readonly age: number; readonly downMs: number; readonly keepsFlag: boolean }>({
-    inject: (node, { age, downMs, keepsFlag }, { folders }) => folders.restore(node, age, downMs, keepsFlag),
+  'restore-folder': defineSimNodeFault<
+    OnNode & { readonly age: number; readonly downMs: number; readonly keepsFlag: boolean }
+  >({
+    inject: (node, { age, downMs, keepsFlag }, { folders }) =>
+      folders.restore(node, age, downMs, keepsFlag),
   }),
 
   'roll-back-folders': defineSimFault<{
@@ -26,8 +34,11 @@ export const SIM_FOLDER_FAULTS = {
       ),
   }),
 
-  'clone-folder': defineSimNodeFault<OnNode & { readonly age: number; readonly hasOwnAddress: boolean; readonly forMs: number }>({
-    inject: (node, { age, hasOwnAddress, forMs }, { folders }) => folders.clone(node, age, hasOwnAddress, forMs),
+  'clone-folder': defineSimNodeFault<
+    OnNode & { readonly age: number; readonly hasOwnAddress: boolean; readonly forMs: number }
+  >({
+    inject: (node, { age, hasOwnAddress, forMs }, { folders }) =>
+      folders.clone(node, age, hasOwnAddress, forMs),
   }),
 
   'swap-folders': defineSimNodeFault<OnNode & { readonly other: NodeId; readonly forMs: number }>({
@@ -41,13 +52,17 @@ export const SIM_FOLDER_FAULTS = {
     inject: (node, { downMs, forMs }, { folders }) => folders.unmount(node, downMs, forMs),
   }),
 
-  'unmount-in-use': defineSimNodeFault<OnNode>({ inject: (node, _, { folders }) => folders.detach(node) }),
+  'unmount-in-use': defineSimNodeFault<OnNode>({
+    inject: (node, _, { folders }) => folders.detach(node),
+  }),
 
   'unmount-all': defineSimFault<{ readonly elections: number; readonly gapMs: number }>({
     inject: ({ elections, gapMs }, { folders }) => folders.unmountAll(elections, gapMs),
   }),
 
-  'rehearsal-folder': defineSimNodeFault<OnNode & { readonly forMs: number; readonly newDisks?: readonly NodeId[] }>({
+  'rehearsal-folder': defineSimNodeFault<
+    OnNode & { readonly forMs: number; readonly newDisks?: readonly NodeId[] }
+  >({
     inject: (node, { forMs, newDisks = [] }, { find, folders }) =>
       folders.rehearse(
         node,

@@ -1,19 +1,30 @@
 /**
- * Simulated faults that disturb elections: late copies of messages, leaders that soon fail, and changes of the leader at bad
- * moments.
+ * Simulated faults that disturb elections: late copies of messages, leaders that soon fail, and
+ * changes of the leader at bad moments.
  */
 import type { NodeId } from '../../../../base/brand.ts';
 import type { MillisecondRange } from '../../machine/disk.ts';
 import type { SimLeaderChurnOptions } from '../leader-churn.ts';
 import { defineSimFault, defineSimNodeFault } from './descriptor.ts';
 
-/** Simulated faults that are frequent in some seeds: there, a quarter of all faults is of one of these kinds. */
+/**
+ * Simulated faults that are frequent in some seeds: there, a quarter of all faults is of one of
+ * these kinds.
+ */
 export const SIM_DISTURBANCE_FAULTS = {
   /** Simulated fault: delivers late copies of some Raft messages, possibly during a later term. */
-  echo: defineSimFault<{ readonly probability: number; readonly delayMs: MillisecondRange; readonly forMs: number }>({
+  echo: defineSimFault<{
+    readonly probability: number;
+    readonly delayMs: MillisecondRange;
+    readonly forMs: number;
+  }>({
     draw: (draw) => {
       draw.linkValues();
-      return { probability: draw.random.next() * 0.5, delayMs: [0, draw.ms(100, 2_500)], forMs: draw.ms(500, 3_000) };
+      return {
+        probability: draw.random.next() * 0.5,
+        delayMs: [0, draw.ms(100, 2_500)],
+        forMs: draw.ms(500, 3_000),
+      };
     },
     inject: (echo, { cluster: { network }, later }) => {
       network.echo = echo;

@@ -1,4 +1,7 @@
-/** Faults of the network between simulated nodes: partitions, lost, late, repeated and reordered messages, closed connections. */
+/**
+ * Faults of the network between simulated nodes: partitions, lost, late, repeated and reordered
+ * messages, closed connections.
+ */
 import type { NodeId } from '../../../../base/brand.ts';
 import { majority } from '../../../../base/majority.ts';
 import type { LinkFault } from '../../../../store/fault/plan.ts';
@@ -32,7 +35,10 @@ const definePartition = (hasBridge: boolean): SimFaultDescriptor<SimPartitionOpt
     inject: ({ groups, forMs }, { cluster, disturbLinks }) => {
       // Nodes that joined later are dealt out to the groups.
       const joined = [...cluster.nodes.keys()].filter((id) => !groups.flat().includes(id));
-      const all = groups.map((group, index) => [...group, ...joined.filter((_, i) => i % groups.length === index)]);
+      const all = groups.map((group, index) => [
+        ...group,
+        ...joined.filter((_, i) => i % groups.length === index),
+      ]);
       disturbLinks(createPartitionFaults(all), forMs);
     },
   });
@@ -47,17 +53,27 @@ const defineFaultOfAllLinks = <Options extends object>(
       return { ...drawOptions(draw), forMs };
     },
     inject: (options, { disturbLinks }) =>
-      disturbLinks(toBidirectionalLinkFaults(createLinkFault('*', '*', toFault(options))), options.forMs),
+      disturbLinks(
+        toBidirectionalLinkFaults(createLinkFault('*', '*', toFault(options))),
+        options.forMs,
+      ),
   });
 
-/** Draws the clock rate of an isolated simulated leader: with a slow clock it considers itself leader for longer. */
+/**
+ * Draws the clock rate of an isolated simulated leader: with a slow clock it considers itself
+ * leader for longer.
+ */
 function drawIsolatedClockRate({ random, clocksRunAlike }: FaultRandomizer): number {
   const rate = random.next() < 0.4 ? SIM_EXTREME_CLOCK_RATES.slowest + random.next() * 0.2 : 1;
   return clocksRunAlike ? 1 : rate;
 }
 
 export const SIM_LINK_FAULTS = {
-  isolate: defineSimFault<{ readonly node: SimFaultTarget; readonly clockRate: number; readonly forMs: number }>({
+  isolate: defineSimFault<{
+    readonly node: SimFaultTarget;
+    readonly clockRate: number;
+    readonly forMs: number;
+  }>({
     draw: (draw) => {
       const { forMs } = draw.linkValues();
       return { node: draw.target(), clockRate: drawIsolatedClockRate(draw), forMs };
@@ -76,8 +92,8 @@ export const SIM_LINK_FAULTS = {
   bridge: definePartition(true),
 
   /**
-   * A partition that also loses the messages in transit. The node stays alone, or with a bare majority of one half of its
-   * configuration that has as few voters of the other half as possible.
+   * A partition that also loses the messages in transit. The node stays alone, or with a bare
+   * majority of one half of its configuration that has as few voters of the other half as possible.
    */
   split: defineSimNodeFault<{
     readonly node: SimFaultTarget;
@@ -87,8 +103,12 @@ export const SIM_LINK_FAULTS = {
     inject: (node, { keeps, forMs }, { cluster, disturbLinks }) => {
       const { voters = [], outgoing = [] } = node.replica?.coreStatus().configuration ?? {};
       const half = { none: [], voters, outgoing }[keeps];
-      const rank = (id: NodeId): number => (id === node.id ? -1 : Number(voters.includes(id) && outgoing.includes(id)));
-      const near = [node.id, ...half.toSorted((a, b) => rank(a) - rank(b)).slice(0, majority(half.length))];
+      const rank = (id: NodeId): number =>
+        id === node.id ? -1 : Number(voters.includes(id) && outgoing.includes(id));
+      const near = [
+        node.id,
+        ...half.toSorted((a, b) => rank(a) - rank(b)).slice(0, majority(half.length)),
+      ];
       const far = [...cluster.nodes.keys()].filter((id) => !near.includes(id));
       for (const a of near) for (const b of far) cluster.network.loseMessages(a, b);
       disturbLinks(createPartitionFaults([near, far]), forMs);
@@ -96,7 +116,11 @@ export const SIM_LINK_FAULTS = {
   }),
 
   /** Simulated fault: the network drops all messages that a node sends, or all that it receives. */
-  'one-way': defineSimFault<{ readonly node: SimFaultTarget; readonly direction: 'out' | 'in'; readonly forMs: number }>({
+  'one-way': defineSimFault<{
+    readonly node: SimFaultTarget;
+    readonly direction: 'out' | 'in';
+    readonly forMs: number;
+  }>({
     draw: (draw) => {
       const { forMs } = draw.linkValues();
       return { node: draw.target(), direction: draw.random.next() < 0.5 ? 'out' : 'in', forMs };
@@ -104,7 +128,10 @@ export const SIM_LINK_FAULTS = {
     inject: ({ node: target, direction, forMs }, { find, disturbLinks }) => {
       const id = find(target)?.id;
       const [from, to] = direction === 'out' ? [id, '*' as const] : ['*' as const, id];
-      disturbLinks(from === undefined || to === undefined ? [] : [createLinkFault(from, to, { drop: 1 })], forMs);
+      disturbLinks(
+        from === undefined || to === undefined ? [] : [createLinkFault(from, to, { drop: 1 })],
+        forMs,
+      );
     },
   }),
 
@@ -113,7 +140,8 @@ export const SIM_LINK_FAULTS = {
       const { from, to, forMs } = draw.linkValues();
       return from === undefined || to === undefined ? null : { from, to, forMs };
     },
-    inject: ({ from, to, forMs }, { disturbLinks }) => disturbLinks([createLinkFault(from, to, { drop: 1 })], forMs),
+    inject: ({ from, to, forMs }, { disturbLinks }) =>
+      disturbLinks([createLinkFault(from, to, { drop: 1 })], forMs),
   }),
 
   loss: defineFaultOfAllLinks(
@@ -131,7 +159,10 @@ export const SIM_LINK_FAULTS = {
     },
     ({ delayMs }) => ({ delayMs }),
   ),
-  /** Simulated fault: the network delays each message by its own time, so that messages overtake each other. */
+  /**
+   * Simulated fault: the network delays each message by its own time, so that messages overtake
+   * each other.
+   */
   reordering: defineFaultOfAllLinks(
     (draw): { readonly delayMs: MillisecondRange } => ({ delayMs: [0, draw.ms(5, 400)] }),
     ({ delayMs }) => ({ delayMs }),

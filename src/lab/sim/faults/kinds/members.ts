@@ -12,8 +12,13 @@ export const SIM_MEMBER_FAULTS = {
   'promote-member': defineSimFault<{ readonly node: NodeId; readonly isForced: boolean }>({
     inject: ({ node, isForced }, { memberChanges }) => memberChanges.promote(node, isForced),
   }),
-  /** The operator adds a node under the name of the member that was removed last, which the leader must refuse. */
-  'reuse-name': defineSimFault<object>({ inject: (_, { memberChanges }) => memberChanges.reuseName() }),
+  /**
+   * The operator adds a node under the name of the member that was removed last, which the leader
+   * must refuse.
+   */
+  'reuse-name': defineSimFault<object>({
+    inject: (_, { memberChanges }) => memberChanges.reuseName(),
+  }),
   'update-member': defineSimFault<{ readonly node: NodeId | 'leader' }>({
     inject: ({ node }, { memberChanges }) => memberChanges.update(node),
   }),

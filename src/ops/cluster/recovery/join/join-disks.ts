@@ -1,4 +1,7 @@
-/** Fills the holes in damaged logs from other disks, and describes the result to the planner as one more disk. */
+/**
+ * Fills the holes in damaged logs from other disks, and describes the result to the planner as one
+ * more disk.
+ */
 
 import { asLogIndex } from '../../../../base/brand.ts';
 import { areInConflict } from '../../../../store/net/peers/lineage.ts';
@@ -34,15 +37,29 @@ export interface JoinResult {
   countNewerThan(last: LogEntryId): number;
 }
 
-/** The folders must be of one life of one cluster. `best` is the log that the recovery would otherwise use. */
-export async function joinDisks(folders: readonly ReadableFolder[], best: DiskFacts | null): Promise<JoinResult> {
+/**
+ * The folders must be of one life of one cluster. `best` is the log that the recovery would
+ * otherwise use.
+ */
+export async function joinDisks(
+  folders: readonly ReadableFolder[],
+  best: DiskFacts | null,
+): Promise<JoinResult> {
   const newest = folders.reduce((a, b) => (baseOf(b).index > baseOf(a).index ? b : a));
   const pool = new EntryPool(baseOf(newest));
   const reasons: SkipReason[] = [];
   const logs = rebuildLogs(folders, pool, reasons);
-  const unjoined: JoinResult = { joined: null, reasons, countNewerThan: (last) => pool.countNewerThan(last) };
+  const unjoined: JoinResult = {
+    joined: null,
+    reasons,
+    countNewerThan: (last) => pool.countNewerThan(last),
+  };
   if (reasons.some(({ kind }) => kind === 'other-log')) return unjoined;
-  if (pool.conflictAt !== null || findFork(pool.base, logs) !== null || haveConflictingLineages(folders)) {
+  if (
+    pool.conflictAt !== null ||
+    findFork(pool.base, logs) !== null ||
+    haveConflictingLineages(folders)
+  ) {
     reasons.push({ kind: 'contradiction' });
     return unjoined;
   }
@@ -50,18 +67,32 @@ export async function joinDisks(folders: readonly ReadableFolder[], best: DiskFa
   const ranked = rankLogs(logs, committed);
   const chosen = ranked.find((log) => best === null || keepsCommittedOf(log, best, committed));
   const [mostRecent] = ranked;
-  if (best !== null && mostRecent !== undefined && mostRecent !== chosen && compareEnds(mostRecent.last, best.last) > 0)
+  if (
+    best !== null &&
+    mostRecent !== undefined &&
+    mostRecent !== chosen &&
+    compareEnds(mostRecent.last, best.last) > 0
+  )
     reasons.push({ kind: 'unproved-replacement', id: mostRecent.disk.id });
   if (chosen === undefined) return unjoined;
   // The same log is still better than the snapshot of a diverged disk.
-  if (compareEnds(chosen.last, best?.last ?? pool.base) === 0 && best?.disk !== 'diverged') return unjoined;
-  return { ...unjoined, joined: await describeAsDisk({ ...chosen, commitIndex: committed.commitIndex }, pool, newest) };
+  if (compareEnds(chosen.last, best?.last ?? pool.base) === 0 && best?.disk !== 'diverged')
+    return unjoined;
+  return {
+    ...unjoined,
+    joined: await describeAsDisk({ ...chosen, commitIndex: committed.commitIndex }, pool, newest),
+  };
 }
 
-const baseOf = ({ snapshot }: ReadableFolder): LogEntryId => snapshot?.last ?? BEFORE_FIRST_LOG_ENTRY;
+const baseOf = ({ snapshot }: ReadableFolder): LogEntryId =>
+  snapshot?.last ?? BEFORE_FIRST_LOG_ENTRY;
 
 /** All disks are read before any log is rebuilt, since each may prove a link for another. */
-function rebuildLogs(folders: readonly ReadableFolder[], pool: EntryPool, reasons: SkipReason[]): readonly RebuiltLog[] {
+function rebuildLogs(
+  folders: readonly ReadableFolder[],
+  pool: EntryPool,
+  reasons: SkipReason[],
+): readonly RebuiltLog[] {
   const versions = folders.flatMap(({ dir, facts, owner, repairFrom, snapshot }) => {
     const files = new LogFiles(dir);
     const read = files.versions(repairFrom).map((segments) =>
@@ -79,10 +110,16 @@ function rebuildLogs(folders: readonly ReadableFolder[], pool: EntryPool, reason
 /** The planner has compared the lineages only up to the damage. */
 function haveConflictingLineages(folders: readonly ReadableFolder[]): boolean {
   const lineages = folders.map(({ dir }) => readLineage(realFiles, dir));
-  return lineages.some((one) => lineages.some((other) => other !== one && areInConflict(one, other)));
+  return lineages.some((one) =>
+    lineages.some((other) => other !== one && areInConflict(one, other)),
+  );
 }
 
-async function describeAsDisk(rebuilt: RebuiltLog, pool: EntryPool, newest: ReadableFolder): Promise<JoinResult['joined']> {
+async function describeAsDisk(
+  rebuilt: RebuiltLog,
+  pool: EntryPool,
+  newest: ReadableFolder,
+): Promise<JoinResult['joined']> {
   const { disk, last } = rebuilt;
   const { dir, owner } = newest;
   const entries = entriesOf(pool, rebuilt);

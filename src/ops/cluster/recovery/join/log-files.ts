@@ -1,12 +1,21 @@
-/** Reads the segments of a stopped node's log one at a time, including those that a start has moved to quarantine. */
+/**
+ * Reads the segments of a stopped node's log one at a time, including those that a start has moved
+ * to quarantine.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorMessageOf, systemErrorCodeOf } from '../../../../base/cluster-error.ts';
 import { parseQuarantineName, type QuarantinedSegment } from '../../../../store/storage/repair.ts';
 import type { LoadedLogSegment } from '../../../../store/storage/wal/scan-result.ts';
-import { logSegmentFileName, parseLogSegmentNumber } from '../../../../store/storage/wal/segment.ts';
+import {
+  logSegmentFileName,
+  parseLogSegmentNumber,
+} from '../../../../store/storage/wal/segment.ts';
 
-/** A start cuts the zeros off the end of what it moves to quarantine, and with them the padding of the last record. */
+/**
+ * A start cuts the zeros off the end of what it moves to quarantine, and with them the padding of
+ * the last record.
+ */
 const PADDING = Buffer.alloc(8);
 
 export type UnusedFile =
@@ -25,15 +34,16 @@ export class LogFiles {
   }
 
   /**
-   * The log as it is, and with the files put back that the unfinished repair of the term `repairFrom` has moved. Those of an earlier
-   * repair may be from another life of the cluster.
+   * The log as it is, and with the files put back that the unfinished repair of the term
+   * `repairFrom` has moved. Those of an earlier repair may be from another life of the cluster.
    */
   versions(repairFrom: number | null): readonly Iterable<LoadedLogSegment>[] {
     const present = this.#readWith([]);
     if (repairFrom === null) return [present];
     const quarantined = this.#list('quarantine').flatMap((name) => parseQuarantineName(name) ?? []);
     const moved = quarantined.filter(({ term }) => term === repairFrom);
-    if (moved.length < quarantined.length) this.unused.push({ kind: 'earlier-repair', path: join(this.#dir, 'quarantine') });
+    if (moved.length < quarantined.length)
+      this.unused.push({ kind: 'earlier-repair', path: join(this.#dir, 'quarantine') });
     return moved.length === 0 ? [present] : [present, this.#readWith(moved)];
   }
 
@@ -51,7 +61,11 @@ export class LogFiles {
     // The start has deleted the segment's beginning if a snapshot replaces it.
     const beginning = Buffer.alloc(offset);
     if (offset > 0 && this.#segments.includes(segment)) this.#read(file).copy(beginning);
-    return { file, segment, bytes: Buffer.concat([beginning, this.#read(join(this.#dir, 'quarantine', name)), PADDING]) };
+    return {
+      file,
+      segment,
+      bytes: Buffer.concat([beginning, this.#read(join(this.#dir, 'quarantine', name)), PADDING]),
+    };
   }
 
   #pathOf(segment: number): string {
@@ -78,6 +92,10 @@ export class LogFiles {
   }
 
   #noteError(path: string, error: unknown): void {
-    this.unused.push({ kind: 'read-error', path, error: systemErrorCodeOf(error) ?? errorMessageOf(error) });
+    this.unused.push({
+      kind: 'read-error',
+      path,
+      error: systemErrorCodeOf(error) ?? errorMessageOf(error),
+    });
   }
 }

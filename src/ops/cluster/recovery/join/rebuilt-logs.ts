@@ -1,4 +1,7 @@
-/** Rebuilds the log of each disk from the entries of all disks, and chooses among them (docs/decisions/0013-recovery.md). */
+/**
+ * Rebuilds the log of each disk from the entries of all disks, and chooses among them
+ * (docs/decisions/0013-recovery.md).
+ */
 import { asLogIndex } from '../../../../base/brand.ts';
 import type { LogEntrySequence } from '../../../../store/raft/log/packed-row.ts';
 import type { LogEntryId } from '../../../../store/raft/stored-state.ts';
@@ -6,7 +9,9 @@ import type { SalvagedEntry } from '../../../../store/storage/wal/salvage.ts';
 import { type DiskFacts, termAt } from '../plan.ts';
 import type { EntryPool } from './entry-pool.ts';
 
-/** An entry at which a disk's log once ended, and how much of that log was known to be committed. */
+/**
+ * An entry at which a disk's log once ended, and how much of that log was known to be committed.
+ */
 export interface LogEnd extends LogEntryId {
   readonly commitIndex: number;
 }
@@ -14,7 +19,10 @@ export interface LogEnd extends LogEntryId {
 export interface RebuiltLog {
   /** The disk that once held this log. */
   readonly disk: DiskFacts;
-  /** The first entry of each term, from the index of the base on. These and `commitIndex` may reach beyond `last`. */
+  /**
+   * The first entry of each term, from the index of the base on. These and `commitIndex` may reach
+   * beyond `last`.
+   */
   readonly terms: readonly LogEntryId[];
   readonly commitIndex: number;
   /** Where the log ended on its disk. */
@@ -23,8 +31,14 @@ export interface RebuiltLog {
   readonly last: LogEntryId;
 }
 
-/** Adds a disk's entries to the pool. Returns the last entry before each hole, and the very last one. */
-export function collectEntries(pool: EntryPool, entries: Iterable<SalvagedEntry>): readonly LogEnd[] {
+/**
+ * Adds a disk's entries to the pool. Returns the last entry before each hole, and the very last
+ * one.
+ */
+export function collectEntries(
+  pool: EntryPool,
+  entries: Iterable<SalvagedEntry>,
+): readonly LogEnd[] {
   const ends: LogEnd[] = [];
   let commitHint = 0;
   for (const entry of entries) {
@@ -32,21 +46,40 @@ export function collectEntries(pool: EntryPool, entries: Iterable<SalvagedEntry>
     // The records after a hole may be older than those before it, if a repair has written those.
     commitHint = Math.max(entry.followsHole ? 0 : commitHint, entry.commitHint);
     if (!entry.followsHole) ends.pop();
-    ends.push({ index: entry.index, term: entry.term, commitIndex: Math.min(commitHint, entry.index) });
+    ends.push({
+      index: entry.index,
+      term: entry.term,
+      commitIndex: Math.min(commitHint, entry.index),
+    });
   }
   return ends;
 }
 
 /** Uses the latest end whose way back to the base is proved. Null if there is none. */
-export function rebuildLog(pool: EntryPool, disk: DiskFacts, ends: readonly LogEnd[]): RebuiltLog | null {
+export function rebuildLog(
+  pool: EntryPool,
+  disk: DiskFacts,
+  ends: readonly LogEnd[],
+): RebuiltLog | null {
   for (const end of ends.toReversed()) {
     const terms = pool.traceBack(end, end.commitIndex);
-    if (terms !== null) return { disk, terms, end, commitIndex: end.commitIndex, last: findLastIntact(pool, terms, end) };
+    if (terms !== null)
+      return {
+        disk,
+        terms,
+        end,
+        commitIndex: end.commitIndex,
+        last: findLastIntact(pool, terms, end),
+      };
   }
   return null;
 }
 
-function findLastIntact(pool: EntryPool, terms: readonly LogEntryId[], end: LogEntryId): LogEntryId {
+function findLastIntact(
+  pool: EntryPool,
+  terms: readonly LogEntryId[],
+  end: LogEntryId,
+): LogEntryId {
   let last = pool.base;
   // This log ends in entries that the snapshot has replaced.
   if (terms[0]?.term !== pool.base.term) return last;
@@ -57,10 +90,15 @@ function findLastIntact(pool: EntryPool, terms: readonly LogEntryId[], end: LogE
   return last;
 }
 
-function* listIds(base: LogEntryId, terms: readonly LogEntryId[], end: LogEntryId): Generator<LogEntryId> {
+function* listIds(
+  base: LogEntryId,
+  terms: readonly LogEntryId[],
+  end: LogEntryId,
+): Generator<LogEntryId> {
   for (const [position, { index: first, term }] of terms.entries()) {
     const next = Math.min(terms[position + 1]?.index ?? Number.POSITIVE_INFINITY, end.index + 1);
-    for (let index = Math.max(first, base.index + 1); index < next; index += 1) yield { index: asLogIndex(index), term };
+    for (let index = Math.max(first, base.index + 1); index < next; index += 1)
+      yield { index: asLogIndex(index), term };
   }
 }
 
@@ -77,24 +115,43 @@ type Committed = Pick<RebuiltLog, 'terms' | 'commitIndex' | 'last'>;
 
 /** Returns the log that knows the most entries to be committed. That may be the snapshot. */
 export function findMostCommitted(base: LogEntryId, logs: readonly RebuiltLog[]): Committed {
-  return logs.reduce((most, log) => (log.commitIndex > most.commitIndex ? log : most), logOfSnapshot(base));
+  return logs.reduce(
+    (most, log) => (log.commitIndex > most.commitIndex ? log : most),
+    logOfSnapshot(base),
+  );
 }
 
-const logOfSnapshot = (base: LogEntryId): Committed => ({ terms: [base], commitIndex: base.index, last: base });
+const logOfSnapshot = (base: LogEntryId): Committed => ({
+  terms: [base],
+  commitIndex: base.index,
+  last: base,
+});
 
-/** Returns an index at which two logs have committed entries of different terms, as after a rehearsal on a copy. */
+/**
+ * Returns an index at which two logs have committed entries of different terms, as after a
+ * rehearsal on a copy.
+ */
 export function findFork(base: LogEntryId, logs: readonly RebuiltLog[]): number | null {
   const committed = findMostCommitted(base, logs);
-  const forked = [logOfSnapshot(base), ...logs].find((log) => !agreeAt(log.commitIndex, log, committed));
+  const forked = [logOfSnapshot(base), ...logs].find(
+    (log) => !agreeAt(log.commitIndex, log, committed),
+  );
   return forked?.commitIndex ?? null;
 }
 
-const agreeAt = (index: number, one: Pick<DiskFacts, 'terms'>, other: Pick<DiskFacts, 'terms'>): boolean =>
-  termAt(one, index) === termAt(other, index);
+const agreeAt = (
+  index: number,
+  one: Pick<DiskFacts, 'terms'>,
+  other: Pick<DiskFacts, 'terms'>,
+): boolean => termAt(one, index) === termAt(other, index);
 
-export const compareEnds = (a: LogEntryId, b: LogEntryId): number => a.term - b.term || a.index - b.index;
+export const compareEnds = (a: LogEntryId, b: LogEntryId): number =>
+  a.term - b.term || a.index - b.index;
 
-/** Lists the logs that hold every usable entry that is known to be committed. The most up-to-date one comes first. */
+/**
+ * Lists the logs that hold every usable entry that is known to be committed. The most up-to-date
+ * one comes first.
+ */
 export function rankLogs(logs: readonly RebuiltLog[], committed: Committed): readonly RebuiltLog[] {
   return logs
     .filter(({ last }) => last.index >= Math.min(committed.commitIndex, committed.last.index))
@@ -103,8 +160,9 @@ export function rankLogs(logs: readonly RebuiltLog[], committed: Committed): rea
 }
 
 /**
- * Whether `log` has every entry of `best` that may have been committed. A newer term does not prove that, because a still newer
- * leader, of which no record is left, may have committed the older entries (Raft, figure 8).
+ * Whether `log` has every entry of `best` that may have been committed. A newer term does not prove
+ * that, because a still newer leader, of which no record is left, may have committed the older
+ * entries (Raft, figure 8).
  */
 export function keepsCommittedOf(log: RebuiltLog, best: DiskFacts, committed: Committed): boolean {
   const endsInSnapshot = termAt(log, best.last.index) === null;

@@ -1,4 +1,7 @@
-/** Advises how to restore the keys that a revert has left alone because they were written or deleted since. */
+/**
+ * Advises how to restore the keys that a revert has left alone because they were written or deleted
+ * since.
+ */
 
 import { formatWithCommas } from '../../../../base/text/wording.ts';
 import type { CallOptions, KvClient } from '../../../../client/kv-client.ts';
@@ -29,17 +32,23 @@ export async function adviseOverwrite(
   { kept, stop, plan }: Run,
   options: CallOptions,
 ): Promise<OverwriteAdvice | null> {
-  const keys = kept.filter(({ reason }) => reason === 'written' || reason === 'deleted').map(({ key }) => key);
+  const keys = kept
+    .filter(({ reason }) => reason === 'written' || reason === 'deleted')
+    .map(({ key }) => key);
   const [first] = keys;
   if (first === undefined || stop !== null) return null;
   const to = targetRevisionOf(revert);
   const subject =
-    keys.length === 1 ? 'the key that was changed since' : `the ${formatWithCommas(keys.length)} keys that were changed since`;
+    keys.length === 1
+      ? 'the key that was changed since'
+      : `the ${formatWithCommas(keys.length)} keys that were changed since`;
   let until: number;
   try {
     until = await readPresentRevision(context.driver.kv, first, to, inquiryOptions(options));
   } catch (error) {
-    return isCompacted(error) ? { text: `Revision ${to} is compacted, so ${subject} cannot be restored.` } : null;
+    return isCompacted(error)
+      ? { text: `Revision ${to} is compacted, so ${subject} cannot be restored.` }
+      : null;
   }
   const flags = { to, until, 'no-lease': plan.dropsLeases };
   if (canName(context, keys)) {
@@ -50,7 +59,8 @@ export async function adviseOverwrite(
     );
     return { line, text: `To restore ${subject}, which overwrites those later writes: ${line}` };
   }
-  const scope = 'scope' in revert ? revert.scope : [{ name: typablePrefixOf(keys), isPrefix: true }];
+  const scope =
+    'scope' in revert ? revert.scope : [{ name: typablePrefixOf(keys), isPrefix: true }];
   const line = formatRevert(context, scope, { ...flags, 'dry-run': true });
   return {
     line,
@@ -62,11 +72,19 @@ function targetRevisionOf(revert: Revert): number {
   if ('to' in revert) return revert.to;
   const { writes, deletedRanges, unsettled } = revert.entry;
   const beforeUnsettled = unsettled?.after ?? Number.POSITIVE_INFINITY;
-  return [...writes, ...deletedRanges].reduce((oldest, { revision }) => Math.min(oldest, revision - 1), beforeUnsettled);
+  return [...writes, ...deletedRanges].reduce(
+    (oldest, { revision }) => Math.min(oldest, revision - 1),
+    beforeUnsettled,
+  );
 }
 
 /** Rejects with COMPACTED if the history does not reach back to `to`. */
-async function readPresentRevision(kv: KvClient, key: string, to: number, options: CallOptions): Promise<number> {
+async function readPresentRevision(
+  kv: KvClient,
+  key: string,
+  to: number,
+  options: CallOptions,
+): Promise<number> {
   const query = { ...singleKeyRange(key), countOnly: true };
   if (to > 0) await kv.range(query, { ...options, revision: to });
   return (await kv.range(query, options)).revision;
@@ -74,5 +92,7 @@ async function readPresentRevision(kv: KvClient, key: string, to: number, option
 
 function canName({ surface }: AdviceTarget, keys: readonly string[]): boolean {
   if (surface === 'argv' && keys.some((key) => UNTYPABLE.test(key))) return false;
-  return keys.length <= MAX_NAMED_KEYS && sumOf(keys, ({ length }) => length) <= MAX_NAMED_CHARACTERS;
+  return (
+    keys.length <= MAX_NAMED_KEYS && sumOf(keys, ({ length }) => length) <= MAX_NAMED_CHARACTERS
+  );
 }

@@ -1,6 +1,7 @@
 /**
- * Plans of deletes, copies and renames. A plan is read at one revision, so that it can be shown before executor.ts applies it.
- * Each write of a single key holds only if that key is still as the plan saw it.
+ * Plans of deletes, copies and renames. A plan is read at one revision, so that it can be shown
+ * before executor.ts applies it. Each write of a single key holds only if that key is still as the
+ * plan saw it.
  */
 
 import { LIMITS } from '../../../../base/limits.ts';
@@ -31,13 +32,18 @@ export interface PastWrite {
   readonly before?: KeyValue | null;
 }
 
-/** A key that a revert leaves as it is. `only-copy`: it holds a renamed value that cannot return to its old name. */
+/**
+ * A key that a revert leaves as it is. `only-copy`: it holds a renamed value that cannot return to
+ * its old name.
+ */
 export interface KeptKey {
   readonly key: string;
   readonly reason: 'written' | 'deleted' | 'lease-expired' | 'compacted' | 'only-copy';
 }
 
-export type Step = { readonly delete: string } | { readonly put: string; readonly value: string; readonly lease?: number };
+export type Step =
+  | { readonly delete: string }
+  | { readonly put: string; readonly value: string; readonly lease?: number };
 
 /** What happens to one key, or to one range. Its steps are never split between transactions. */
 export interface PlannedChange {
@@ -80,29 +86,43 @@ export interface Plan {
 
 export type Batch = readonly PlannedChange[];
 
-/** A plan is held in memory. Each key counts with `KEY_OVERHEAD_BYTES` more than its name and value. */
+/**
+ * A plan is held in memory. Each key counts with `KEY_OVERHEAD_BYTES` more than its name and value.
+ */
 export const MAX_PLAN_BYTES = 128 * 1_024 * 1_024;
 export const KEY_OVERHEAD_BYTES = 512;
 
-/** Half of the limit per revision, since other clients may add keys between the count and the deletion. */
+/**
+ * Half of the limit per revision, since other clients may add keys between the count and the
+ * deletion.
+ */
 const RANGE_BATCH_KEYS = LIMITS.changesPerRevision / 2;
 
 type Pair = Pick<KeyValue, 'key' | 'value'>;
 
-/** Returns a function that adds a key to the size of a plan. It throws a UsageError once the plan is too large. */
-export function createPlanBudget(next = 'select fewer, or use export, import and del --prefix'): (kv: Pair) => void {
+/**
+ * Returns a function that adds a key to the size of a plan. It throws a UsageError once the plan is
+ * too large.
+ */
+export function createPlanBudget(
+  next = 'select fewer, or use export, import and del --prefix',
+): (kv: Pair) => void {
   let bytes = 0;
   return ({ key, value }) => {
     bytes += key.length + value.length + KEY_OVERHEAD_BYTES;
     if (bytes > MAX_PLAN_BYTES)
-      throw new UsageError(`these keys need more than ${formatByteSize(MAX_PLAN_BYTES)} of memory`, { next });
+      throw new UsageError(
+        `these keys need more than ${formatByteSize(MAX_PLAN_BYTES)} of memory`,
+        { next },
+      );
   };
 }
 
 export const sumOf = <T>(items: readonly T[], count: (item: T) => number): number =>
   items.reduce((sum, item) => sum + count(item), 0);
 export const countKeys = (changes: Batch): number => sumOf(changes, ({ keyCount }) => keyCount);
-export const sizeOf = (kv: Pair | undefined): number => (kv ? Buffer.byteLength(kv.key) + storedByteLength(kv.value) : 0);
+export const sizeOf = (kv: Pair | undefined): number =>
+  kv ? Buffer.byteLength(kv.key) + storedByteLength(kv.value) : 0;
 export const keyOfStep = (step: Step): string => ('put' in step ? step.put : step.delete);
 export const writtenBytesOf = ({ steps }: PlannedChange): number =>
   sumOf(steps, (step) => ('put' in step ? sizeOf({ key: step.put, value: step.value }) : 0));
@@ -117,7 +137,10 @@ export const putStep = (key: string, { value, lease }: KeyValue, dropsLease: boo
 export const isResultOf = (step: Step, kv: KeyValue | undefined): boolean =>
   'put' in step ? kv?.value === step.value && kv.lease === step.lease : kv === undefined;
 
-export function deletionOf(kv: KeyValue, { seenRevision = kv.modRevision }: KeySelection): PlannedChange {
+export function deletionOf(
+  kv: KeyValue,
+  { seenRevision = kv.modRevision }: KeySelection,
+): PlannedChange {
   const { key, modRevision, lease } = kv;
   return {
     key,
@@ -130,7 +153,11 @@ export function deletionOf(kv: KeyValue, { seenRevision = kv.modRevision }: KeyS
   };
 }
 
-export async function planDelete(kv: KvClient, selections: readonly KeySelection[], options: CallOptions): Promise<Plan> {
+export async function planDelete(
+  kv: KvClient,
+  selections: readonly KeySelection[],
+  options: CallOptions,
+): Promise<Plan> {
   const changes: PlannedChange[] = [];
   const spend = createPlanBudget();
   const revision = await visitSelection(kv, selections, options, (each, from) => {
@@ -140,19 +167,32 @@ export async function planDelete(kv: KvClient, selections: readonly KeySelection
   return { verb: 'delete', changes, revision, selections };
 }
 
-/** Holds no keys, so a range may have any size. `reads` is what it counts: a plan that is not shown needs no sizes. */
+/**
+ * Holds no keys, so a range may have any size. `reads` is what it counts: a plan that is not shown
+ * needs no sizes.
+ */
 export async function planRangeDelete(
   kv: KvClient,
   range: KeyRange,
-  { inBatches, reads }: { readonly inBatches: boolean; readonly reads: 'nothing' | 'count' | 'keys' | 'values' },
+  {
+    inBatches,
+    reads,
+  }: { readonly inBatches: boolean; readonly reads: 'nothing' | 'count' | 'keys' | 'values' },
   options: CallOptions,
 ): Promise<Plan> {
-  const partFrom = (key: string) => ({ key, leases: [] as number[], keyCount: 0, replacedBytes: 0 });
+  const partFrom = (key: string) => ({
+    key,
+    leases: [] as number[],
+    keyCount: 0,
+    replacedBytes: 0,
+  });
   let part = partFrom(toKeyBounds(range).start);
   let revision = 0;
   const parts = [part];
   const query = { ...range, keysOnly: reads === 'keys', countOnly: reads === 'count' };
-  for await (const page of reads === 'nothing' ? [] : readRangePages(kv, query, options, undefined, false)) {
+  for await (const page of reads === 'nothing'
+    ? []
+    : readRangePages(kv, query, options, undefined, false)) {
     revision = page.revision;
     if (reads === 'count') part.keyCount = page.count;
     for (const each of page.kvs) {
@@ -179,19 +219,35 @@ export interface CopyRequest {
   /** The text that replaces the name of a selection. */
   newName(selection: KeySelection): string;
   readonly dropsLeases: boolean;
-  /** The revision of a plan for the same request that stopped halfway. What that plan has written is left out. */
+  /**
+   * The revision of a plan for the same request that stopped halfway. What that plan has written is
+   * left out.
+   */
   readonly resumes: number | null;
 }
 
 /** Throws a UsageError if the new names cannot work. */
-export async function planCopy({ kv, dialect }: ClusterDriver, request: CopyRequest, options: CallOptions): Promise<Plan> {
+export async function planCopy(
+  { kv, dialect }: ClusterDriver,
+  request: CopyRequest,
+  options: CallOptions,
+): Promise<Plan> {
   const { verb, selections, newName, dropsLeases, resumes } = request;
-  const moves: { readonly source: KeyValue; readonly from: KeySelection; readonly target: string }[] = [];
+  const moves: {
+    readonly source: KeyValue;
+    readonly from: KeySelection;
+    readonly target: string;
+  }[] = [];
   const spend = createPlanBudget();
   const newNames = selections.map(newName);
   const revision = await visitSelection(kv, selections, options, (source, from) => {
     // If the prefixes overlap, the new keys are among the selected ones.
-    if (resumes !== null && source.createRevision > resumes && newNames.some((name) => source.key.startsWith(name))) return;
+    if (
+      resumes !== null &&
+      source.createRevision > resumes &&
+      newNames.some((name) => source.key.startsWith(name))
+    )
+      return;
     spend(source);
     moves.push({ source, from, target: newName(from) + source.key.slice(from.name.length) });
   });
@@ -201,8 +257,14 @@ export async function planCopy({ kv, dialect }: ClusterDriver, request: CopyRequ
     const name = quoteConsoleShellWord(target);
     const problem = dialect?.hasByteKeys && target !== '' ? null : findKeyProblem(target);
     if (problem !== null) throw new UsageError(`a new name is not valid: ${problem.detail}`);
-    if (sources.has(target)) throw new UsageError(`${name} is both an old and a new name`, { next: 'choose another name' });
-    if (targets.has(target)) throw new UsageError(`two keys would get the name ${name}`, { next: `${verb} them separately` });
+    if (sources.has(target))
+      throw new UsageError(`${name} is both an old and a new name`, {
+        next: 'choose another name',
+      });
+    if (targets.has(target))
+      throw new UsageError(`two keys would get the name ${name}`, {
+        next: `${verb} them separately`,
+      });
     targets.add(target);
   }
   const existing = await readKeys(kv, [...targets], { ...options, revision }, createPlanBudget());
@@ -230,10 +292,15 @@ export function splitIntoBatches(changes: Batch): readonly Batch[] {
   let comparisons = Number.POSITIVE_INFINITY;
   let bytes = 0;
   for (const change of changes) {
-    const ownBytes = writtenBytesOf(change) + sumOf(change.expected, ({ key }) => 2 * Buffer.byteLength(key));
+    const ownBytes =
+      writtenBytesOf(change) + sumOf(change.expected, ({ key }) => 2 * Buffer.byteLength(key));
     comparisons += change.expected.length;
     bytes += ownBytes;
-    if (change.range !== undefined || comparisons > LIMITS.transactionComparisons || bytes > LIMITS.valueBytes) {
+    if (
+      change.range !== undefined ||
+      comparisons > LIMITS.transactionComparisons ||
+      bytes > LIMITS.valueBytes
+    ) {
       batches.push([]);
       comparisons = change.expected.length;
       bytes = ownBytes;

@@ -1,4 +1,7 @@
-/** Plans the changes that make the keys of a prefix equal to a set of records. It holds only the keys that differ. */
+/**
+ * Plans the changes that make the keys of a prefix equal to a set of records. It holds only the
+ * keys that differ.
+ */
 
 import type { CallOptions, KvClient } from '../../../../client/kv-client.ts';
 import { readRangePages, retryReadWhenCompacted } from '../../../../client/range-pages.ts';
@@ -7,11 +10,17 @@ import { createPlanBudget, deletionOf, type Plan, type PlannedChange, sizeOf } f
 
 export interface PrunePlan extends Plan {
   readonly unchanged: number;
-  /** The keys that stay as they are because of their leases. `hasRecord`: a record has another value for the key. */
+  /**
+   * The keys that stay as they are because of their leases. `hasRecord`: a record has another value
+   * for the key.
+   */
   readonly leased: readonly { readonly key: string; readonly hasRecord: boolean }[];
 }
 
-/** `records` has whole keys. Deletions come last, so a plan that stops halfway has removed nothing that it has not replaced. */
+/**
+ * `records` has whole keys. Deletions come last, so a plan that stops halfway has removed nothing
+ * that it has not replaced.
+ */
 export function planPrune(
   kv: KvClient,
   prefix: string,
@@ -20,7 +29,9 @@ export function planPrune(
 ): Promise<PrunePlan> {
   const selection = { name: prefix, isPrefix: true };
   return retryReadWhenCompacted(async () => {
-    const spend = createPlanBudget('import the file without --prune first, or prune smaller prefixes');
+    const spend = createPlanBudget(
+      'import the file without --prune first, or prune smaller prefixes',
+    );
     const puts = [] as PlannedChange[];
     const deletions = [] as PlannedChange[];
     const leased = [] as PrunePlan['leased'][number][];
@@ -49,7 +60,14 @@ export function planPrune(
       spend({ key, value });
       puts.push(putOf(key, value));
     }
-    return { verb: 'prune', changes: [...puts, ...deletions], revision, selections: [selection], unchanged, leased };
+    return {
+      verb: 'prune',
+      changes: [...puts, ...deletions],
+      revision,
+      selections: [selection],
+      unchanged,
+      leased,
+    };
   });
 }
 

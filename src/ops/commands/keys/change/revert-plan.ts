@@ -1,4 +1,7 @@
-/** Plans a revert, with the values from the store's history. It restores what it can, and lists the other keys with a reason. */
+/**
+ * Plans a revert, with the values from the store's history. It restores what it can, and lists the
+ * other keys with a reason.
+ */
 
 import { RpcError } from '../../../../base/errors.ts';
 import { UsageError } from '../../../../base/usage-error.ts';
@@ -39,30 +42,44 @@ export async function planLastRevert(
 ): Promise<LastChange | null> {
   let newest: LastChange | null = null;
   for (const [at, entry] of [...journal.entries()].reverse()) {
-    const found = { entry, plan: await planEntry(kv, entry, dropsLeases, options), passed: journal.slice(at + 1) };
+    const found = {
+      entry,
+      plan: await planEntry(kv, entry, dropsLeases, options),
+      passed: journal.slice(at + 1),
+    };
     if (found.plan.changes.length > 0 || !entry.isRefused) return found;
     newest ??= found;
   }
   return newest;
 }
 
-async function planEntry(kv: KvClient, entry: JournalEntry, dropsLeases: boolean, options: CallOptions): Promise<Plan> {
+async function planEntry(
+  kv: KvClient,
+  entry: JournalEntry,
+  dropsLeases: boolean,
+  options: CallOptions,
+): Promise<Plan> {
   let hasLostKeys = false;
   const noteLoss = (error: unknown): null => {
     if (!isCompacted(error)) throw error;
     hasLostKeys = true;
     return null;
   };
-  const settled = entry.unsettled && (await findApplied(kv, entry.unsettled, options).catch(noteLoss));
+  const settled =
+    entry.unsettled && (await findApplied(kv, entry.unsettled, options).catch(noteLoss));
   const late = listWrites(settled ? [settled] : []);
   const writes = new Map([...entry.writes, ...late.writes].map((write) => [write.key, write]));
   const spend = createPlanBudget();
   for (const { range, revision } of [...entry.deletedRanges, ...late.deletedRanges]) {
     try {
-      for await (const { kvs } of readRangePages(kv, range, { ...options, revision: revision - 1 })) {
+      for await (const { kvs } of readRangePages(kv, range, {
+        ...options,
+        revision: revision - 1,
+      })) {
         kvs.forEach(spend);
         for (const before of kvs)
-          if (!writes.has(before.key)) writes.set(before.key, { key: before.key, revision, expected: 0, before });
+          if (!writes.has(before.key))
+            writes.set(before.key, { key: before.key, revision, expected: 0, before });
       }
     } catch (error) {
       noteLoss(error);
@@ -93,8 +110,14 @@ export async function planKeyRevert(
   const [newest] = (await kv.history(key, { limit: 1 }, options)).versions;
   if (newest === undefined) return null;
   const { revision, type } = newest;
-  const before = revision === 1 ? null : (await kv.get(key, { ...options, revision: revision - 1 })).kv;
-  const plan = await planWrites(kv, [{ key, revision, expected: type === 'put' ? revision : 0, before }], dropsLeases, options);
+  const before =
+    revision === 1 ? null : (await kv.get(key, { ...options, revision: revision - 1 })).kv;
+  const plan = await planWrites(
+    kv,
+    [{ key, revision, expected: type === 'put' ? revision : 0, before }],
+    dropsLeases,
+    options,
+  );
   return { plan, scope: [{ name: key, isPrefix: false }], to: revision - 1, until: null };
 }
 
@@ -106,9 +129,15 @@ export async function planAgain(
   options: CallOptions,
 ): Promise<Plan> {
   const { scope: selections, to, until } = revert;
-  if (to > 0 || until !== null) return planRevertTo(kv, { selections, to, until, dropsLeases }, options);
+  if (to > 0 || until !== null)
+    return planRevertTo(kv, { selections, to, until, dropsLeases }, options);
   // Without `until`, only the revert of a key that revision 1 has created goes back to revision 0.
-  const writes = selections.map(({ name }) => ({ key: name, revision: 1, expected: 1, before: null }));
+  const writes = selections.map(({ name }) => ({
+    key: name,
+    revision: 1,
+    expected: 1,
+    before: null,
+  }));
   return planWrites(kv, writes, dropsLeases, options);
 }
 
@@ -120,25 +149,55 @@ export interface RevertRequest {
   readonly dropsLeases: boolean;
 }
 
-/** Rejects with COMPACTED if the history does not reach back to `to`. The plan's revision is the one that `until` stands for. */
-export async function planRevertTo(kv: KvClient, request: RevertRequest, options: CallOptions): Promise<Plan> {
+/**
+ * Rejects with COMPACTED if the history does not reach back to `to`. The plan's revision is the one
+ * that `until` stands for.
+ */
+export async function planRevertTo(
+  kv: KvClient,
+  request: RevertRequest,
+  options: CallOptions,
+): Promise<Plan> {
   const { selections, to, dropsLeases } = request;
   const [source, target] = selections;
-  const { revision: newest } = await kv.range({ ...(source && rangeOf(source)), countOnly: true }, options);
+  const { revision: newest } = await kv.range(
+    { ...(source && rangeOf(source)), countOnly: true },
+    options,
+  );
   const until = request.until ?? newest;
   if (Math.max(to, until) > newest)
-    throw new UsageError(`revision ${Math.max(to, until)} does not exist yet`, { next: `the newest is ${newest}` });
+    throw new UsageError(`revision ${Math.max(to, until)} does not exist yet`, {
+      next: `the newest is ${newest}`,
+    });
   const changed = await listChangedKeys(kv, selections, [to, until], options);
   const writes = [...changed].map(([key, expected]): PastWrite => {
     // A key that left the first selection and appeared in the second one was renamed.
-    const movedTo = source && target && key.startsWith(source.name) ? target.name + key.slice(source.name.length) : '';
-    return { key, revision: to + 1, expected, ...(expected === 0 && changed.get(movedTo) ? { movedTo } : {}) };
+    const movedTo =
+      source && target && key.startsWith(source.name)
+        ? target.name + key.slice(source.name.length)
+        : '';
+    return {
+      key,
+      revision: to + 1,
+      expected,
+      ...(expected === 0 && changed.get(movedTo) ? { movedTo } : {}),
+    };
   });
-  return { ...(await planWrites(kv, await readOldVersions(kv, writes, options), dropsLeases, options)), revision: until };
+  return {
+    ...(await planWrites(kv, await readOldVersions(kv, writes, options), dropsLeases, options)),
+    revision: until,
+  };
 }
 
-/** `before` stays undefined where the history is compacted. The oldest revision is read first, since it is the next to go. */
-async function readOldVersions(kv: KvClient, writes: readonly PastWrite[], options: CallOptions): Promise<readonly PastWrite[]> {
+/**
+ * `before` stays undefined where the history is compacted. The oldest revision is read first, since
+ * it is the next to go.
+ */
+async function readOldVersions(
+  kv: KvClient,
+  writes: readonly PastWrite[],
+  options: CallOptions,
+): Promise<readonly PastWrite[]> {
   const spend = createPlanBudget();
   const versions = new Map<string, KeyValue | null>();
   const unread = writes.filter(({ before }) => before === undefined);
@@ -151,10 +210,15 @@ async function readOldVersions(kv: KvClient, writes: readonly PastWrite[], optio
       if (!isCompacted(error)) throw error;
     }
   }
-  return writes.map((write) => (versions.has(write.key) ? { ...write, before: versions.get(write.key) ?? null } : write));
+  return writes.map((write) =>
+    versions.has(write.key) ? { ...write, before: versions.get(write.key) ?? null } : write,
+  );
 }
 
-/** Compares writes whose old versions have been read with the present keys. It does not need the history. */
+/**
+ * Compares writes whose old versions have been read with the present keys. It does not need the
+ * history.
+ */
 export async function planWrites(
   kv: KvClient,
   writes: readonly PastWrite[],
@@ -174,12 +238,14 @@ export async function planWrites(
     const { key, before, expected } = write;
     const modRevision = current.get(key)?.modRevision ?? 0;
     if (before === undefined) kept.set(key, 'compacted');
-    else if (isResultOf(stepOf(write), current.get(key))) alreadyReverted.push({ ...write, expected: modRevision });
+    else if (isResultOf(stepOf(write), current.get(key)))
+      alreadyReverted.push({ ...write, expected: modRevision });
     else if (modRevision !== expected) kept.set(key, modRevision === 0 ? 'deleted' : 'written');
     else if (!dropsLeases && expired.has(before?.lease)) kept.set(key, 'lease-expired');
     else open.set(key, write);
   }
-  // Both names of a renamed key change in one transaction, so that its value always has one of them.
+  // Both names of a renamed key change in one transaction, so that its value always has one of
+  // them.
   const newNames = new Map<string, PastWrite>();
   for (const { key, movedTo = '' } of writes) {
     const moved = open.get(movedTo);
@@ -222,10 +288,13 @@ async function findExpiredLeases(
   const check = (lease: number): Promise<unknown> =>
     kv
       .leaseTimeToLive(lease, options)
-      .catch((error: unknown) => (isExpiredLease(error) ? expired.add(lease) : Promise.reject(error)));
+      .catch((error: unknown) =>
+        isExpiredLease(error) ? expired.add(lease) : Promise.reject(error),
+      );
   for (let at = 0; at < leases.length; at += PARALLEL_LEASES)
     await Promise.all(leases.slice(at, at + PARALLEL_LEASES).map(check));
   return expired;
 }
 
-export const isExpiredLease = (error: unknown): boolean => error instanceof RpcError && error.kind === 'LEASE_NOT_FOUND';
+export const isExpiredLease = (error: unknown): boolean =>
+  error instanceof RpcError && error.kind === 'LEASE_NOT_FOUND';

@@ -21,11 +21,16 @@ export interface KeySelection {
   readonly seenRevision?: number;
 }
 
-export const rangeOf = ({ name, isPrefix }: KeySelection): KeyRange => (isPrefix ? { prefix: name } : singleKeyRange(name));
+export const rangeOf = ({ name, isPrefix }: KeySelection): KeyRange =>
+  isPrefix ? { prefix: name } : singleKeyRange(name);
 
-export const isCompacted = (error: unknown): boolean => error instanceof RpcError && error.kind === 'COMPACTED';
+export const isCompacted = (error: unknown): boolean =>
+  error instanceof RpcError && error.kind === 'COMPACTED';
 
-/** Calls `visit` once for each key, with the outermost selection that has it. Resolves with the revision of all these reads. */
+/**
+ * Calls `visit` once for each key, with the outermost selection that has it. Resolves with the
+ * revision of all these reads.
+ */
 export async function visitSelection(
   kv: KvClient,
   selections: readonly KeySelection[],
@@ -34,13 +39,16 @@ export async function visitSelection(
 ): Promise<number> {
   const visited = new Set<string>();
   let reading = options;
-  for (const from of selections.toSorted((a, b) => compareKeys(a.name, b.name) || Number(b.isPrefix) - Number(a.isPrefix))) {
+  for (const from of selections.toSorted(
+    (a, b) => compareKeys(a.name, b.name) || Number(b.isPrefix) - Number(a.isPrefix),
+  )) {
     const { match, prefix } = parseKeySearch(from.search ?? '');
     const range = from.isPrefix && prefix.startsWith(from.name) ? { prefix } : rangeOf(from);
     for await (const page of readRangePages(kv, range, reading)) {
       reading = { ...options, revision: page.revision };
       for (const each of page.kvs) {
-        if (visited.has(each.key) || match(each) === null || from.except?.includes(each.key)) continue;
+        if (visited.has(each.key) || match(each) === null || from.except?.includes(each.key))
+          continue;
         visited.add(each.key);
         visit(each, from);
       }
@@ -49,7 +57,10 @@ export async function visitSelection(
   return reading.revision ?? 0;
 }
 
-/** Reads those of `keys` that exist. Neighbours share a request, and the gaps between them are skipped. */
+/**
+ * Reads those of `keys` that exist. Neighbours share a request, and the gaps between them are
+ * skipped.
+ */
 export async function readKeys(
   kv: KvClient,
   keys: readonly string[],
@@ -64,13 +75,21 @@ export async function readKeys(
     const start = names[0];
     const last = names.at(-1);
     if (start === undefined || last === undefined) return;
-    const query = { start, end: smallestKeyAfter(last), limit: names.length, keysOnly: keep === 'keys' };
+    const query = {
+      start,
+      end: smallestKeyAfter(last),
+      limit: names.length,
+      keysOnly: keep === 'keys',
+    };
     const page = await kv.range(query, options).catch((error: unknown) => {
       // A user of etcd may be allowed to read two keys, but not those between them.
       if (names.length > 1 && error instanceof RpcError && error.kind === 'FORBIDDEN') return null;
       throw error;
     });
-    if (page === null) return read(names.slice(0, names.length >> 1)).then(() => read(names.slice(names.length >> 1)));
+    if (page === null)
+      return read(names.slice(0, names.length >> 1)).then(() =>
+        read(names.slice(names.length >> 1)),
+      );
     for (const each of page.kvs.filter(({ key }) => wanted.has(key))) {
       if (keep !== 'keys') keep(each);
       found.set(each.key, each);
@@ -79,11 +98,15 @@ export async function readKeys(
     return page.more ? read(names.filter((name) => compareKeys(name, reached) > 0)) : undefined;
   };
   const sorted = [...wanted].sort(compareKeys);
-  for (let at = 0; at < sorted.length; at += LIMITS.rangeRows) await read(sorted.slice(at, at + LIMITS.rangeRows));
+  for (let at = 0; at < sorted.length; at += LIMITS.rangeRows)
+    await read(sorted.slice(at, at + LIMITS.rangeRows));
   return found;
 }
 
-/** The keys that differ between two revisions, each with its `modRevision` at the later one, or 0 if it is deleted there. */
+/**
+ * The keys that differ between two revisions, each with its `modRevision` at the later one, or 0 if
+ * it is deleted there.
+ */
 export async function listChangedKeys(
   kv: KvClient,
   selections: readonly KeySelection[],
@@ -95,11 +118,18 @@ export async function listChangedKeys(
     const range = { ...rangeOf(selection), keysOnly: true };
     let start = selection.name;
     // A store is empty at revision 0, which cannot be read.
-    const pages = earlier === 0 ? [{ kvs: [], more: false }] : readRangePages(kv, range, { ...options, revision: earlier });
+    const pages =
+      earlier === 0
+        ? [{ kvs: [], more: false }]
+        : readRangePages(kv, range, { ...options, revision: earlier });
     for await (const { kvs, more } of pages) {
       const missing = new Set(kvs.map(({ key }) => key));
       const end = smallestKeyAfter(kvs.at(-1)?.key ?? '');
-      for await (const page of readRangePages(kv, { ...range, start, ...(more && { end }) }, { ...options, revision: later })) {
+      for await (const page of readRangePages(
+        kv,
+        { ...range, start, ...(more && { end }) },
+        { ...options, revision: later },
+      )) {
         for (const { key, modRevision } of page.kvs) {
           missing.delete(key);
           if (modRevision > earlier) changed.set(key, modRevision);

@@ -1,17 +1,40 @@
-/** Damages the disks of seeded histories, and compares what `recover` makes of them with the logs that really existed. */
+/**
+ * Damages the disks of seeded histories, and compares what `recover` makes of them with the logs
+ * that really existed.
+ */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../../../../src/base/random.ts';
 import { readFolder, replayLog } from '../../../../../src/ops/cluster/recovery/folder-facts.ts';
-import { type DiskFacts, hasIntactQuorum, planRecovery } from '../../../../../src/ops/cluster/recovery/plan.ts';
-import { type DiskPlan, planFromFolders } from '../../../../../src/ops/cluster/recovery/survivors.ts';
+import {
+  type DiskFacts,
+  hasIntactQuorum,
+  planRecovery,
+} from '../../../../../src/ops/cluster/recovery/plan.ts';
+import {
+  type DiskPlan,
+  planFromFolders,
+} from '../../../../../src/ops/cluster/recovery/survivors.ts';
 import { rangeQueryOf } from '../../../../../src/store/kv/range.ts';
-import { findNextLogRecordHeader, logRecordEnd } from '../../../../../src/store/storage/wal/record.ts';
-import { LOG_SEGMENT_HEADER_BYTES, logSegmentChecksumSeed } from '../../../../../src/store/storage/wal/segment.ts';
+import {
+  findNextLogRecordHeader,
+  logRecordEnd,
+} from '../../../../../src/store/storage/wal/record.ts';
+import {
+  LOG_SEGMENT_HEADER_BYTES,
+  logSegmentChecksumSeed,
+} from '../../../../../src/store/storage/wal/segment.ts';
 import { searchSize } from '../../../../support/search-size.ts';
-import { copyToFolder, keyOf, type Member, pick, stateOf, WrittenHistory } from './written-history.ts';
+import {
+  copyToFolder,
+  keyOf,
+  type Member,
+  pick,
+  stateOf,
+  WrittenHistory,
+} from './written-history.ts';
 
 const FIRST_SEED = Number(process.env['PROPERTY_SEED'] ?? 1);
 const SECTOR_BYTES = 512;
@@ -32,12 +55,15 @@ function readSegment({ disk }: Member, path: string) {
 
 /** Returns the entries whose records are still intact. */
 function damageLog(member: Member, damage: Damage, random: RandomSource) {
-  const segments = member.disk.paths().flatMap((path) => (/wal\/\d+\.log$/.test(path) ? readSegment(member, path) : []));
+  const segments = member.disk
+    .paths()
+    .flatMap((path) => (/wal\/\d+\.log$/.test(path) ? readSegment(member, path) : []));
   for (let hits = random.integer(0, MAX_HITS[damage]); hits >= 0; hits -= 1) {
     const { bytes, end } = pick(random, segments);
     const at = random.integer(0, end);
     const sector = at - (at % SECTOR_BYTES);
-    if (damage === 'sectors') bytes.subarray(sector, sector + SECTOR_BYTES).fill(pick(random, [0, 0x55]));
+    if (damage === 'sectors')
+      bytes.subarray(sector, sector + SECTOR_BYTES).fill(pick(random, [0, 0x55]));
     else bytes.writeUInt8(bytes.readUInt8(at) ^ (1 << random.integer(0, 8)), at);
   }
   for (const { path, bytes } of segments) member.disk.put(path, bytes);
@@ -46,7 +72,9 @@ function damageLog(member: Member, damage: Damage, random: RandomSource) {
     member.close();
   }
   return segments.flatMap(({ bytes, original, records }) =>
-    records.flatMap(({ from, key, to }) => (original.compare(bytes, from, to, from, to) === 0 ? key : [])),
+    records.flatMap(({ from, key, to }) =>
+      original.compare(bytes, from, to, from, to) === 0 ? key : [],
+    ),
   );
 }
 
@@ -54,8 +82,12 @@ function damageLog(member: Member, damage: Damage, random: RandomSource) {
 async function planBothWays({ members }: WrittenHistory) {
   const home = mkdtempSync(join(tmpdir(), 'raftkv-histories-'));
   try {
-    const dirs = new Map(members.map((member) => [member.id, copyToFolder(member, join(home, member.id))]));
-    const read = await Promise.all([...dirs].map(([id, dir]) => readFolder(id, dir, [...dirs.keys()])));
+    const dirs = new Map(
+      members.map((member) => [member.id, copyToFolder(member, join(home, member.id))]),
+    );
+    const read = await Promise.all(
+      [...dirs].map(([id, dir]) => readFolder(id, dir, [...dirs.keys()])),
+    );
     const plain = planRecovery(
       read.flatMap(({ folder }) => folder?.facts ?? []),
       '',
@@ -71,7 +103,11 @@ async function planBothWays({ members }: WrittenHistory) {
   }
 }
 
-function expectRealLog(history: WrittenHistory, { best, reasons, source }: DiskPlan, label: string) {
+function expectRealLog(
+  history: WrittenHistory,
+  { best, reasons, source }: DiskPlan,
+  label: string,
+) {
   const log = history.logEndingWith(best.last) ?? expect.fail(`${label}: that entry never existed`);
   const everything = rangeQueryOf({ start: '' });
   expect([...source.entries], label).toEqual(log.slice(log.length - source.entries.length));
@@ -102,7 +138,9 @@ it('recovers only logs that existed, and never fewer committed entries than with
     const kept = countCommitted(history, planned.plan?.best);
     const keptWithoutJoin = countCommitted(history, planned.plain.best);
     expect(kept, `seed ${seed}`).toBeGreaterThanOrEqual(keptWithoutJoin);
-    const afterSnapshot = history.committed.slice(Math.max(...history.members.map(({ snapshotIndex }) => snapshotIndex)));
+    const afterSnapshot = history.committed.slice(
+      Math.max(...history.members.map(({ snapshotIndex }) => snapshotIndex)),
+    );
     if (!afterSnapshot.every((entry) => intact.has(keyOf(entry)))) continue;
     for (const event of history.seen) seen.add(event);
     counts.possible += 1;

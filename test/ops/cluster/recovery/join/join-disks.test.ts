@@ -1,6 +1,14 @@
 /** The traps of joining logs that are damaged in different places. */
 
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -9,7 +17,11 @@ import { describeChoice } from '../../../../../src/ops/backup/wording.ts';
 import { describeUnusedRecords } from '../../../../../src/ops/cluster/recovery/join/unused-records.ts';
 import { planFromFolders } from '../../../../../src/ops/cluster/recovery/survivors.ts';
 import { createSnapshotChunkSource } from '../../../../../src/store/kv/snapshot.ts';
-import { DISK_FILE, encodeChecked, PEER_DISKS_FILE } from '../../../../../src/store/node/data/disk-files.ts';
+import {
+  DISK_FILE,
+  encodeChecked,
+  PEER_DISKS_FILE,
+} from '../../../../../src/store/node/data/disk-files.ts';
 import { DIVERGENCE_FILE } from '../../../../../src/store/node/data/divergence-file.ts';
 import type { LogEntry, StoredSnapshot } from '../../../../../src/store/raft/stored-state.ts';
 import { logRecordByteLength } from '../../../../../src/store/storage/wal/record.ts';
@@ -29,10 +41,17 @@ beforeEach(() => {
 afterEach(() => rmSync(home, { recursive: true }));
 
 /** Writes the records, and damages the header of the one at `position`. */
-async function writeDamaged(id: string, records: readonly LogEntry[], position: number, committed = 0) {
+async function writeDamaged(
+  id: string,
+  records: readonly LogEntry[],
+  position: number,
+  committed = 0,
+) {
   await writeNode(join(home, id), id, Array<number>(2 * committed + 1).fill(9), records);
   const file = join(home, id, 'wal', '00000001.log');
-  const at = records.slice(0, position).reduce((sum, entry) => sum + logRecordByteLength(entry), LOG_SEGMENT_HEADER_BYTES);
+  const at = records
+    .slice(0, position)
+    .reduce((sum, entry) => sum + logRecordByteLength(entry), LOG_SEGMENT_HEADER_BYTES);
   writeFileSync(file, readFileSync(file).fill(1, at, at + 1));
 }
 
@@ -42,7 +61,11 @@ const plan = () => planFromFolders(new Map(IDS.map((id) => [id, join(home, id)])
 async function recover(startsFirst = false) {
   if (startsFirst) for (const id of readdirSync(home)) await startAndStopNode(join(home, id), id);
   const { leftBehind, reasons, source } = await plan();
-  return [[...source.entries].map(({ term }) => term).join(''), leftBehind, ...reasons.map(({ kind }) => kind)];
+  return [
+    [...source.entries].map(({ term }) => term).join(''),
+    leftBehind,
+    ...reasons.map(({ kind }) => kind),
+  ];
 }
 
 describe.each([false, true])('joined logs (after a start: %s)', (startsFirst) => {
@@ -80,7 +103,9 @@ describe.each([false, true])('joined logs (after a start: %s)', (startsFirst) =>
     await writeDamaged('n1', NEW, 1);
     await writeDamaged(
       'n2',
-      NEW.map((entry) => (entry.index === 5 ? { ...entry, data: entry.data.replace('of', 'in') } : entry)),
+      NEW.map((entry) =>
+        entry.index === 5 ? { ...entry, data: entry.data.replace('of', 'in') } : entry,
+      ),
       3,
     );
     expect(await recover(startsFirst)).toEqual(['112', 2, 'contradiction']);
@@ -109,11 +134,14 @@ describe('two logs that could fill each other', () => {
   ])('are not joined for the reason %s', async (kind, own, leftBehind) => {
     writeChecked('n1', DISK_FILE, { history, ...own });
     expect(await recover()).toEqual(['112', leftBehind, kind]);
-    expect(describeUnusedRecords(await plan()).join('\n')).toMatch(/^\d intact entr.* behind.*\nThe log of n1 is not used/);
+    expect(describeUnusedRecords(await plan()).join('\n')).toMatch(
+      /^\d intact entr.* behind.*\nThe log of n1 is not used/,
+    );
   });
 
   it('are not joined if their lineages differ behind the damage', async () => {
-    for (const [name, id] of ['n1', 'n2'].entries()) writeChecked(id, PEER_DISKS_FILE, { peers: {}, lineage: [[2, 3, 4, name]] });
+    for (const [name, id] of ['n1', 'n2'].entries())
+      writeChecked(id, PEER_DISKS_FILE, { peers: {}, lineage: [[2, 3, 4, name]] });
     expect(await recover()).toEqual(['112', 2, 'contradiction']);
   });
 
@@ -131,7 +159,11 @@ describe('a log in small segments', () => {
   const SEGMENT_BYTES = LOG_SEGMENT_HEADER_BYTES + 3 * logRecordByteLength(NEW[0] as LogEntry);
   const segment = (number: number) => `/data/wal/0000000${number}.log`;
 
-  function append(member: Member, entries: readonly LogEntry[], committed = Number.POSITIVE_INFINITY) {
+  function append(
+    member: Member,
+    entries: readonly LogEntry[],
+    committed = Number.POSITIVE_INFINITY,
+  ) {
     member.term = Math.max(9, member.opened.recovered.hardState.term);
     for (const entry of entries) {
       member.commit = Math.min(committed, entry.index - 1);
@@ -180,7 +212,11 @@ describe('a log in small segments', () => {
 
   function writeSnapshot(member: Member, log: readonly LogEntry[]) {
     const { index, term, time } = log.at(-1) as LogEntry;
-    const metadata = { last: { index, term }, time, configuration: { voters: IDS.map(asNodeId), outgoing: [], learners: [] } };
+    const metadata = {
+      last: { index, term },
+      time,
+      configuration: { voters: IDS.map(asNodeId), outgoing: [], learners: [] },
+    };
     return member.call<StoredSnapshot>((done) =>
       member.opened.snapshots.write(metadata, createSnapshotChunkSource(stateOf(log), 1_000), done),
     );
@@ -197,7 +233,9 @@ describe('a log in small segments', () => {
 
   it("is not linked to another disk's snapshot if it is committed only up to the entry before", async () => {
     await writeDamaged('n1', entriesOf([1, 1, 1, 3, 3]), 2, 2);
-    save(append(installSnapshot(new Member(asNodeId('n2'), SEGMENT_BYTES), entriesOf([1, 1, 2])), []));
+    save(
+      append(installSnapshot(new Member(asNodeId('n2'), SEGMENT_BYTES), entriesOf([1, 1, 2])), []),
+    );
     expect((await plan()).best.last).toEqual({ index: 3, term: 2 });
   });
 
@@ -220,15 +258,21 @@ describe('a log in small segments', () => {
     expect(await recover()).toEqual(['112', 0, 'lost-header']);
   });
 
-  it.each(['has diverged', 'is an empty store of another life'])('is preferred to a disk that %s', async (kind) => {
-    const n1 = write('n1', NEW);
-    flipHeaderBit(n1, 1);
-    const noop: LogEntry = { ...(NEW[0] as LogEntry), kind: 'noop', data: '' };
-    const dirs = [save(n1), save(write('n2', kind === 'has diverged' ? NEW : [noop]))];
-    if (kind === 'has diverged') writeFileSync(join(dirs[1] ?? '', DIVERGENCE_FILE), '{}');
-    else
-      for (const [life, dir] of dirs.entries())
-        writeFileSync(join(dir, DISK_FILE), encodeChecked({ history, life: String(life).repeat(16) }));
-    expect((await plan()).best).toMatchObject({ id: 'n1', last: { index: 5 } });
-  });
+  it.each(['has diverged', 'is an empty store of another life'])(
+    'is preferred to a disk that %s',
+    async (kind) => {
+      const n1 = write('n1', NEW);
+      flipHeaderBit(n1, 1);
+      const noop: LogEntry = { ...(NEW[0] as LogEntry), kind: 'noop', data: '' };
+      const dirs = [save(n1), save(write('n2', kind === 'has diverged' ? NEW : [noop]))];
+      if (kind === 'has diverged') writeFileSync(join(dirs[1] ?? '', DIVERGENCE_FILE), '{}');
+      else
+        for (const [life, dir] of dirs.entries())
+          writeFileSync(
+            join(dir, DISK_FILE),
+            encodeChecked({ history, life: String(life).repeat(16) }),
+          );
+      expect((await plan()).best).toMatchObject({ id: 'n1', last: { index: 5 } });
+    },
+  );
 });

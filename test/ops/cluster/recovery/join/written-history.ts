@@ -1,10 +1,17 @@
 /**
- * A seeded history of Raft, written by the real storage to disks in memory. It has elections, overwritten entries, member changes,
- * and both local and installed snapshots. It remembers every log that has ever existed.
+ * A seeded history of Raft, written by the real storage to disks in memory. It has elections,
+ * overwritten entries, member changes, and both local and installed snapshots. It remembers every
+ * log that has ever existed.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { asLogIndex, asNodeId, asTerm, asWallClockTime, type NodeId } from '../../../../../src/base/brand.ts';
+import {
+  asLogIndex,
+  asNodeId,
+  asTerm,
+  asWallClockTime,
+  type NodeId,
+} from '../../../../../src/base/brand.ts';
 import type { RandomSource } from '../../../../../src/base/random.ts';
 import { encodeKvCommand } from '../../../../../src/store/kv/command-text.ts';
 import { KvMachine } from '../../../../../src/store/kv/machine.ts';
@@ -17,16 +24,21 @@ import type {
   StoredSnapshot,
 } from '../../../../../src/store/raft/stored-state.ts';
 import { CrashableMemoryDisk } from '../../../../../src/store/storage/memory/memory-disk.ts';
-import { type OpenedRaftLogStore, openRaftLogStore } from '../../../../../src/store/storage/open-log-store.ts';
+import {
+  type OpenedRaftLogStore,
+  openRaftLogStore,
+} from '../../../../../src/store/storage/open-log-store.ts';
 import type { Step } from '../../../../../src/store/storage/sequence.ts';
 import { CLUSTER_ID } from '../written-node.ts';
 
 export const keyOf = ({ index, term }: { index: number; term: number }) => `${index} ${term}`;
-export const pick = <T>(random: RandomSource, list: readonly T[]) => list[random.integer(0, list.length)] as T;
+export const pick = <T>(random: RandomSource, list: readonly T[]) =>
+  list[random.integer(0, list.length)] as T;
 
 export function stateOf(log: readonly LogEntry[]) {
   const machine = new KvMachine();
-  for (const { data, index, kind, time } of log) if (kind === 'command') machine.applyEntry(index, data, time);
+  for (const { data, index, kind, time } of log)
+    if (kind === 'command') machine.applyEntry(index, data, time);
   return machine;
 }
 
@@ -59,7 +71,14 @@ export class Member {
 
   open() {
     const limits = { segmentBytes: this.#segmentBytes, aheadBytes: 512 };
-    const options = { disk: this.disk, dir: '/data', clusterId: CLUSTER_ID, nodeId: this.id, alone: false, limits };
+    const options = {
+      disk: this.disk,
+      dir: '/data',
+      clusterId: CLUSTER_ID,
+      nodeId: this.id,
+      alone: false,
+      limits,
+    };
     this.opened = this.call<OpenedRaftLogStore>((done) => openRaftLogStore(options, done));
     return this.opened;
   }
@@ -69,14 +88,23 @@ export class Member {
   }
 
   append(entries: readonly LogEntry[], reset?: StoredSnapshot) {
-    const hardState = { term: asTerm(this.term), votedFor: null, repairFrom: this.opened.recovered.hardState.repairFrom };
+    const hardState = {
+      term: asTerm(this.term),
+      votedFor: null,
+      repairFrom: this.opened.recovered.hardState.repairFrom,
+    };
     this.call((done) =>
-      this.opened.store.append({ hardState, entries, commit: asLogIndex(this.commit), ...(reset && { reset }) }, done),
+      this.opened.store.append(
+        { hardState, entries, commit: asLogIndex(this.commit), ...(reset && { reset }) },
+        done,
+      ),
     );
   }
 
   compact() {
-    this.opened.snapshots.retire((_, upTo) => this.opened.store.compact(asLogIndex(upTo ?? 0), () => {}));
+    this.opened.snapshots.retire((_, upTo) =>
+      this.opened.store.compact(asLogIndex(upTo ?? 0), () => {}),
+    );
     this.disk.run();
   }
 }
@@ -131,7 +159,10 @@ export class WrittenHistory {
   }
 
   #isQuorum({ log }: Member, members: readonly Member[]) {
-    return tallyVotes(this.configurationOf(log), new Set(members.map(({ id }) => id)), new Set()) === 'won';
+    return (
+      tallyVotes(this.configurationOf(log), new Set(members.map(({ id }) => id)), new Set()) ===
+      'won'
+    );
   }
 
   #elect(candidate: Member) {
@@ -176,9 +207,12 @@ export class WrittenHistory {
     const isPending = leader.log.slice(leader.commit).some(({ kind }) => kind !== 'command');
     if (isPending || id === leader.id) return;
     const { outgoing, voters } = this.configurationOf(leader.log);
-    const changed = voters.includes(id) ? voters.filter((voter) => voter !== id) : [...voters, id].sort();
+    const changed = voters.includes(id)
+      ? voters.filter((voter) => voter !== id)
+      : [...voters, id].sort();
     if (changed.length === 0) return;
-    const next = outgoing.length > 0 ? { voters, outgoing: [] } : { voters: changed, outgoing: voters };
+    const next =
+      outgoing.length > 0 ? { voters, outgoing: [] } : { voters: changed, outgoing: voters };
     leader.append([this.#propose(leader, 'config', JSON.stringify({ ...next, learners: [] }))]);
     this.seen.add('member change');
   }
@@ -215,8 +249,11 @@ export class WrittenHistory {
   }
 
   #commit(leader: Member) {
-    const holdersOf = (entry: LogEntry) => this.members.filter(({ log }) => log[entry.index - 1] === entry);
-    const newest = leader.log.findLast((entry) => entry.term === this.#term && this.#isQuorum(leader, holdersOf(entry)));
+    const holdersOf = (entry: LogEntry) =>
+      this.members.filter(({ log }) => log[entry.index - 1] === entry);
+    const newest = leader.log.findLast(
+      (entry) => entry.term === this.#term && this.#isQuorum(leader, holdersOf(entry)),
+    );
     if (newest === undefined || newest.index <= leader.commit) return;
     leader.commit = newest.index;
     this.committed = leader.log.slice(0, newest.index);

@@ -1,4 +1,7 @@
-/** Random changes and reverts against a plain map. Every count and promise must be true, and all advice is typed. */
+/**
+ * Random changes and reverts against a plain map. Every count and promise must be true, and all
+ * advice is typed.
+ */
 
 import { expect, it } from 'vitest';
 import { createSeededRandom, type RandomSource } from '../../../../../src/base/random.ts';
@@ -31,23 +34,32 @@ interface Plan {
   readonly oldName: (key: string) => string;
 }
 
-const isSame = (a: Version | undefined, b: Version | undefined): boolean => a?.value === b?.value && a?.lease === b?.lease;
-const numberIn = (text: string, pattern: RegExp): number => Number(pattern.exec(text)?.[1]?.replaceAll(',', '') ?? 0);
+const isSame = (a: Version | undefined, b: Version | undefined): boolean =>
+  a?.value === b?.value && a?.lease === b?.lease;
+const numberIn = (text: string, pattern: RegExp): number =>
+  Number(pattern.exec(text)?.[1]?.replaceAll(',', '') ?? 0);
 const adviceIn = ({ text }: Typed, start: string): string | undefined =>
   new RegExp(`^${start}.*?: ((?:del|copy|rename|revert)\\b.*)`, 'm').exec(text)?.[1];
 
 function expectKeys({ keys }: World, intended: Keys, isExempt: (key: string) => boolean): void {
   const names = [...new Set([...keys.keys(), ...intended.keys()])];
-  expect(names.filter((key) => !isExempt(key) && !isSame(keys.get(key), intended.get(key)))).toEqual([]);
+  expect(
+    names.filter((key) => !isExempt(key) && !isSame(keys.get(key), intended.get(key))),
+  ).toEqual([]);
 }
 
 function expectCount({ text, writes }: Typed, writesPerKey: number): void {
   const shown = /^\w+ed "/.test(text) ? 1 : numberIn(text, /^\w+ed ([\d,]+)/);
-  if (/outcome is unknown|^\(unknown\)/.test(text)) expect(shown * writesPerKey).toBeLessThanOrEqual(writes.size);
+  if (/outcome is unknown|^\(unknown\)/.test(text))
+    expect(shown * writesPerKey).toBeLessThanOrEqual(writes.size);
   else expect(shown * writesPerKey).toBe(writes.size);
 }
 
-function expectTrueReasons(world: World, { writes, oldNames }: Change, reasons: ReadonlyMap<string, KeptKey['reason']>): void {
+function expectTrueReasons(
+  world: World,
+  { writes, oldNames }: Change,
+  reasons: ReadonlyMap<string, KeptKey['reason']>,
+): void {
   for (const [key, { before, after }] of writes) {
     const now = world.keys.get(key);
     const oldName = oldNames.get(key) ?? '';
@@ -63,8 +75,16 @@ function expectTrueReasons(world: World, { writes, oldNames }: Change, reasons: 
   }
 }
 
-/** Types a revert and its advice. Each key of the change must return, or stay for the reason that was shown. */
-async function takeBack(world: World, first: string, change: Change, hasFaults: boolean): Promise<void> {
+/**
+ * Types a revert and its advice. Each key of the change must return, or stay for the reason that
+ * was shown.
+ */
+async function takeBack(
+  world: World,
+  first: string,
+  change: Change,
+  hasFaults: boolean,
+): Promise<void> {
   const { writes, oldNames, startedAt } = change;
   const isInHistory = world.changeCount - startedAt <= HISTORY;
   const reasons = new Map<string, KeptKey['reason']>();
@@ -76,11 +96,16 @@ async function takeBack(world: World, first: string, change: Change, hasFaults: 
     expectCount(typed, 1);
     if (world.touched.size === 0 && typed.result.exit === 0)
       expect(numberIn(typed.preview, /reverts ([\d,]+)/)).toBe(typed.writes.size);
-    for (const [key, { before }] of typed.writes) expect(before, `the revert replaced ${key}`).toEqual(writes.get(key)?.after);
-    for (const { key, reason } of (typed.result.json as { kept?: KeptKey[] }).kept ?? []) reasons.set(key, reason);
+    for (const [key, { before }] of typed.writes)
+      expect(before, `the revert replaced ${key}`).toEqual(writes.get(key)?.after);
+    for (const { key, reason } of (typed.result.json as { kept?: KeptKey[] }).kept ?? [])
+      reasons.set(key, reason);
     isLost ||= /compacted/.test(typed.text);
     // Only the journal keeps old values for a revert that has stopped.
-    if (isLost) expect(first === 'revert' ? isInHistory : world.changeCount - startedAt <= HISTORY).toBe(false);
+    if (isLost)
+      expect(first === 'revert' ? isInHistory : world.changeCount - startedAt <= HISTORY).toBe(
+        false,
+      );
     line = adviceIn(typed, 'To finish');
   }
   if (!isLost) expectTrueReasons(world, change, reasons);
@@ -91,7 +116,10 @@ async function takeBack(world: World, first: string, change: Change, hasFaults: 
   expectKeys(world, intended, (key) => writes.has(key) || world.touched.has(key));
 }
 
-/** Chooses a command, and creates keys for it if there are none. Null if the store is too large for a copy. */
+/**
+ * Chooses a command, and creates keys for it if there are none. Null if the store is too large for
+ * a copy.
+ */
 async function planChange(world: World, random: RandomSource): Promise<Plan | null> {
   const verb = pick(random, ['del', 'copy', 'rename', 'rename']);
   const from = pick(random, PREFIXES);
@@ -109,12 +137,20 @@ async function planChange(world: World, random: RandomSource): Promise<Plan | nu
   const oldName = (key: string) => from + key.slice(to.length);
   for (const [key, { value, lease }] of sources) {
     if (verb !== 'copy') intended.delete(key);
-    if (verb !== 'del') intended.set(newName(key), { value, lease: dropsLeases ? undefined : lease });
+    if (verb !== 'del')
+      intended.set(newName(key), { value, lease: dropsLeases ? undefined : lease });
   }
   const flags = `--prefix --in-batches${dropsLeases ? ' --no-lease' : ''}${random.next() < 0.5 ? ' --overwrite' : ''}`;
   const line = verb === 'del' ? `del --prefix ${from}` : `${verb} ${from} ${to} ${flags}`;
   const isRename = verb === 'rename';
-  return { line, isRename, keyCount: sources.length, writesPerKey: isRename ? 2 : 1, intended, oldName };
+  return {
+    line,
+    isRename,
+    keyCount: sources.length,
+    writesPerKey: isRename ? 2 : 1,
+    intended,
+    oldName,
+  };
 }
 
 function changeOf({ isRename, oldName }: Plan, { writes }: Typed, startedAt: number): Change {
@@ -123,20 +159,29 @@ function changeOf({ isRename, oldName }: Plan, { writes }: Typed, startedAt: num
 }
 
 function expectTruePreview({ keyCount, writesPerKey }: Plan, { preview, writes }: Typed): void {
-  if (preview !== '') expect(numberIn(preview, /^(?:deletes|copies|renames) ([\d,]+)/m)).toBe(keyCount);
-  if (writes.size > 0) expect(preview.includes('cannot be undone')).toBe(keyCount * writesPerKey > HISTORY);
+  if (preview !== '')
+    expect(numberIn(preview, /^(?:deletes|copies|renames) ([\d,]+)/m)).toBe(keyCount);
+  if (writes.size > 0)
+    expect(preview.includes('cannot be undone')).toBe(keyCount * writesPerKey > HISTORY);
 }
 
 function expectTrueResult({ writesPerKey }: Plan, line: string, typed: Typed): void {
   const writes = [...typed.writes.values()];
   expectCount(typed, writesPerKey);
   if (typed.result.exit === 0)
-    expect(numberIn(typed.text, /^(\d+) \w+ will expire/m)).toBe(writes.filter(({ after }) => after?.lease).length);
-  if (!line.includes('--overwrite')) expect(writes.filter(({ before, after }) => before && after)).toEqual([]);
+    expect(numberIn(typed.text, /^(\d+) \w+ will expire/m)).toBe(
+      writes.filter(({ after }) => after?.lease).length,
+    );
+  if (!line.includes('--overwrite'))
+    expect(writes.filter(({ before, after }) => before && after)).toEqual([]);
 }
 
 /** Types a random command, and often its advice on how to finish it or to take it back. */
-async function changeKeys(world: World, random: RandomSource, changes: Map<number, Change>): Promise<void> {
+async function changeKeys(
+  world: World,
+  random: RandomSource,
+  changes: Map<number, Change>,
+): Promise<void> {
   const plan = await planChange(world, random);
   if (plan === null) return;
   world.touched.clear();
@@ -153,8 +198,14 @@ async function changeKeys(world: World, random: RandomSource, changes: Map<numbe
     const finish = adviceIn(typed, 'To finish');
     const revert = adviceIn(typed, 'To take it back');
     const isComplete = finish === undefined && (!isFirst || writes.size > 0);
-    if (isComplete) expectKeys(world, plan.intended, (key) => world.touched.has(key) || world.touched.has(plan.oldName(key)));
-    if (revert !== undefined) expect(world.changeCount - startedAt - world.touched.size).toBeLessThanOrEqual(HISTORY);
+    if (isComplete)
+      expectKeys(
+        world,
+        plan.intended,
+        (key) => world.touched.has(key) || world.touched.has(plan.oldName(key)),
+      );
+    if (revert !== undefined)
+      expect(world.changeCount - startedAt - world.touched.size).toBeLessThanOrEqual(HISTORY);
     if (revert !== undefined && random.next() < 0.3) {
       if (random.next() < 0.5) await world.interfere([...writes.keys()]);
       await takeBack(world, revert, change, true);
@@ -194,7 +245,9 @@ async function runSeed(seed: number): Promise<string> {
   return transcript.join('\n');
 }
 
-it('shows true counts and promises, and gives advice that leads to the intended keys', { timeout: SEEDS * 20_000 }, async () => {
+it('shows true counts and promises, and gives advice that leads to the intended keys', {
+  timeout: SEEDS * 20_000,
+}, async () => {
   let shown = '';
   for (let seed = 1; seed <= SEEDS; seed += 1) shown += await runSeed(seed);
   const cases = [

@@ -1,4 +1,7 @@
-/** A shell on a virtual cluster, with a plain map of what was written, a second writer, and faults around each transaction. */
+/**
+ * A shell on a virtual cluster, with a plain map of what was written, a second writer, and faults
+ * around each transaction.
+ */
 
 import { expect } from 'vitest';
 import { RpcError } from '../../../../../src/base/errors.ts';
@@ -7,9 +10,15 @@ import type { Call } from '../../../../../src/client/call.ts';
 import type { KvClient } from '../../../../../src/client/kv-client.ts';
 import type { ClusterDriver } from '../../../../../src/ops/cluster/driver.ts';
 import type { CommandResult } from '../../../../../src/ops/commands/command.ts';
-import { type Journal, updateJournal } from '../../../../../src/ops/commands/keys/change/journal.ts';
+import {
+  type Journal,
+  updateJournal,
+} from '../../../../../src/ops/commands/keys/change/journal.ts';
 import { parseShellLineToCommand } from '../../../../../src/ops/shell/run-line.ts';
-import type { RpcMethodParamsInput, RpcMethodResult } from '../../../../../src/store/wire/methods.ts';
+import type {
+  RpcMethodParamsInput,
+  RpcMethodResult,
+} from '../../../../../src/store/wire/methods.ts';
 import { driverWithHistory } from '../../../../support/driver-with-history.ts';
 import type { VirtualClients } from '../../../../support/virtual-clients.ts';
 
@@ -18,7 +27,10 @@ export interface Version {
   readonly lease: number | undefined;
 }
 export type Keys = Map<string, Version>;
-export type Writes = Map<string, { readonly before: Version | undefined; readonly after: Version | undefined }>;
+export type Writes = Map<
+  string,
+  { readonly before: Version | undefined; readonly after: Version | undefined }
+>;
 
 export interface Typed {
   readonly preview: string;
@@ -27,12 +39,23 @@ export interface Typed {
   readonly writes: Writes;
 }
 
-/** A lost request or reply comes without a session, as on etcd. In an outage, all later calls of the command fail too. */
-const FAULTS = ['other writer', 'interruption', 'cut link', 'lost request', 'lost reply', 'outage'] as const;
+/**
+ * A lost request or reply comes without a session, as on etcd. In an outage, all later calls of the
+ * command fail too.
+ */
+const FAULTS = [
+  'other writer',
+  'interruption',
+  'cut link',
+  'lost request',
+  'lost reply',
+  'outage',
+] as const;
 type Transaction = RpcMethodParamsInput<'kv.txn'>;
 type Answer = RpcMethodResult<'kv.txn'>;
 
-export const pick = <T>(random: RandomSource, items: readonly T[]): T => items[Math.floor(random.next() * items.length)] as T;
+export const pick = <T>(random: RandomSource, items: readonly T[]): T =>
+  items[Math.floor(random.next() * items.length)] as T;
 
 export class World {
   readonly keys: Keys = new Map();
@@ -46,7 +69,12 @@ export class World {
   readonly #clients: VirtualClients;
   readonly #other: KvClient;
   readonly #driver: ClusterDriver;
-  #command = { hasFaults: false, isDown: false, interrupt: new AbortController(), writes: new Map() as Writes };
+  #command = {
+    hasFaults: false,
+    isDown: false,
+    interrupt: new AbortController(),
+    writes: new Map() as Writes,
+  };
 
   constructor(random: RandomSource, kv: KvClient, clients: VirtualClients, historyChanges: number) {
     this.#random = random;
@@ -55,7 +83,9 @@ export class World {
     const around = (call: Call) =>
       ((method, params, options) => {
         if (this.#command.isDown) return Promise.reject(new RpcError('NO_QUORUM'));
-        return method === 'kv.txn' ? this.#transact(call, params as Transaction) : call(method, params, options);
+        return method === 'kv.txn'
+          ? this.#transact(call, params as Transaction)
+          : call(method, params, options);
       }) as Call;
     this.#driver = driverWithHistory(kv.wrap(around), historyChanges);
   }
@@ -64,7 +94,9 @@ export class World {
     const { id } = await this.#other.grantLease(3_600_000);
     this.leases.push(id);
     await Promise.all(
-      Array.from({ length: count }, (_, i) => this.#put(`${prefix}${this.changeCount}`, i % 20 === 0 ? id : undefined)),
+      Array.from({ length: count }, (_, i) =>
+        this.#put(`${prefix}${this.changeCount}`, i % 20 === 0 ? id : undefined),
+      ),
     );
   }
 
@@ -73,7 +105,8 @@ export class World {
     const key = names.length === 0 ? 'a/0' : pick(this.#random, names);
     const kind = pick(this.#random, ['put', 'put', 'create', 'delete', 'revoke']);
     this.transcript.push(`(other writer: ${kind} ${key})`);
-    if (kind === 'put' || kind === 'create') return this.#put(kind === 'put' ? key : `${key}+`, undefined);
+    if (kind === 'put' || kind === 'create')
+      return this.#put(kind === 'put' ? key : `${key}+`, undefined);
     const lease = kind === 'revoke' ? this.leases.shift() : undefined;
     await (lease === undefined ? this.#other.delete(key) : this.#other.revokeLease(lease));
     for (const [name, version] of this.keys) {
@@ -85,7 +118,12 @@ export class World {
 
   /** Types a line, and confirms its question. */
   async type(line: string, hasFaults: boolean): Promise<Typed> {
-    this.#command = { hasFaults, isDown: false, interrupt: new AbortController(), writes: new Map() };
+    this.#command = {
+      hasFaults,
+      isDown: false,
+      interrupt: new AbortController(),
+      writes: new Map(),
+    };
     const { interrupt, writes } = this.#command;
     const context = {
       driver: this.#driver,
@@ -121,17 +159,21 @@ export class World {
   }
 
   async #transact(call: Call, request: Transaction): Promise<Answer> {
-    const fault = this.#command.hasFaults && this.#random.next() < 0.5 ? pick(this.#random, FAULTS) : null;
+    const fault =
+      this.#command.hasFaults && this.#random.next() < 0.5 ? pick(this.#random, FAULTS) : null;
     this.transcript.push(`(transaction: ${fault ?? 'no fault'})`);
-    if (fault === 'other writer') await this.interfere(request.compare?.map(({ key }) => key) ?? []);
+    if (fault === 'other writer')
+      await this.interfere(request.compare?.map(({ key }) => key) ?? []);
     if (fault === 'interruption') this.#command.interrupt.abort();
     if (fault === 'lost request') throw new RpcError('UNKNOWN_OUTCOME');
     const heal = fault === 'cut link' ? this.#clients.cut() : null;
-    const answer = await call('kv.txn', request, heal === null ? {} : { deadlineMs: 50 }).catch(async (error: RpcError) => {
-      heal?.();
-      if (error.retry !== undefined) this.#record(request, (await error.retry()) as Answer);
-      throw error;
-    });
+    const answer = await call('kv.txn', request, heal === null ? {} : { deadlineMs: 50 }).catch(
+      async (error: RpcError) => {
+        heal?.();
+        if (error.retry !== undefined) this.#record(request, (await error.retry()) as Answer);
+        throw error;
+      },
+    );
     this.#record(request, answer);
     this.#command.isDown = fault === 'outage';
     if (fault === 'lost reply' || fault === 'outage') throw new RpcError('UNKNOWN_OUTCOME');
@@ -140,9 +182,12 @@ export class World {
 
   #record({ success = [] }: Transaction, { succeeded }: Answer): void {
     for (const step of succeeded ? success : []) {
-      const after = step.type === 'put' ? { value: step.value ?? '', lease: step.lease } : undefined;
+      const after =
+        step.type === 'put' ? { value: step.value ?? '', lease: step.lease } : undefined;
       const prefix = 'prefix' in step ? (step.prefix ?? '') : '';
-      for (const key of step.key === undefined ? [...this.keys.keys()].filter((name) => name.startsWith(prefix)) : [step.key]) {
+      for (const key of step.key === undefined
+        ? [...this.keys.keys()].filter((name) => name.startsWith(prefix))
+        : [step.key]) {
         this.#command.writes.set(key, { before: this.keys.get(key), after });
         this.#set(key, after);
       }
